@@ -4,6 +4,12 @@ import { matching } from './rules.ts'
 
 const ColumnName = z.string().min(1).max(256)
 
+export const TimeZone = matching(
+  /^[A-Za-z][A-Za-z0-9_+-]*(\/[A-Za-z0-9_+-]+)*$/,
+  64,
+  'a name of the IANA time zone database, such as Europe/Berlin',
+)
+
 export const DataTime = z
   .object({
     column: ColumnName.describe('Name of the column. It is no feature unless the EdgeModel names it.'),
@@ -13,13 +19,9 @@ export const DataTime = z
       .describe(
         'Auto: ISO 8601, dates with the year first, with a month in English or with dots as in 31.12.2026, and Unix time of 10 or 13 digits. DayFirst, MonthFirst: how to read 03/04/2026. Milliseconds, Seconds, Minutes: numbers that count these, from whenever they like.',
       ),
-    timeZone: matching(
-      /^[A-Za-z][A-Za-z0-9_+-]*(\/[A-Za-z0-9_+-]+)*$/,
-      64,
-      'a name of the IANA time zone database, such as Europe/Berlin',
-    )
-      .default('UTC')
-      .describe('Of times that say none themselves, as the IANA time zone database names it.'),
+    timeZone: TimeZone.default('UTC').describe(
+      'Of times that say none themselves, as the IANA time zone database names it.',
+    ),
   })
   .describe('When the rows were measured: they are ordered by it, and the newest are held out.')
 

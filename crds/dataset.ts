@@ -4,6 +4,7 @@ import { CsvSettings } from './csv.ts'
 import { DataTime, GroupBy } from './data-time.ts'
 import { ObjectName } from './kubernetes.ts'
 import { type Rule, matching, rule, validations } from './rules.ts'
+import { ShortName } from './sensors.ts'
 import { SqliteSettings } from './sqlite.ts'
 
 /** How the names of files end that are data. */
@@ -22,10 +23,13 @@ const LETTERS = 'of letters, digits, -, _ and . without hidden or parent folders
 /** @param endings of files that it says nothing of */
 const goesWithItsFiles = (field: string, what: string, endings: readonly string[]): Rule =>
   rule(
-    `!has(self.${field}) || !(has(self.files) ? self.files : self.hostPath).matches(r'[.](${endings.join('|')})([.]|$)')`,
+    `!has(self.${field}) || !has(self.hostPath) || !(has(self.files) ? self.files : self.hostPath).matches(r'[.](${endings.join('|')})([.]|$)')`,
     `${field} says ${what}: leave it out for others`,
     { fieldPath: `.${field}` },
   )
+
+/** What says how files are read. Rows of a sensor have one form. */
+const OF_FILES = ['files', 'csv', 'sqlite', 'missing', 'rename', 'time', 'groupBy', 'reread']
 
 const ColumnName = z.string().min(1).max(256)
 
@@ -36,11 +40,15 @@ const MissingValue = z
 export const Dataset = z
   .object({
     name: ObjectName.describe('Name that FederatedRounds use.'),
+    sensor: ShortName.optional().describe(
+      'One of sensors of this profile: the data set is what its devices have sent so far, and each round reads it anew. In place of hostPath.',
+    ),
     hostPath: z
       .string()
       .max(1024)
       // The rules below say the same to the API server, and which files there may be.
       .refine((path) => IS_PLAIN.test(path), `must be an absolute path ${LETTERS}`)
+      .optional()
       .describe(
         'Absolute path on every node of the profile: of one file, such as /srv/x.csv, or, with files, of a folder. The folder, which cannot be /, is mounted read-only into training pods. A row is one sample; how the file is written is found out.',
       ),
@@ -91,14 +99,20 @@ export const Dataset = z
   })
   .meta(
     validations(
+      rule('has(self.hostPath) != has(self.sensor)', 'needs exactly one of hostPath and sensor'),
+      ...OF_FILES.map((field) =>
+        rule(`!has(self.sensor) || !has(self.${field})`, 'goes with hostPath, not with sensor', {
+          fieldPath: `.${field}`,
+        }),
+      ),
       // Training pods mount the folder, which must not be the node's root.
       rule(
-        `has(self.files) || self.hostPath.matches(r'^(${PART}){2,}[.](${ENDINGS.join('|')})([.](gz|zst))?$')`,
+        `!has(self.hostPath) || has(self.files) || self.hostPath.matches(r'^(${PART}){2,}[.](${ENDINGS.join('|')})([.](gz|zst))?$')`,
         `must be an absolute path of a folder and a file, such as /srv/x.csv, ${LETTERS}, ending in .${ENDINGS.join(', .')}, or those with .gz or .zst; or a folder, with the names of its files in files`,
         { fieldPath: '.hostPath', value: 'self.hostPath' },
       ),
       rule(
-        `!has(self.files) || self.hostPath.matches(r'^(${PART})+$')`,
+        `!has(self.hostPath) || !has(self.files) || self.hostPath.matches(r'^(${PART})+$')`,
         `must be an absolute path of a folder, such as /srv/counts, ${LETTERS}`,
         { fieldPath: '.hostPath', value: 'self.hostPath' },
       ),

@@ -11,7 +11,15 @@ import { FederatedRoundSpec } from './federated-round.ts'
 import { GROUP } from './names.ts'
 import { RIGHT_CHANGES, WRONG_CHANGES, type Change } from './testing/changes.ts'
 import { installKinds, kubectlOf, refusalOf, type Kubectl } from './testing/cluster.ts'
-import { minimalModel, minimalProfile, minimalRound, type Manifest } from './testing/manifests.ts'
+import {
+  listeningProfile,
+  minimalModel,
+  minimalProfile,
+  minimalRound,
+  retrained,
+  staged,
+  type Manifest,
+} from './testing/manifests.ts'
 import { WRONG_MANIFESTS } from './testing/wrong-manifests.ts'
 
 const SHAPES = {
@@ -21,7 +29,7 @@ const SHAPES = {
 }
 
 const ROOT = fileURLToPath(new URL('..', import.meta.url))
-const examples = globSync('examples/*/manifests/*.yaml', { cwd: ROOT })
+const examples = globSync('examples/*/{manifests,sensors}/*.yaml', { cwd: ROOT })
 
 const now = '2026-01-02T03:04:05Z'
 
@@ -56,8 +64,8 @@ describe('the kinds on an API server', () => {
     expect(conditions.match(/Established/g)).toHaveLength(KINDS.length)
   })
 
-  it.each([minimalRound(), minimalModel(), minimalProfile()])(
-    'fill in a minimal $kind exactly as our own reader does',
+  it.each([minimalRound(), minimalModel(), staged(), retrained(), minimalProfile(), listeningProfile()])(
+    'fill in the $kind $metadata.name exactly as our own reader does',
     async (manifest) => {
       const { spec } = await applied(manifest)
       expect(spec).toEqual(SHAPES[manifest.kind as keyof typeof SHAPES].parse(manifest.spec))
@@ -221,9 +229,12 @@ describe('the kinds on an API server', () => {
         metric: '0.942',
       })
       expect(line).toMatch(/\nshown +v4 +RollingOut +9\/10 +0\.942 +\S+\n$/)
+      await status('em', 'shown', { rollout: { step: '2/3', heldNodes: 0 } })
+      const wide = await kubectl(['get', 'em', 'shown', '--output=wide'])
+      expect(wide).toMatch(/ AGE +STEP +REASON\n.* 2\/3 +\n$/)
       await applied(minimalProfile({}, 'shown'))
-      const profile = await status('devprof', 'shown', { matchedNodes: 4, readyNodes: 3 })
-      expect(profile).toMatch(/^NAME +NODES +READY +AGE\nshown +4 +3 +\S+\n$/)
+      const profile = await status('devprof', 'shown', { matchedNodes: 4, readyNodes: 3, devices: 12 })
+      expect(profile).toMatch(/^NAME +NODES +READY +DEVICES +AGE\nshown +4 +3 +12 +\S+\n$/)
     })
 
     it('all three under their category', async () => {

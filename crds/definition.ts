@@ -81,20 +81,16 @@ export const KINDS: Kind[] = [
     kind: 'EdgeModel',
     plural: 'edgemodels',
     shortNames: ['em'],
-    description:
-      'A named model with a history of immutable, signed versions, and the nodes that serve the latest.',
+    description: 'A named model with a history of immutable, signed versions, and the nodes that serve it.',
     spec: EdgeModelSpec,
     status: EdgeModelStatus,
     columns: [
-      column('Version', '.status.latestVersion', 'Latest version.'),
+      column('Version', '.status.latestVersion', 'Version that the nodes serve or get.'),
       column('Phase', '.status.phase', 'What is happening to it.'),
-      column(
-        'Updated',
-        '.status.updated',
-        'Agents that have loaded the latest version, of the serving nodes.',
-      ),
-      column('Metric', '.status.metric', 'Metric of the latest version.'),
+      column('Updated', '.status.updated', 'Agents that have loaded this version, of the serving nodes.'),
+      column('Metric', '.status.metric', 'Metric of this version.'),
       age,
+      column('Step', '.status.rollout.step', 'Step of steps that a new version is on.', 1),
       column('Reason', '.status.conditions[?(@.type=="Ready")].reason', 'Why it is ready or not.', 1),
     ],
   },
@@ -103,6 +99,13 @@ export const KINDS: Kind[] = [
     plural: 'deviceprofiles',
     shortNames: ['devprof'],
     description: 'A class of edge nodes: which nodes they are and where their training data lie.',
+    rules: [
+      rule(
+        '!has(self.spec.sensors) || size(self.metadata.name) <= 63',
+        'metadata.name must have at most 63 characters where there are sensors: folders on the nodes are named after it',
+        { value: 'self.metadata.name' },
+      ),
+    ],
     spec: DeviceProfileSpec,
     status: DeviceProfileStatus,
     columns: [
@@ -112,6 +115,12 @@ export const KINDS: Kind[] = [
         type: 'integer',
         jsonPath: '.status.readyNodes',
         description: 'Nodes that match and are Ready.',
+      },
+      {
+        name: 'Devices',
+        type: 'integer',
+        jsonPath: '.status.devices',
+        description: 'Devices that sensors have heard lately.',
       },
       age,
     ],

@@ -1,8 +1,10 @@
 // DeviceProfile: a class of edge nodes, which nodes they are and where their training data lie.
 import { z } from 'zod'
+import { Actuators, actuatorRules } from './actuators.ts'
 import { Dataset } from './dataset.ts'
 import { Conditions, LabelSelector, ObservedGeneration, Quantity } from './kubernetes.ts'
 import { rule, validations } from './rules.ts'
+import { Sensors } from './sensors.ts'
 
 const bandwidth = 'string(self.bandwidth)'
 
@@ -34,8 +36,20 @@ export const DeviceProfileSpec = z
       .default([])
       .meta({ 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['name'] })
       .describe('Data sets on these nodes, by name.'),
+    sensors: Sensors,
+    actuators: Actuators,
     link: Link.optional(),
   })
+  .meta(
+    validations(
+      rule(
+        'self.datasets.all(d, !has(d.sensor) || (has(self.sensors) && self.sensors.exists(s, s.name == d.sensor)))',
+        'sensor must name one of sensors',
+        { fieldPath: '.datasets' },
+      ),
+      ...actuatorRules,
+    ),
+  )
   .describe('What is wanted.')
 export type DeviceProfileSpec = z.output<typeof DeviceProfileSpec>
 
@@ -44,6 +58,12 @@ export const DeviceProfileStatus = z
     observedGeneration: ObservedGeneration,
     matchedNodes: z.int().min(0).optional().describe('Nodes that match the selector.'),
     readyNodes: z.int().min(0).optional().describe('Nodes that match and are Ready.'),
+    collectors: z.int().min(0).optional().describe('Nodes whose collector is connected to the hub.'),
+    devices: z
+      .int()
+      .min(0)
+      .optional()
+      .describe('Devices that the collectors have heard lately. One that two sensors hear counts twice.'),
     conditions: Conditions.optional().describe('Conditions; docs/api.md lists the types and reasons.'),
   })
   .describe('What was seen.')

@@ -3,6 +3,9 @@ import { z } from 'zod'
 import { Conditions, LabelSelector, ObservedGeneration } from './kubernetes.ts'
 import { Inputs, inputsRules } from './model-inputs.ts'
 import { Outputs, outputsRules } from './model-outputs.ts'
+import { PublishTo } from './publish-to.ts'
+import { Retraining, RetrainingStatus } from './retraining.ts'
+import { Rollout, RolloutStatus } from './rollout.ts'
 import { immutable, matching, rule, validations } from './rules.ts'
 
 /** The ConfigMap that a storageUri names, and the key in it; undefined where it names none. */
@@ -49,6 +52,9 @@ export const EdgeModelSpec = z
     inputs: Inputs.optional(),
     outputs: Outputs.optional(),
     serving: Serving.optional(),
+    rollout: Rollout.optional(),
+    retraining: Retraining.optional(),
+    publishTo: PublishTo.optional(),
   })
   .meta(validations(immutable('EdgeModel', 'source'), ...inputsRules, ...outputsRules))
   .describe('What is wanted.')
@@ -85,15 +91,19 @@ export const EdgeModelStatus = z
   .object({
     observedGeneration: ObservedGeneration,
     phase: z.string().max(32).optional().describe('One word for people, derived from the conditions.'),
-    latestVersion: z.string().max(16).optional().describe('Column VERSION, for example v4.'),
+    latestVersion: z
+      .string()
+      .max(16)
+      .optional()
+      .describe(
+        'Column VERSION, for example v4: the latest version or, with spec.rollout, the one that the fleet gets.',
+      ),
     updated: z
       .string()
       .max(32)
       .optional()
-      .describe(
-        'Column UPDATED: agents that have loaded the latest version and are heard, of the serving nodes.',
-      ),
-    metric: z.string().max(32).optional().describe('Column METRIC: metric of the latest version.'),
+      .describe('Column UPDATED: agents that have loaded this version and are heard, of the serving nodes.'),
+    metric: z.string().max(32).optional().describe('Column METRIC: metric of this version.'),
     parameterCount: z.int().min(0).optional().describe('Parameters that train.'),
     versions: z
       .array(Version)
@@ -104,7 +114,11 @@ export const EdgeModelStatus = z
       .array(AgentAttention)
       .max(50)
       .optional()
-      .describe('Serving nodes whose agent has not loaded the latest version, is not heard or does not run.'),
+      .describe(
+        'Serving nodes whose agent has not loaded the version that it should have, is held, is not heard or does not run.',
+      ),
+    rollout: RolloutStatus.optional(),
+    retraining: RetrainingStatus.optional(),
     conditions: Conditions.optional().describe('Conditions; docs/api.md lists the types and reasons.'),
   })
   .describe('What was seen.')

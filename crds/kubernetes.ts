@@ -175,6 +175,9 @@ export const ResourceRequirements = z
   .meta(validations(withinLimit('cpu'), withinLimit('memory')))
 export type ResourceRequirements = z.infer<typeof ResourceRequirements>
 
+/** Of a folder on nodes, without hidden and parent folders. */
+export const HOST_PATH = /^(\/[A-Za-z0-9_-][A-Za-z0-9._-]*)+$/
+
 /** Name of an object, as Kubernetes takes it. */
 export const ObjectName = matching(
   /^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$/,

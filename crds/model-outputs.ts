@@ -1,6 +1,26 @@
 // spec.outputs of an EdgeModel: what of the data the model learns to say.
 import { z } from 'zod'
-import { rule, validations } from './rules.ts'
+import { ObjectName } from './kubernetes.ts'
+import { rule, seconds, validations } from './rules.ts'
+
+const Later = z
+  .object({
+    dataset: ObjectName.describe(
+      'Data set of the same DeviceProfile whose rows have the label column, such as findings of inspections. Both have a sensor.',
+    ),
+    withinSeconds: seconds(1, 31_536_000).describe(
+      'The first row about the same device counts that comes within this time after the sample ends.',
+    ),
+    otherwise: z
+      .string()
+      .min(1)
+      .max(256)
+      .optional()
+      .describe(
+        'The label when that time has passed and no row came, as it would stand in the column, such as "0". Absent: such samples are left out.',
+      ),
+  })
+  .describe('The label comes later, from another data set. Samples that have none yet are not trained on.')
 
 const Output = z
   .object({
@@ -38,9 +58,15 @@ const Output = z
       .describe(
         'Makes classes of numbers, by how many of these limits they are below: with [0.67, 0.4] from 0.67 on class 0, from 0.4 on class 1, else class 2.',
       ),
+    later: Later.optional(),
   })
   .meta(
     validations(
+      rule(
+        '!has(self.later) || (has(self.column) && !has(self.ahead))',
+        'later needs column, the name in the other data set, and goes without ahead',
+        { fieldPath: '.later' },
+      ),
       rule(
         '!has(self.below) || !has(self.classes) || self.classes.size() == self.below.size() + 1',
         'must be one more than the limits in below',

@@ -1,6 +1,8 @@
 // Every reason that a condition can have: in which conditions it stands, and what it means. The tables of reasons in docs/api.md
 // are made of it, and a condition of the operator cannot have another reason.
 
+import { PROFILE_REASONS } from './profile-reasons.ts'
+
 export interface Row {
   /** `Ready` has the reasons of all others. */
   readonly conditions: readonly string[]
@@ -25,7 +27,7 @@ export const REASONS = {
     },
     DatasetNotFound: {
       conditions: ['ParticipantsAvailable'],
-      meaning: 'No DeviceProfile of the campaign has this data set.',
+      meaning: 'No DeviceProfile of the campaign has this data set, or the one that its labels come from.',
     },
     LinkUnknown: {
       conditions: ['ParticipantsAvailable'],
@@ -114,6 +116,11 @@ export const REASONS = {
       conditions: ['Progressing'],
       meaning: 'That time is over. The object goes; the named pods may still run.',
     },
+    HubOutdated: {
+      conditions: ['Progressing'],
+      meaning:
+        'The EdgeModel has `rollout`, and the hub is of an older release that does not know it: it would send a new version to all nodes at once. Upgrade the hub; the campaign then publishes its version.',
+    },
     Suspended: { conditions: ['Progressing'], meaning: '`spec.suspend` is true. Accepted updates are kept.' },
     Failed: {
       conditions: ['Progressing'],
@@ -145,10 +152,92 @@ export const REASONS = {
       meaning: 'The hub cannot fetch the file. It tries again.',
     },
     HubUnreachable: {
-      conditions: ['Admitted', 'RolledOut'],
+      conditions: ['Admitted', 'RolledOut', 'Published', 'Drifted'],
       meaning: 'The hub does not answer: see [operations.md](operations.md).',
     },
+    HubOutdated: {
+      conditions: ['RolledOut', 'Published'],
+      meaning:
+        'The hub is of an older release that does not know `spec.rollout` or `spec.publishTo`. Upgrade it; with `rollout`, there is no new version until then.',
+    },
     RollingOut: { conditions: ['RolledOut'], meaning: 'Agents are loading the version.' },
+    Soaking: {
+      conditions: ['RolledOut'],
+      meaning: 'The nodes of the step answer with the version, but not yet for `minReadySeconds`.',
+    },
+    Measuring: {
+      conditions: ['RolledOut'],
+      meaning: 'The gates have not decided yet. `GatesPassed` says what they wait for.',
+    },
+    WaitingForWindow: { conditions: ['RolledOut'], meaning: 'Nodes switch when the next window opens.' },
+    AwaitingConfirmation: {
+      conditions: ['RolledOut'],
+      meaning: 'Nodes wait until somebody [confirms](edge.md#the-owners-word) the version there.',
+    },
+    AwaitingPin: {
+      conditions: ['RolledOut'],
+      meaning:
+        'The last step has ended, and other nodes still have the version before. Set `rollout.version` to bring it to them.',
+    },
+    Paused: { conditions: ['RolledOut'], meaning: '`rollout.paused` is true. Nodes still go back.' },
+    ProgressDeadlineExceeded: {
+      conditions: ['RolledOut'],
+      meaning:
+        'The step has not ended within `progressDeadlineSeconds`. It goes on if answers come; else pin a version.',
+    },
+    RollingBack: {
+      conditions: ['RolledOut'],
+      meaning: 'The version failed. Nodes that have it go back to the one before.',
+    },
+    RolledBack: {
+      conditions: ['RolledOut'],
+      meaning:
+        'The fleet has given the version back, and the message says why. The next one is tried anew; `rollout.version` brings this one to all nodes.',
+    },
+    DiskFull: {
+      conditions: ['RolledOut'],
+      meaning:
+        "The hub's volume has no room to write down how far the rollout is. Free some: it goes on by itself.",
+    },
+    InternalError: {
+      conditions: ['RolledOut'],
+      meaning: "The hub cannot go on with the rollout, and tries again. The hub's log says why.",
+    },
+    VersionNotFound: {
+      conditions: ['RolledOut'],
+      meaning: 'The hub has no version of the number in `rollout.version`. See `status.versions`.',
+    },
+    GateFailed: {
+      conditions: ['GatesPassed'],
+      meaning: 'The version answers worse than a gate allows: see `status.rollout.gates`.',
+    },
+    NotEnoughData: {
+      conditions: ['GatesPassed', 'Drifted'],
+      meaning: 'Too few answers were counted to decide. More requests do.',
+    },
+    NoMeasurements: {
+      conditions: ['GatesPassed'],
+      meaning:
+        'Nothing was counted for a gate: nobody asks the model, no labels come, or agents are of an older release.',
+    },
+    Drifted: {
+      conditions: ['Drifted'],
+      meaning:
+        'The model answers otherwise than on the first day of its version, on as many nodes as `retraining.drift` says. A campaign starts by itself.',
+    },
+    CampaignNotFound: {
+      conditions: ['RetrainingReady'],
+      meaning:
+        'No FederatedRound has the name in `retraining.federatedRoundRef`, so nothing can be copied. Create it.',
+    },
+    CampaignOfOtherModel: {
+      conditions: ['RetrainingReady'],
+      meaning: 'That FederatedRound trains another EdgeModel. Name one that trains this model.',
+    },
+    ScheduleUnusable: {
+      conditions: ['RetrainingReady'],
+      meaning: 'The schedule never comes, such as on 30 February, or its time zone does not exist.',
+    },
     NodesNotReady: { conditions: ['RolledOut'], meaning: 'Only nodes that are not Ready are behind.' },
     AgentsNotConnected: {
       conditions: ['RolledOut'],
@@ -158,14 +247,39 @@ export const REASONS = {
       conditions: ['RolledOut'],
       meaning: 'Some agents cannot load the version: see `status.agents`.',
     },
+    AwaitingRollout: {
+      conditions: ['Published'],
+      meaning: 'A version is copied once `RolledOut` is True for it.',
+    },
+    Publishing: { conditions: ['Published'], meaning: 'The hub copies the version.' },
+    CredentialsMissing: {
+      conditions: ['Published'],
+      meaning:
+        'The installation does not name the server: see [publishing](rollouts.md#copies-in-a-registry-or-bucket). The message says which Secret needs what.',
+    },
+    PublishDenied: {
+      conditions: ['Published'],
+      meaning: 'The server knows the hub, and does not let it write there. Change the rights of its user.',
+    },
+    VersionTaken: {
+      conditions: ['Published'],
+      meaning:
+        'Something else has the name of the version, such as a version of an earlier EdgeModel of this name. The hub replaces nothing: delete it, or change the `storageUri`.',
+    },
+    PublishFailed: {
+      conditions: ['Published'],
+      meaning: 'The server cannot be reached, or answers with an error. The hub tries again.',
+    },
     Admitted: { conditions: ['Admitted'] },
     AllAgentsUpdated: { conditions: ['RolledOut'] },
+    Pinned: { conditions: ['RolledOut'] },
+    GatesPassed: { conditions: ['GatesPassed'] },
+    RetrainingReady: { conditions: ['RetrainingReady'] },
+    NotDrifted: { conditions: ['Drifted'] },
     NotServed: { conditions: ['RolledOut'] },
+    Published: { conditions: ['Published'] },
   },
-  DeviceProfile: {
-    NodesMatched: { conditions: ['Ready'] },
-    NoNodesMatched: { conditions: ['Ready'], meaning: 'No node has the labels of `nodeSelector`.' },
-  },
+  DeviceProfile: PROFILE_REASONS,
 } as const satisfies Readonly<Record<string, Readonly<Record<string, Row>>>>
 
 type Reasons = typeof REASONS

@@ -108,8 +108,13 @@ function typeOf(field: Field): string {
   if (field.enum) return field.enum.map((value) => escaped(`\`${value}\``)).join(', ')
   if (items) return items.properties ? 'list' : `list of ${typeOf(items)}`
   if (additionalProperties) return 'map'
-  if (type === undefined) return pattern === undefined ? 'number or string' : 'quantity'
+  if (type === undefined) return numberOr(pattern)
   return type + limitsOf(field)
+}
+
+function numberOr(pattern: string | undefined): string {
+  if (pattern === undefined) return 'number or string'
+  return pattern.endsWith('%$') ? 'number or percentage' : 'quantity'
 }
 
 function limitsOf({ minimum, maximum, exclusiveMinimum, exclusiveMaximum }: Field): string {

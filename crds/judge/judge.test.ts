@@ -8,7 +8,15 @@ import { DeviceProfileSpec } from '../device-profile.ts'
 import { EdgeModelSpec } from '../edge-model.ts'
 import { FederatedRoundSpec } from '../federated-round.ts'
 import { RIGHT_CHANGES, WRONG_CHANGES, type Change } from '../testing/changes.ts'
-import { minimalModel, minimalProfile, minimalRound, type Manifest } from '../testing/manifests.ts'
+import {
+  listeningProfile,
+  minimalModel,
+  minimalProfile,
+  minimalRound,
+  retrained,
+  staged,
+  type Manifest,
+} from '../testing/manifests.ts'
 import { walk } from '../testing/walk.ts'
 import { WRONG_MANIFESTS } from '../testing/wrong-manifests.ts'
 import { isOurs, judge, type Judgement } from './judge.ts'
@@ -17,7 +25,7 @@ import { ruleFaults } from './rules.ts'
 import { isFields, type Fields, type Schema } from './schema.ts'
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url))
-const examples = globSync('examples/*/manifests/*.yaml', { cwd: ROOT })
+const examples = globSync('examples/*/{manifests,sensors}/*.yaml', { cwd: ROOT })
 
 const judged = (manifest: Manifest, before?: Fields): Judgement => judge({ ...manifest }, before)
 
@@ -80,12 +88,18 @@ describe('takes', () => {
   it.each([
     { manifest: minimalRound(), spec: FederatedRoundSpec },
     { manifest: minimalModel(), spec: EdgeModelSpec },
+    { manifest: staged(), spec: EdgeModelSpec },
+    { manifest: retrained(), spec: EdgeModelSpec },
     { manifest: minimalProfile(), spec: DeviceProfileSpec },
-  ])('a minimal $manifest.kind, and fills it in as our own reader does', ({ manifest, spec }) => {
-    const { object, refusals } = judged(manifest)
-    expect(refusals).toEqual([])
-    expect(object['spec']).toEqual(spec.parse(manifest.spec))
-  })
+    { manifest: listeningProfile(), spec: DeviceProfileSpec },
+  ])(
+    'the $manifest.kind $manifest.metadata.name, and fills it in as our own reader does',
+    ({ manifest, spec }) => {
+      const { object, refusals } = judged(manifest)
+      expect(refusals).toEqual([])
+      expect(object['spec']).toEqual(spec.parse(manifest.spec))
+    },
+  )
 
   it.each(['digits-', 'a'.repeat(99)])('a name that the server makes of %s', (generateName) => {
     expect(judge({ ...minimalRound(), metadata: { generateName } }).refusals).toEqual([])

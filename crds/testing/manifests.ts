@@ -28,8 +28,86 @@ export const minimalRound = (spec: Record<string, unknown> = {}, name = 'digits'
 export const minimalModel = (spec: Record<string, unknown> = {}, name = 'digits'): Manifest =>
   manifest('EdgeModel', name, { source: { storageUri: 'configmap://digits-model/model.onnx' }, ...spec })
 
+/** An EdgeModel with every field of `spec.rollout`, whose versions are copied to other servers. */
+export const staged = (name = 'staged'): Manifest =>
+  minimalModel(
+    {
+      publishTo: ['oci://registry.example:5000/models/our_own', 's3://models/prod'].map((storageUri) => ({
+        storageUri,
+      })),
+      rollout: {
+        version: 4,
+        steps: [
+          { nodes: 1, nodeSelector: { matchLabels: { canary: 'yes' } }, shadowPercent: 10 },
+          { nodes: '10%', minReadySeconds: 0 },
+        ],
+        gates: [
+          { metric: 'errorRate', atMost: 0.01 },
+          { metric: 'latencyP95Seconds', atMost: 0.05 },
+          { metric: 'agreement', atLeast: 0.95 },
+          { metric: 'accuracy', worseByAtMost: 0.02 },
+        ],
+        maxFailedNodes: '5%',
+        concurrency: 20,
+        windows: ['0 2 * * *', '*/10 8-18/2,22 1 JAN-MAR MON-FRI'].map((schedule) => ({
+          schedule,
+          durationSeconds: 10800,
+          timeZone: 'Europe/Vienna',
+        })),
+        requireConfirmation: true,
+      },
+    },
+    name,
+  )
+
+/** An EdgeModel that trains again by itself. */
+export const retrained = (name = 'retrained'): Manifest =>
+  minimalModel(
+    {
+      retraining: {
+        federatedRoundRef: { name: 'digits' },
+        schedule: '30 3 * * SUN',
+        timeZone: 'Europe/Vienna',
+        drift: { nodesPercent: 20 },
+      },
+    },
+    name,
+  )
+
 export const minimalProfile = (spec: Record<string, unknown> = {}, name = 'gateway'): Manifest =>
   manifest('DeviceProfile', name, { nodeSelector: { matchLabels: { site: 'north' } }, ...spec })
+
+const broker = { address: 'mqtts://10.0.0.5:8883', secretRef: { name: 'broker' } }
+
+/** A DeviceProfile that hears a sensor and tells an actuator. */
+export const listeningProfile = (spec: Record<string, unknown> = {}, name = 'listening'): Manifest =>
+  minimalProfile(
+    {
+      sensors: [
+        {
+          name: 'segments',
+          mqtt: { ...broker, topic: 'traffic/{device}/minute' },
+          stepSeconds: 60,
+          properties: [{ name: 'speed', maximum: 1 }, { name: 'service' }],
+        },
+      ],
+      datasets: [{ name: 'traffic', sensor: 'segments' }],
+      actuators: [
+        {
+          name: 'signals',
+          mqtt: { ...broker, topic: 'signals/{device}/plan' },
+          model: 'traffic',
+          dataset: 'traffic',
+          switchOn: { atLeast: 2, payload: 'relief' },
+          switchOff: { below: 2, payload: 'normal' },
+          holdSeconds: 60,
+          failSafe: { afterSeconds: 180, payload: 'normal' },
+        },
+      ],
+      ...spec,
+    },
+    name,
+  )
 
 /** Wrong in one way, and what the API server and our own judge must say. */
 export interface WrongManifest {

@@ -1,6 +1,10 @@
 // Manifests with one mistake each, and what the API server and our own judge must say: the field, the value where it
 // can be shown, and what would be right.
 import { minimalModel, minimalProfile, minimalRound, type Manifest, type WrongManifest } from './manifests.ts'
+import { places } from './wrong-places.ts'
+import { retrainings } from './wrong-retrainings.ts'
+import { rollouts } from './wrong-rollouts.ts'
+import { listening } from './wrong-sensors.ts'
 import { lateUpdates, zones } from './wrong-tiers.ts'
 
 const regression = { loss: { type: 'MeanSquaredError' } }
@@ -532,4 +536,8 @@ export const WRONG_MANIFESTS: WrongManifest[] = [
   ...zones,
   ...pods,
   ...modelsAndProfiles,
+  ...rollouts,
+  ...listening,
+  ...retrainings,
+  ...places,
 ]

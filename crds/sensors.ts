@@ -1,0 +1,113 @@
+// spec.sensors of a DeviceProfile: whose messages the nodes collect, and what a row is made of.
+import { z } from 'zod'
+import { MqttSource, OpcUaSource, oneConnection } from './connections.ts'
+import { matching, rule, seconds, validations } from './rules.ts'
+
+/** Of sensors and actuators: files, volumes and metrics are named after them. */
+export const ShortName = matching(
+  /^[a-z0-9]([-a-z0-9]*[a-z0-9])?$/,
+  63,
+  'a name of at most 63 lower-case letters, digits and -',
+)
+
+/** Without \p{Cc}: `tributary run` judges manifests with expressions that do not know it. */
+// eslint-disable-next-line no-control-regex -- they are what it refuses
+const WITHOUT_QUOTES = /^[^"\x00-\x1f\x7f]+$/
+
+const FieldPath = z.string().min(1).max(256)
+const Value = z.number().min(-1e15).max(1e15)
+
+const Property = z
+  .object({
+    name: matching(WITHOUT_QUOTES, 63, 'a name without quotes and control characters').describe(
+      'Name of the column that an EdgeModel uses.',
+    ),
+    field: FieldPath.optional().describe(
+      'Field of the message, inner ones by path such as payload.speed, or values.0 in a list. OPC UA: id of the node there. Default: the name.',
+    ),
+    scale: Value.default(1).describe('What the value is multiplied by.'),
+    offset: Value.default(0).describe('What is added then.'),
+    minimum: Value.optional().describe('Smaller values become this one.'),
+    maximum: Value.optional().describe('Larger values become this one.'),
+    default: Value.optional().describe(
+      'Stands for a value that no message of the row has. Absent: the value is missing in the row.',
+    ),
+    median: z
+      .int()
+      .min(3)
+      .max(15)
+      .optional()
+      .describe(
+        'The median of so many last values stands for each, which removes single wrong ones. An odd number.',
+      ),
+    aggregate: z
+      .enum(['Mean', 'Minimum', 'Maximum', 'Sum', 'Last'])
+      .default('Mean')
+      .describe('What becomes of several values in one step of stepSeconds.'),
+  })
+  .meta(
+    validations(
+      rule('!has(self.median) || self.median % 2 == 1', 'must be an odd number', { fieldPath: '.median' }),
+      rule(
+        '!has(self.minimum) || !has(self.maximum) || self.minimum <= self.maximum',
+        'must not be above maximum',
+        { fieldPath: '.minimum' },
+      ),
+      rule(
+        "!(self.name.lowerAscii() in ['time', 'device', 'rowid'])",
+        'is a column of its own already: choose another name, and give that of the message in field',
+        { fieldPath: '.name', value: 'self.name' },
+      ),
+    ),
+  )
+
+const Sensor = z
+  .object({
+    name: ShortName.describe('Name that data sets use.'),
+    mqtt: MqttSource.optional(),
+    opcua: OpcUaSource.optional(),
+    device: FieldPath.optional().describe(
+      'Field of the message that names the device; OPC UA: its name itself. Absent: {device} of the topic, or else the node is the device.',
+    ),
+    timestamp: FieldPath.optional().describe(
+      'Field of the message that holds its time: RFC 3339, or Unix time in seconds, milliseconds, microseconds or nanoseconds. Absent: when it arrives.',
+    ),
+    stepSeconds: seconds(1, 86_400)
+      .optional()
+      .describe('A device gives one row in each such time, at fixed times. Absent: one for each message.'),
+    properties: z
+      .array(Property)
+      .min(1)
+      .max(256)
+      .meta({ 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['name'] })
+      .describe('What a row has: numbers, or texts that hold numbers; true is 1.'),
+    retentionSeconds: seconds(60, 315_360_000)
+      .default(2_592_000)
+      .describe('Older rows are deleted. Default: 30 days.'),
+    maximumSize: matching(/^[1-9][0-9]{0,5}(Mi|Gi|Ti)$/, 8, 'a size such as 500Mi or 1Gi')
+      .default('1Gi')
+      .describe('What the rows may take of the disk of a node. The oldest are deleted first.'),
+  })
+  .meta(
+    validations(
+      oneConnection,
+      rule(
+        "!has(self.device) || !has(self.mqtt) || !self.mqtt.topic.contains('{device}')",
+        'the topic has {device} already: leave one of them out',
+        { fieldPath: '.device' },
+      ),
+      rule(
+        '!has(self.opcua) || !has(self.timestamp)',
+        'values of a server have the time at which they arrive: leave it out',
+        { fieldPath: '.timestamp' },
+      ),
+    ),
+  )
+
+export const Sensors = z
+  .array(Sensor)
+  .max(16)
+  .optional()
+  .meta({ 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['name'] })
+  .describe('Devices that the nodes listen to. Each node keeps the rows, and data sets are made of them.')
+export type Sensor = z.output<typeof Sensor>

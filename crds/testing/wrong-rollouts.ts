@@ -1,0 +1,79 @@
+// Wrong manifests of models whose versions reach the nodes in steps.
+import { minimalModel, type Manifest, type WrongManifest } from './manifests.ts'
+
+const rollout = (fields: Record<string, unknown>): Manifest => minimalModel({ rollout: fields })
+
+const night = { schedule: '0 2 * * *', durationSeconds: 3600 }
+
+export const rollouts: WrongManifest[] = [
+  {
+    name: 'a step of no nodes',
+    manifest: rollout({ steps: [{ nodes: 0 }] }),
+    says: ['spec.rollout.steps[0].nodes', 'Invalid value: 0', 'greater than or equal to 1'],
+  },
+  {
+    name: 'a step of more than all nodes',
+    manifest: rollout({ steps: [{ nodes: '101%' }] }),
+    says: ['spec.rollout.steps[0].nodes', '"101%"', 'should match'],
+  },
+  {
+    name: 'a step that does not say how many nodes it takes',
+    manifest: rollout({ steps: [{ minReadySeconds: 5 }] }),
+    says: ['spec.rollout.steps[0].nodes', 'Required value'],
+  },
+  {
+    name: 'a version before the first',
+    manifest: rollout({ version: 0 }),
+    says: ['spec.rollout.version', 'Invalid value: 0', 'greater than or equal to 1'],
+  },
+  {
+    name: 'a metric that does not exist',
+    manifest: rollout({ gates: [{ metric: 'errors', atMost: 0.1 }] }),
+    says: ['spec.rollout.gates[0].metric', '"errors"', 'supported values: "errorRate", "latencyP95Seconds"'],
+  },
+  {
+    name: 'a gate without a limit',
+    manifest: rollout({ gates: [{ metric: 'errorRate' }] }),
+    says: ['spec.rollout.gates[0].metric', '"errorRate"', 'needs atMost or worseByAtMost'],
+  },
+  {
+    name: 'a gate with two limits',
+    manifest: rollout({ gates: [{ metric: 'accuracy', atLeast: 0.9, worseByAtMost: 0.02 }] }),
+    says: ['spec.rollout.gates[0].metric', '"accuracy"', 'needs atLeast or worseByAtMost, and no other'],
+  },
+  {
+    name: 'a latency of at least',
+    manifest: rollout({ gates: [{ metric: 'latencyP95Seconds', atLeast: 0.5 }] }),
+    says: ['spec.rollout.gates[0].metric', '"latencyP95Seconds"', 'needs atMost, and no other limit'],
+  },
+  {
+    name: 'an agreement that may be worse',
+    manifest: rollout({ gates: [{ metric: 'agreement', worseByAtMost: 0.5 }] }),
+    says: ['spec.rollout.gates[0].metric', '"agreement"', 'needs atLeast, and no other limit'],
+  },
+  {
+    name: 'a share of errors in per cent',
+    manifest: rollout({ gates: [{ metric: 'errorRate', atMost: 5 }] }),
+    says: ['spec.rollout.gates[0].atMost', 'a share below 1, such as 0.01 for 1 %'],
+  },
+  {
+    name: 'two gates of one metric',
+    manifest: rollout({ gates: [0.1, 0.2].map((atMost) => ({ metric: 'errorRate', atMost })) }),
+    says: ['spec.rollout.gates[1]', 'Duplicate value: {"metric":"errorRate"}'],
+  },
+  ...['0 2 * *', '0 25 * * *', '@daily', '0 2 * * MO'].map((schedule) => ({
+    name: `a window with the schedule ${schedule}`,
+    manifest: rollout({ windows: [{ ...night, schedule }] }),
+    says: ['spec.rollout.windows[0].schedule', `"${schedule}"`, 'must be a schedule of five fields: minute,'],
+  })),
+  {
+    name: 'a window of less than a minute',
+    manifest: rollout({ windows: [{ ...night, durationSeconds: 59 }] }),
+    says: ['spec.rollout.windows[0].durationSeconds', '59', 'greater than or equal to 60'],
+  },
+  {
+    name: 'a window in a time zone that is an offset',
+    manifest: rollout({ windows: [{ ...night, timeZone: '+01:00' }] }),
+    says: ['spec.rollout.windows[0].timeZone', '"+01:00"', 'such as Europe/Berlin'],
+  },
+]
