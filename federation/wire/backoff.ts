@@ -2,6 +2,8 @@
 // in step, and bounded. Randomness is given by the caller.
 import { setTimeout as delay } from 'node:timers/promises'
 
+import { pushbackMs } from './pushback.ts'
+
 export interface BackoffOptions {
   readonly initialMs: number
   readonly maximumMs: number
@@ -40,7 +42,10 @@ export class Backoff {
     this.#options = options
   }
 
-  next(): number {
+  /** @param error that may say how long to wait */
+  next(error?: Error): number {
+    const askedMs = error && pushbackMs(error, this.#random())
+    if (askedMs !== undefined) return askedMs
     const { initialMs, maximumMs, early } = this.#options
     const isEarly = early !== undefined && this.#waitedMs < early.forMs
     const steps = { initialMs, maximumMs: isEarly ? early.maximumMs : maximumMs }

@@ -1,7 +1,7 @@
 // Fetches a content-addressed blob from the hub into a folder. The file appears under its final name only when it is
 // whole, has the announced digest and is on disk; until then a `.partial` file beside it holds what has arrived, also
 // across restarts. Never more bytes than announced are written, and none is read again but those that an earlier process
-// left. One caller at a time for a folder.
+// left. One caller at a time for a blob in a folder.
 import { constants } from 'node:fs'
 import type { IncomingMessage } from 'node:http'
 import { type FileHandle, mkdir, open, rename, rm, stat } from 'node:fs/promises'
@@ -14,6 +14,7 @@ import { catchUp, receiveBody } from './body.ts'
 import { RunningDigest, digestHex, digestOfFile } from './digest.ts'
 import { type Pace, type Sender, byteCountHeader, readProblem } from './http.ts'
 import { MAXIMUM_BLOB_BYTES, blobPath } from './names.ts'
+import { errorOfAnswer } from './pushback.ts'
 import type { VerifiedFiles } from './verified-files.ts'
 
 export interface BlobReference {
@@ -61,7 +62,7 @@ export async function downloadBlob(
   options: DownloadOptions,
 ): Promise<string> {
   const path = blobFile(folder, blob)
-  const partial = new Partial(`${path}.partial`)
+  const partial = new Partial(partialFile(path))
   await mkdir(folder, { recursive: true })
   if (await isWhole(path, blob, options.verified)) return path
   const patience = new Patience(options)
@@ -127,7 +128,7 @@ class Patience {
     if (this.#corrupt >= MAXIMUM_CORRUPT) throw new DownloadRefused('BlobCorrupt', passing.message)
     if (this.#fruitless >= (this.#options.maximumFruitlessAttempts ?? DEFAULT_FRUITLESS_ATTEMPTS))
       throw passing
-    const waitMs = this.#backoff.next()
+    const waitMs = this.#backoff.next(passing)
     this.#options.onRetry?.(passing, waitMs)
     await sleep(waitMs, this.#options.signal)
   }
@@ -151,6 +152,11 @@ export function blobFile(folder: string, blob: BlobReference): string {
     )
   }
   return join(folder, digestHex(blob.digest))
+}
+
+/** What has arrived of the file so far. */
+export function partialFile(path: string): string {
+  return `${path}.partial`
 }
 
 /** Whether the file has just the announced bytes; read only where nobody has seen them before. */
@@ -242,7 +248,7 @@ async function failure(response: IncomingMessage, blob: BlobReference): Promise<
   const { title, detail } = await readProblem(response)
   const message = `blob ${blob.digest}: the hub answered ${status} ${title}: ${detail}`
   const passing = status >= 500 || PASSING_STATUSES.has(status)
-  return passing ? new Error(message) : new DownloadRefused(title, message)
+  return passing ? errorOfAnswer(message, response) : new DownloadRefused(title, message)
 }
 
 function tooLong(blob: BlobReference, bytes?: number): DownloadRefused {

@@ -107,8 +107,8 @@ export class HubHttp {
   }
 }
 
-/** The first of: a response, or the failure of either direction. A hub may answer before it has read everything. */
-async function exchange(
+/** The first of: a response, or the failure of either direction. A server may answer before it has read everything. */
+export async function exchange(
   outgoing: ClientRequest,
   body: (() => Promise<void>) | undefined,
 ): Promise<IncomingMessage> {
@@ -126,7 +126,7 @@ async function exchange(
   return response
 }
 
-function watchPace(outgoing: ClientRequest, pace: Pace): void {
+export function watchPace(outgoing: ClientRequest, pace: Pace): void {
   const moved = () => (outgoing.socket ? outgoing.socket.bytesRead + outgoing.socket.bytesWritten : 0)
   /** What had moved at each look of the window, oldest first. */
   let looks = [0]
@@ -165,7 +165,8 @@ export async function readProblem(response: IncomingMessage): Promise<Problem> {
 
 const ProblemBody = z.object({ title: z.string().max(256), detail: z.string().max(8192).default('') })
 
-async function readBounded(stream: Readable, maximum: number): Promise<Buffer> {
+/** Rejects as soon as there is more. */
+export async function readBounded(stream: Readable, maximum: number): Promise<Buffer> {
   const chunks: Buffer[] = []
   let size = 0
   for await (const chunk of stream) {

@@ -29,6 +29,9 @@ export const PATIENT_IDLE_REASONS: ReadonlySet<string> = new Set([
 /** gRPC trailer that carries an error's CamelCase reason. */
 export const REASON_TRAILER = 'tributary-reason'
 
+/** Trailer of a gRPC call that was turned away: milliseconds after which to call again (gRPC's own name, proposal A6). */
+export const PUSHBACK_TRAILER = 'grpc-retry-pushback-ms'
+
 /** Reason of an edge controller that a later one of its tier has replaced, and of whoever still speaks for it. Final. */
 export const EPOCH_FENCED = 'EpochFenced'
 

@@ -42,7 +42,7 @@ export async function keepStreamOpen<Request, Response>(
     const error = await oneStream(options)
     clearTimeout(good)
     options.signal.throwIfAborted()
-    const waitMs = backoff.next()
+    const waitMs = backoff.next(error)
     options.onRetry(error, waitMs)
     await sleep(waitMs, options.signal)
   }

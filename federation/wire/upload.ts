@@ -9,6 +9,7 @@ import { Backoff, type BackoffOptions, sleep } from './backoff.ts'
 import { type Pace, type Sender, byteCountHeader, readProblem } from './http.ts'
 import { MAXIMUM_BLOB_BYTES, MAXIMUM_CHUNK_BYTES, UPLOAD_HEADERS, updatePath } from './names.ts'
 import type { Pacer } from './pacer.ts'
+import { errorOfAnswer } from './pushback.ts'
 import { type ByteRange, sendFile } from './send-file.ts'
 
 interface UpdateFile {
@@ -100,7 +101,7 @@ async function untilAnswered<Answer>(
     } catch (error) {
       options.signal.throwIfAborted()
       if (!(error instanceof Error)) throw error
-      const waitMs = backoff.next()
+      const waitMs = backoff.next(error)
       options.onRetry?.(error, waitMs)
       await sleep(waitMs, options.signal)
     }
@@ -140,7 +141,10 @@ async function ask(update: UpdateName & { size?: number }, options: UploadOption
   }
   // An answer to HEAD has no body that could say why; the same question as PATCH has.
   if (isFinal(response.statusCode ?? 0)) return { offset: 0 }
-  throw new Error(`asking how much of the update has arrived: the hub answered ${response.statusCode ?? 0}`)
+  throw errorOfAnswer(
+    `asking how much of the update has arrived: the hub answered ${response.statusCode ?? 0}`,
+    response,
+  )
 }
 
 async function sendFrom(offset: number, update: AnyUpdate, options: UploadOptions): Promise<Step> {
@@ -202,7 +206,10 @@ async function verdict(response: IncomingMessage, update: AnyUpdate, sentFrom: n
   if (status === 409 && title === 'OffsetMismatch') return nextOffset(response.headers, update, sentFrom)
   if (status === 410) return { outcome: { kind: 'late', detail } }
   if (isFinal(status)) return { outcome: { kind: 'refused', reason: title, detail } }
-  throw new Error(`sending the update from byte ${sentFrom}: the hub answered ${status} ${title}: ${detail}`)
+  throw errorOfAnswer(
+    `sending the update from byte ${sentFrom}: the hub answered ${status} ${title}: ${detail}`,
+    response,
+  )
 }
 
 /** A hub that does not get further could be asked in a loop without a pause: that is a failed attempt. */

@@ -14,7 +14,9 @@ import {
   type ClientOptions,
   type ClientReadableStream,
   type ClientUnaryCall,
+  type ClientWritableStream,
   type handleBidiStreamingCall,
+  type handleClientStreamingCall,
   type handleServerStreamingCall,
   type handleUnaryCall,
   makeGenericClientConstructor,
@@ -321,6 +323,8 @@ export interface TrainAssignment {
   deltas: ParameterDelta[];
   /** JSON: federation/tensors TransferConfiguration, for the update's codec */
   transfer: string;
+  /** Digest: a node that has these parameters keeps them, as those of the last round will be a small difference from them. */
+  keptParameters?: string | undefined;
 }
 
 export interface EvaluateAssignment {
@@ -333,6 +337,8 @@ export interface EvaluateAssignment {
   training: LocalTraining | undefined;
   deadlineUnixMs: number;
   deltas: ParameterDelta[];
+  /** see TrainAssignment */
+  keptParameters?: string | undefined;
 }
 
 export interface CompiledGraphs {
@@ -574,6 +580,30 @@ export interface ServedModel {
   failureReason: string;
   failureMessage: string;
   failedVersion: number;
+  /** absent: an agent of an older release */
+  details?: ServedDetails | undefined;
+}
+
+export interface ServedDetails {
+  /** since it loaded each version; they replace what it said before. At most 8 */
+  counts: AnswerCount[];
+  /** since when the node's owner keeps the version that is loaded; 0: nobody does */
+  heldSinceUnixMs: number;
+  /** fetched and tried; it waits for its window or its owner's word. 0: none */
+  preparedVersion: number;
+  /** when the loaded version was signed: a lower one is taken only if signed later */
+  floorUnixMs: number;
+  /** how much its answers of the last day differ from those of its first one: an index from 0 */
+  drift?: number | undefined;
+}
+
+/** How an agent answered with one version: `bad` of `total` answers, by metric (errorRate, latencyP95Seconds, agreement, accuracy). */
+export interface AnswerCount {
+  version: number;
+  metric: string;
+  /** failed, slower than the limit, unlike the version before, or wrong */
+  bad: number;
+  total: number;
 }
 
 export interface DesiredModels {
@@ -589,7 +619,86 @@ export interface DesiredModel {
     | Blob
     | undefined;
   /** an edge controller of the node's zone that has the bytes, too; absent: none */
-  mirror?: Parent | undefined;
+  mirror?:
+    | Parent
+    | undefined;
+  /** absent: switch at once, count nothing. Agents of older releases always do */
+  rules?:
+    | SwitchRules
+    | undefined;
+  /** ways to make the .onnx from one that the node has */
+  deltas: ModelDelta[];
+}
+
+/** How a version takes over from the one before. */
+export interface SwitchRules {
+  /** answers that take longer are bad for latencyP95Seconds; 0: not counted */
+  slowerThanSeconds: number;
+  /** of requests that the version before answers as well, unseen, for agreement; 0: none */
+  comparedPercent: number;
+  /** of requests that this version answers unseen before it takes over; 0: none */
+  shadowPercent: number;
+  /** absent: it may take over at any time */
+  window?:
+    | SwitchWindow
+    | undefined;
+  /** it takes over once the node's owner has confirmed it */
+  confirm: boolean;
+}
+
+/** Counted from the arrival of the message, as clocks of nodes may be wrong. */
+export interface SwitchWindow {
+  /** 0: it is open */
+  opensInSeconds: number;
+  lastsSeconds: number;
+}
+
+/** An offer, as ParameterDelta is: whoever lacks the base fetches the whole file. */
+export interface ModelDelta {
+  /** of the .onnx that it is applied to */
+  baseDigest: string;
+  /** federation/artefact model-delta.ts */
+  blob: Blob | undefined;
+}
+
+export interface CollectorReportTaken {
+}
+
+export interface CollectorReport {
+  /** UID of the DeviceProfile */
+  profile: string;
+  softwareVersion: string;
+  sensors: SensorReport[];
+  actuators: ActuatorReport[];
+}
+
+/** Counts are since the collector started; a later report replaces what an earlier one said. */
+export interface SensorReport {
+  name: string;
+  /** heard within the last hour, or the last three steps when these are longer */
+  devices: number;
+  /** stored */
+  rows: number;
+  /** messages that are no reading, as their problem says */
+  refused: number;
+  /** readings of a step that was over, or with a time that cannot be */
+  late: number;
+  /** readings that no room was left for */
+  dropped: number;
+  /** 0: none */
+  lastReadingUnixMs: number;
+  /** CamelCase, such as SourceUnreachable; empty when all is well */
+  problemReason: string;
+  problemMessage: string;
+}
+
+export interface ActuatorReport {
+  name: string;
+  sent: number;
+  /** devices that have been sent the fail-safe payload, and nothing since */
+  failSafe: number;
+  problemReason: string;
+  problemMessage: string;
 }
 
 export interface WatchRequest {
@@ -613,7 +722,12 @@ export interface Change {
   uid: string;
 }
 
-export const Change_Kind = { UNSPECIFIED: "KIND_UNSPECIFIED", MODEL: "MODEL", CAMPAIGN: "CAMPAIGN" } as const;
+export const Change_Kind = {
+  UNSPECIFIED: "KIND_UNSPECIFIED",
+  MODEL: "MODEL",
+  CAMPAIGN: "CAMPAIGN",
+  PROFILE: "PROFILE",
+} as const;
 
 export type Change_Kind = typeof Change_Kind[keyof typeof Change_Kind];
 
@@ -621,6 +735,7 @@ export namespace Change_Kind {
   export type UNSPECIFIED = typeof Change_Kind.UNSPECIFIED;
   export type MODEL = typeof Change_Kind.MODEL;
   export type CAMPAIGN = typeof Change_Kind.CAMPAIGN;
+  export type PROFILE = typeof Change_Kind.PROFILE;
 }
 
 export function change_KindFromJSON(object: any): Change_Kind {
@@ -634,6 +749,9 @@ export function change_KindFromJSON(object: any): Change_Kind {
     case 2:
     case "CAMPAIGN":
       return Change_Kind.CAMPAIGN;
+    case 3:
+    case "PROFILE":
+      return Change_Kind.PROFILE;
     default:
       throw new globalThis.Error("Unrecognized enum value " + object + " for enum Change_Kind");
   }
@@ -647,9 +765,79 @@ export function change_KindToNumber(object: Change_Kind): number {
       return 1;
     case Change_Kind.CAMPAIGN:
       return 2;
+    case Change_Kind.PROFILE:
+      return 3;
     default:
       throw new globalThis.Error("Unrecognized enum value " + object + " for enum Change_Kind");
   }
+}
+
+/** Part of a message that may be larger than gRPC takes at once. It is read when all pieces have come. */
+export interface Piece {
+  bytes: Buffer;
+  /** bytes of the message that follow in further pieces */
+  left: number;
+}
+
+export interface CollectionRequest {
+  /** UID of the DeviceProfile */
+  profile: string;
+  /** pods of others may not report on it */
+  namespace: string;
+}
+
+export interface CollectionState {
+  /** that are connected */
+  collectors: number;
+  /** heard, by all of them */
+  devices: number;
+  /** at most 50 */
+  problems: CollectorProblem[];
+  /** collectors with a problem */
+  troubled: number;
+}
+
+export interface CollectorProblem {
+  node: string;
+  /** name of the sensor or actuator */
+  source: string;
+  reason: string;
+  message: string;
+}
+
+export interface StateRequest {
+  kind: Change_Kind;
+  uid: string;
+  /** of the state that the operator has; empty: it has none */
+  version: string;
+}
+
+/**
+ * A model's or a campaign's state. Of its nodes (ModelState.agents, CampaignState.participants) it has those whose state is
+ * another than in the version that the operator named. Progress and times of a node that the operator does not use are 0.
+ */
+export interface StateChanges {
+  /** means something to this hub process alone; empty: the next answer will have all nodes */
+  version: string;
+  /** these are all nodes: forget the others */
+  whole: boolean;
+  /** nodes that the state does not have any more */
+  gone: string[];
+  /** digest of the Plan that was taken last; empty when this process has taken none */
+  plan: string;
+  /** one of the two */
+  model:
+    | ModelState
+    | undefined;
+  /** current.participants is empty when the attempt is the one of the version named */
+  campaign: CampaignState | undefined;
+}
+
+export interface Plan {
+  kind: { $case: "model"; value: ModelPlan } | { $case: "campaign"; value: CampaignPlan } | undefined;
+}
+
+export interface PlanTaken {
 }
 
 export interface ModelPlan {
@@ -664,6 +852,36 @@ export interface ModelPlan {
   servingNodes: string[];
   /** JSON: what the EdgeModel says of its data (operator/edge-model/data.ts); empty: nothing */
   data: string;
+  /** absent: a new version goes to all nodes at once */
+  rollout?:
+    | RolloutPlan
+    | undefined;
+  /** absent: versions are copied nowhere */
+  publishing?: PublishingPlan | undefined;
+}
+
+/** Where versions are copied to once they are rolled out (spec.publishTo). */
+export interface PublishingPlan {
+  /** oci://... or s3://... */
+  storageUris: string[];
+  /** the version whose condition RolledOut is True; 0: none now */
+  rolledOut: number;
+}
+
+export interface RolloutPlan {
+  /** JSON: spec.rollout (crds/rollout.ts) */
+  rollout: string;
+  /** of steps with a nodeSelector */
+  steps: StepNodes[];
+  /** serving nodes with the label tributary.dev/hold */
+  heldNodes: string[];
+}
+
+/** The serving nodes that a step of the rollout selects. */
+export interface StepNodes {
+  /** from 0 */
+  step: number;
+  nodes: string[];
 }
 
 export interface ModelState {
@@ -678,6 +896,14 @@ export interface ModelState {
   /** one a serving node that has ever reported */
   agents: AgentState[];
   parameterCount: number;
+  /** absent: a hub of an older release, or no rollout in the plan */
+  rollout?:
+    | RolloutState
+    | undefined;
+  /** one for each storage URI of the plan; a hub of an older release names none */
+  places: PlaceState[];
+  /** absent: a hub of an older release, or no version */
+  drift?: DriftState | undefined;
 }
 
 export const ModelState_Phase = {
@@ -744,6 +970,61 @@ export function modelState_PhaseToNumber(object: ModelState_Phase): number {
   }
 }
 
+export interface PlaceState {
+  storageUri: string;
+  /** copied there last; 0: none */
+  version: number;
+  /** of this version */
+  address: string;
+  /** the version on its way; 0: none */
+  next: number;
+  /** of the condition Published, when the last attempt failed */
+  reason: string;
+  message: string;
+}
+
+/** Of the newest version that the fleet did not give back: how many nodes answer unlike on its first day. */
+export interface DriftState {
+  version: number;
+  /** nodes that gave enough answers to tell */
+  judged: number;
+  /** those of them that answer otherwise */
+  drifted: number;
+}
+
+/** How far a version has come that reaches the nodes in steps. */
+export interface RolloutState {
+  /** the version of all nodes that are on no step */
+  stable: number;
+  /** the version on its way; 0: none */
+  candidate: number;
+  /** from 1; 0: none */
+  step: number;
+  steps: number;
+  /** nodes that should have the candidate */
+  chosen: number;
+  /** connected nodes that answer with the version that they should have */
+  updated: number;
+  /** of the condition RolledOut */
+  reason: string;
+  message: string;
+  gates: GateState[];
+  /** versions that the fleet gave back */
+  refused: number[];
+  stepSinceUnixMs: number;
+}
+
+export interface GateState {
+  metric: string;
+  /** Passed, Failed or Undecided */
+  verdict: string;
+  /** between these lies the share of bad answers */
+  low: number;
+  high: number;
+  /** answers that were counted */
+  total: number;
+}
+
 export interface ModelVersion {
   version: number;
   /** of the .onnx */
@@ -777,6 +1058,9 @@ export interface AgentState {
   connected: boolean;
   /** since when this hub has not heard the agent, at the earliest its own start; 0 while connected */
   silentSinceUnixMs: number;
+  /** see ServedDetails */
+  heldSinceUnixMs?: number | undefined;
+  preparedVersion?: number | undefined;
 }
 
 export interface CampaignPlan {
@@ -1096,6 +1380,11 @@ export interface ParticipantState {
   countsNext: boolean;
   /** its feature columns are not those of most nodes, or in another order */
   otherColumns: boolean;
+  /**
+   * Said by the hub alone: rounds opened since the last one that asked the node. 0: the current one did. As many as the hub
+   * remembers: none of these did.
+   */
+  idleRounds?: number | undefined;
 }
 
 export interface PublishRequest {
@@ -2660,6 +2949,7 @@ function createBaseTrainAssignment(): TrainAssignment {
     measureInitialLoss: false,
     deltas: [],
     transfer: "",
+    keptParameters: undefined,
   };
 }
 
@@ -2691,6 +2981,9 @@ export const TrainAssignment: MessageFns<TrainAssignment> = {
     }
     if (message.transfer !== "") {
       writer.uint32(66).string(message.transfer);
+    }
+    if (message.keptParameters !== undefined) {
+      writer.uint32(82).string(message.keptParameters);
     }
     return writer;
   },
@@ -2780,6 +3073,14 @@ export const TrainAssignment: MessageFns<TrainAssignment> = {
             message.transfer = reader.string();
             continue;
           }
+          case 10: {
+            if (tag !== 82) {
+              break;
+            }
+
+            message.keptParameters = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2814,12 +3115,21 @@ export const TrainAssignment: MessageFns<TrainAssignment> = {
     message.measureInitialLoss = object.measureInitialLoss ?? false;
     message.deltas = object.deltas?.map((e) => ParameterDelta.fromPartial(e)) || [];
     message.transfer = object.transfer ?? "";
+    message.keptParameters = object.keptParameters ?? undefined;
     return message;
   },
 };
 
 function createBaseEvaluateAssignment(): EvaluateAssignment {
-  return { round: 0, graphs: undefined, parameters: undefined, training: undefined, deadlineUnixMs: 0, deltas: [] };
+  return {
+    round: 0,
+    graphs: undefined,
+    parameters: undefined,
+    training: undefined,
+    deadlineUnixMs: 0,
+    deltas: [],
+    keptParameters: undefined,
+  };
 }
 
 export const EvaluateAssignment: MessageFns<EvaluateAssignment> = {
@@ -2841,6 +3151,9 @@ export const EvaluateAssignment: MessageFns<EvaluateAssignment> = {
     }
     for (const v of message.deltas) {
       ParameterDelta.encode(v!, writer.uint32(50).fork()).join();
+    }
+    if (message.keptParameters !== undefined) {
+      writer.uint32(58).string(message.keptParameters);
     }
     return writer;
   },
@@ -2906,6 +3219,14 @@ export const EvaluateAssignment: MessageFns<EvaluateAssignment> = {
             message.deltas.push(ParameterDelta.decode(reader, reader.uint32()));
             continue;
           }
+          case 7: {
+            if (tag !== 58) {
+              break;
+            }
+
+            message.keptParameters = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2935,6 +3256,7 @@ export const EvaluateAssignment: MessageFns<EvaluateAssignment> = {
       : undefined;
     message.deadlineUnixMs = object.deadlineUnixMs ?? 0;
     message.deltas = object.deltas?.map((e) => ParameterDelta.fromPartial(e)) || [];
+    message.keptParameters = object.keptParameters ?? undefined;
     return message;
   },
 };
@@ -5047,7 +5369,16 @@ export const AgentReport: MessageFns<AgentReport> = {
 };
 
 function createBaseServedModel(): ServedModel {
-  return { namespace: "", name: "", version: 0, digest: "", failureReason: "", failureMessage: "", failedVersion: 0 };
+  return {
+    namespace: "",
+    name: "",
+    version: 0,
+    digest: "",
+    failureReason: "",
+    failureMessage: "",
+    failedVersion: 0,
+    details: undefined,
+  };
 }
 
 export const ServedModel: MessageFns<ServedModel> = {
@@ -5072,6 +5403,9 @@ export const ServedModel: MessageFns<ServedModel> = {
     }
     if (message.failedVersion !== 0) {
       writer.uint32(56).uint32(message.failedVersion);
+    }
+    if (message.details !== undefined) {
+      ServedDetails.encode(message.details, writer.uint32(66).fork()).join();
     }
     return writer;
   },
@@ -5145,6 +5479,14 @@ export const ServedModel: MessageFns<ServedModel> = {
             message.failedVersion = reader.uint32();
             continue;
           }
+          case 8: {
+            if (tag !== 66) {
+              break;
+            }
+
+            message.details = ServedDetails.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -5169,6 +5511,203 @@ export const ServedModel: MessageFns<ServedModel> = {
     message.failureReason = object.failureReason ?? "";
     message.failureMessage = object.failureMessage ?? "";
     message.failedVersion = object.failedVersion ?? 0;
+    message.details = (object.details !== undefined && object.details !== null)
+      ? ServedDetails.fromPartial(object.details)
+      : undefined;
+    return message;
+  },
+};
+
+function createBaseServedDetails(): ServedDetails {
+  return { counts: [], heldSinceUnixMs: 0, preparedVersion: 0, floorUnixMs: 0, drift: undefined };
+}
+
+export const ServedDetails: MessageFns<ServedDetails> = {
+  encode(message: ServedDetails, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.counts) {
+      AnswerCount.encode(v!, writer.uint32(10).fork()).join();
+    }
+    if (message.heldSinceUnixMs !== 0) {
+      writer.uint32(16).int64(message.heldSinceUnixMs);
+    }
+    if (message.preparedVersion !== 0) {
+      writer.uint32(24).uint32(message.preparedVersion);
+    }
+    if (message.floorUnixMs !== 0) {
+      writer.uint32(32).int64(message.floorUnixMs);
+    }
+    if (message.drift !== undefined) {
+      writer.uint32(41).double(message.drift);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ServedDetails {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseServedDetails();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.counts.push(AnswerCount.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.heldSinceUnixMs = longToNumber(reader.int64());
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.preparedVersion = reader.uint32();
+            continue;
+          }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.floorUnixMs = longToNumber(reader.int64());
+            continue;
+          }
+          case 5: {
+            if (tag !== 41) {
+              break;
+            }
+
+            message.drift = reader.double();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<ServedDetails>): ServedDetails {
+    return ServedDetails.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<ServedDetails>): ServedDetails {
+    const message = createBaseServedDetails();
+    message.counts = object.counts?.map((e) => AnswerCount.fromPartial(e)) || [];
+    message.heldSinceUnixMs = object.heldSinceUnixMs ?? 0;
+    message.preparedVersion = object.preparedVersion ?? 0;
+    message.floorUnixMs = object.floorUnixMs ?? 0;
+    message.drift = object.drift ?? undefined;
+    return message;
+  },
+};
+
+function createBaseAnswerCount(): AnswerCount {
+  return { version: 0, metric: "", bad: 0, total: 0 };
+}
+
+export const AnswerCount: MessageFns<AnswerCount> = {
+  encode(message: AnswerCount, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.version !== 0) {
+      writer.uint32(8).uint32(message.version);
+    }
+    if (message.metric !== "") {
+      writer.uint32(18).string(message.metric);
+    }
+    if (message.bad !== 0) {
+      writer.uint32(24).uint64(message.bad);
+    }
+    if (message.total !== 0) {
+      writer.uint32(32).uint64(message.total);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): AnswerCount {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseAnswerCount();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.version = reader.uint32();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.metric = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.bad = longToNumber(reader.uint64());
+            continue;
+          }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.total = longToNumber(reader.uint64());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<AnswerCount>): AnswerCount {
+    return AnswerCount.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<AnswerCount>): AnswerCount {
+    const message = createBaseAnswerCount();
+    message.version = object.version ?? 0;
+    message.metric = object.metric ?? "";
+    message.bad = object.bad ?? 0;
+    message.total = object.total ?? 0;
     return message;
   },
 };
@@ -5229,7 +5768,7 @@ export const DesiredModels: MessageFns<DesiredModels> = {
 };
 
 function createBaseDesiredModel(): DesiredModel {
-  return { namespace: "", name: "", version: 0, manifest: undefined, mirror: undefined };
+  return { namespace: "", name: "", version: 0, manifest: undefined, mirror: undefined, rules: undefined, deltas: [] };
 }
 
 export const DesiredModel: MessageFns<DesiredModel> = {
@@ -5248,6 +5787,12 @@ export const DesiredModel: MessageFns<DesiredModel> = {
     }
     if (message.mirror !== undefined) {
       Parent.encode(message.mirror, writer.uint32(42).fork()).join();
+    }
+    if (message.rules !== undefined) {
+      SwitchRules.encode(message.rules, writer.uint32(50).fork()).join();
+    }
+    for (const v of message.deltas) {
+      ModelDelta.encode(v!, writer.uint32(58).fork()).join();
     }
     return writer;
   },
@@ -5305,6 +5850,22 @@ export const DesiredModel: MessageFns<DesiredModel> = {
             message.mirror = Parent.decode(reader, reader.uint32());
             continue;
           }
+          case 6: {
+            if (tag !== 50) {
+              break;
+            }
+
+            message.rules = SwitchRules.decode(reader, reader.uint32());
+            continue;
+          }
+          case 7: {
+            if (tag !== 58) {
+              break;
+            }
+
+            message.deltas.push(ModelDelta.decode(reader, reader.uint32()));
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -5331,6 +5892,647 @@ export const DesiredModel: MessageFns<DesiredModel> = {
     message.mirror = (object.mirror !== undefined && object.mirror !== null)
       ? Parent.fromPartial(object.mirror)
       : undefined;
+    message.rules = (object.rules !== undefined && object.rules !== null)
+      ? SwitchRules.fromPartial(object.rules)
+      : undefined;
+    message.deltas = object.deltas?.map((e) => ModelDelta.fromPartial(e)) || [];
+    return message;
+  },
+};
+
+function createBaseSwitchRules(): SwitchRules {
+  return { slowerThanSeconds: 0, comparedPercent: 0, shadowPercent: 0, window: undefined, confirm: false };
+}
+
+export const SwitchRules: MessageFns<SwitchRules> = {
+  encode(message: SwitchRules, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.slowerThanSeconds !== 0) {
+      writer.uint32(9).double(message.slowerThanSeconds);
+    }
+    if (message.comparedPercent !== 0) {
+      writer.uint32(16).uint32(message.comparedPercent);
+    }
+    if (message.shadowPercent !== 0) {
+      writer.uint32(24).uint32(message.shadowPercent);
+    }
+    if (message.window !== undefined) {
+      SwitchWindow.encode(message.window, writer.uint32(34).fork()).join();
+    }
+    if (message.confirm !== false) {
+      writer.uint32(40).bool(message.confirm);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): SwitchRules {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseSwitchRules();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 9) {
+              break;
+            }
+
+            message.slowerThanSeconds = reader.double();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.comparedPercent = reader.uint32();
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.shadowPercent = reader.uint32();
+            continue;
+          }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.window = SwitchWindow.decode(reader, reader.uint32());
+            continue;
+          }
+          case 5: {
+            if (tag !== 40) {
+              break;
+            }
+
+            message.confirm = reader.bool();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<SwitchRules>): SwitchRules {
+    return SwitchRules.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<SwitchRules>): SwitchRules {
+    const message = createBaseSwitchRules();
+    message.slowerThanSeconds = object.slowerThanSeconds ?? 0;
+    message.comparedPercent = object.comparedPercent ?? 0;
+    message.shadowPercent = object.shadowPercent ?? 0;
+    message.window = (object.window !== undefined && object.window !== null)
+      ? SwitchWindow.fromPartial(object.window)
+      : undefined;
+    message.confirm = object.confirm ?? false;
+    return message;
+  },
+};
+
+function createBaseSwitchWindow(): SwitchWindow {
+  return { opensInSeconds: 0, lastsSeconds: 0 };
+}
+
+export const SwitchWindow: MessageFns<SwitchWindow> = {
+  encode(message: SwitchWindow, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.opensInSeconds !== 0) {
+      writer.uint32(8).uint32(message.opensInSeconds);
+    }
+    if (message.lastsSeconds !== 0) {
+      writer.uint32(16).uint32(message.lastsSeconds);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): SwitchWindow {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseSwitchWindow();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.opensInSeconds = reader.uint32();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.lastsSeconds = reader.uint32();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<SwitchWindow>): SwitchWindow {
+    return SwitchWindow.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<SwitchWindow>): SwitchWindow {
+    const message = createBaseSwitchWindow();
+    message.opensInSeconds = object.opensInSeconds ?? 0;
+    message.lastsSeconds = object.lastsSeconds ?? 0;
+    return message;
+  },
+};
+
+function createBaseModelDelta(): ModelDelta {
+  return { baseDigest: "", blob: undefined };
+}
+
+export const ModelDelta: MessageFns<ModelDelta> = {
+  encode(message: ModelDelta, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.baseDigest !== "") {
+      writer.uint32(10).string(message.baseDigest);
+    }
+    if (message.blob !== undefined) {
+      Blob.encode(message.blob, writer.uint32(18).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ModelDelta {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseModelDelta();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.baseDigest = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.blob = Blob.decode(reader, reader.uint32());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<ModelDelta>): ModelDelta {
+    return ModelDelta.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<ModelDelta>): ModelDelta {
+    const message = createBaseModelDelta();
+    message.baseDigest = object.baseDigest ?? "";
+    message.blob = (object.blob !== undefined && object.blob !== null) ? Blob.fromPartial(object.blob) : undefined;
+    return message;
+  },
+};
+
+function createBaseCollectorReportTaken(): CollectorReportTaken {
+  return {};
+}
+
+export const CollectorReportTaken: MessageFns<CollectorReportTaken> = {
+  encode(_: CollectorReportTaken, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): CollectorReportTaken {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseCollectorReportTaken();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<CollectorReportTaken>): CollectorReportTaken {
+    return CollectorReportTaken.fromPartial(base ?? {});
+  },
+  fromPartial(_: DeepPartial<CollectorReportTaken>): CollectorReportTaken {
+    const message = createBaseCollectorReportTaken();
+    return message;
+  },
+};
+
+function createBaseCollectorReport(): CollectorReport {
+  return { profile: "", softwareVersion: "", sensors: [], actuators: [] };
+}
+
+export const CollectorReport: MessageFns<CollectorReport> = {
+  encode(message: CollectorReport, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.profile !== "") {
+      writer.uint32(10).string(message.profile);
+    }
+    if (message.softwareVersion !== "") {
+      writer.uint32(18).string(message.softwareVersion);
+    }
+    for (const v of message.sensors) {
+      SensorReport.encode(v!, writer.uint32(26).fork()).join();
+    }
+    for (const v of message.actuators) {
+      ActuatorReport.encode(v!, writer.uint32(34).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): CollectorReport {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseCollectorReport();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.profile = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.softwareVersion = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.sensors.push(SensorReport.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.actuators.push(ActuatorReport.decode(reader, reader.uint32()));
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<CollectorReport>): CollectorReport {
+    return CollectorReport.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<CollectorReport>): CollectorReport {
+    const message = createBaseCollectorReport();
+    message.profile = object.profile ?? "";
+    message.softwareVersion = object.softwareVersion ?? "";
+    message.sensors = object.sensors?.map((e) => SensorReport.fromPartial(e)) || [];
+    message.actuators = object.actuators?.map((e) => ActuatorReport.fromPartial(e)) || [];
+    return message;
+  },
+};
+
+function createBaseSensorReport(): SensorReport {
+  return {
+    name: "",
+    devices: 0,
+    rows: 0,
+    refused: 0,
+    late: 0,
+    dropped: 0,
+    lastReadingUnixMs: 0,
+    problemReason: "",
+    problemMessage: "",
+  };
+}
+
+export const SensorReport: MessageFns<SensorReport> = {
+  encode(message: SensorReport, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.name !== "") {
+      writer.uint32(10).string(message.name);
+    }
+    if (message.devices !== 0) {
+      writer.uint32(16).uint32(message.devices);
+    }
+    if (message.rows !== 0) {
+      writer.uint32(24).uint64(message.rows);
+    }
+    if (message.refused !== 0) {
+      writer.uint32(32).uint64(message.refused);
+    }
+    if (message.late !== 0) {
+      writer.uint32(40).uint64(message.late);
+    }
+    if (message.dropped !== 0) {
+      writer.uint32(48).uint64(message.dropped);
+    }
+    if (message.lastReadingUnixMs !== 0) {
+      writer.uint32(56).int64(message.lastReadingUnixMs);
+    }
+    if (message.problemReason !== "") {
+      writer.uint32(66).string(message.problemReason);
+    }
+    if (message.problemMessage !== "") {
+      writer.uint32(74).string(message.problemMessage);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): SensorReport {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseSensorReport();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.name = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.devices = reader.uint32();
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.rows = longToNumber(reader.uint64());
+            continue;
+          }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.refused = longToNumber(reader.uint64());
+            continue;
+          }
+          case 5: {
+            if (tag !== 40) {
+              break;
+            }
+
+            message.late = longToNumber(reader.uint64());
+            continue;
+          }
+          case 6: {
+            if (tag !== 48) {
+              break;
+            }
+
+            message.dropped = longToNumber(reader.uint64());
+            continue;
+          }
+          case 7: {
+            if (tag !== 56) {
+              break;
+            }
+
+            message.lastReadingUnixMs = longToNumber(reader.int64());
+            continue;
+          }
+          case 8: {
+            if (tag !== 66) {
+              break;
+            }
+
+            message.problemReason = reader.string();
+            continue;
+          }
+          case 9: {
+            if (tag !== 74) {
+              break;
+            }
+
+            message.problemMessage = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<SensorReport>): SensorReport {
+    return SensorReport.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<SensorReport>): SensorReport {
+    const message = createBaseSensorReport();
+    message.name = object.name ?? "";
+    message.devices = object.devices ?? 0;
+    message.rows = object.rows ?? 0;
+    message.refused = object.refused ?? 0;
+    message.late = object.late ?? 0;
+    message.dropped = object.dropped ?? 0;
+    message.lastReadingUnixMs = object.lastReadingUnixMs ?? 0;
+    message.problemReason = object.problemReason ?? "";
+    message.problemMessage = object.problemMessage ?? "";
+    return message;
+  },
+};
+
+function createBaseActuatorReport(): ActuatorReport {
+  return { name: "", sent: 0, failSafe: 0, problemReason: "", problemMessage: "" };
+}
+
+export const ActuatorReport: MessageFns<ActuatorReport> = {
+  encode(message: ActuatorReport, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.name !== "") {
+      writer.uint32(10).string(message.name);
+    }
+    if (message.sent !== 0) {
+      writer.uint32(16).uint64(message.sent);
+    }
+    if (message.failSafe !== 0) {
+      writer.uint32(24).uint32(message.failSafe);
+    }
+    if (message.problemReason !== "") {
+      writer.uint32(34).string(message.problemReason);
+    }
+    if (message.problemMessage !== "") {
+      writer.uint32(42).string(message.problemMessage);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ActuatorReport {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseActuatorReport();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.name = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.sent = longToNumber(reader.uint64());
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.failSafe = reader.uint32();
+            continue;
+          }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.problemReason = reader.string();
+            continue;
+          }
+          case 5: {
+            if (tag !== 42) {
+              break;
+            }
+
+            message.problemMessage = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<ActuatorReport>): ActuatorReport {
+    return ActuatorReport.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<ActuatorReport>): ActuatorReport {
+    const message = createBaseActuatorReport();
+    message.name = object.name ?? "";
+    message.sent = object.sent ?? 0;
+    message.failSafe = object.failSafe ?? 0;
+    message.problemReason = object.problemReason ?? "";
+    message.problemMessage = object.problemMessage ?? "";
     return message;
   },
 };
@@ -5622,8 +6824,656 @@ export const Change: MessageFns<Change> = {
   },
 };
 
+function createBasePiece(): Piece {
+  return { bytes: Buffer.alloc(0), left: 0 };
+}
+
+export const Piece: MessageFns<Piece> = {
+  encode(message: Piece, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.bytes.length !== 0) {
+      writer.uint32(10).bytes(message.bytes);
+    }
+    if (message.left !== 0) {
+      writer.uint32(16).uint64(message.left);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): Piece {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBasePiece();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.bytes = Buffer.from(reader.bytes());
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.left = longToNumber(reader.uint64());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<Piece>): Piece {
+    return Piece.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<Piece>): Piece {
+    const message = createBasePiece();
+    message.bytes = object.bytes ?? Buffer.alloc(0);
+    message.left = object.left ?? 0;
+    return message;
+  },
+};
+
+function createBaseCollectionRequest(): CollectionRequest {
+  return { profile: "", namespace: "" };
+}
+
+export const CollectionRequest: MessageFns<CollectionRequest> = {
+  encode(message: CollectionRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.profile !== "") {
+      writer.uint32(10).string(message.profile);
+    }
+    if (message.namespace !== "") {
+      writer.uint32(18).string(message.namespace);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): CollectionRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseCollectionRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.profile = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.namespace = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<CollectionRequest>): CollectionRequest {
+    return CollectionRequest.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<CollectionRequest>): CollectionRequest {
+    const message = createBaseCollectionRequest();
+    message.profile = object.profile ?? "";
+    message.namespace = object.namespace ?? "";
+    return message;
+  },
+};
+
+function createBaseCollectionState(): CollectionState {
+  return { collectors: 0, devices: 0, problems: [], troubled: 0 };
+}
+
+export const CollectionState: MessageFns<CollectionState> = {
+  encode(message: CollectionState, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.collectors !== 0) {
+      writer.uint32(8).uint32(message.collectors);
+    }
+    if (message.devices !== 0) {
+      writer.uint32(16).uint32(message.devices);
+    }
+    for (const v of message.problems) {
+      CollectorProblem.encode(v!, writer.uint32(26).fork()).join();
+    }
+    if (message.troubled !== 0) {
+      writer.uint32(32).uint32(message.troubled);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): CollectionState {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseCollectionState();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.collectors = reader.uint32();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.devices = reader.uint32();
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.problems.push(CollectorProblem.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.troubled = reader.uint32();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<CollectionState>): CollectionState {
+    return CollectionState.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<CollectionState>): CollectionState {
+    const message = createBaseCollectionState();
+    message.collectors = object.collectors ?? 0;
+    message.devices = object.devices ?? 0;
+    message.problems = object.problems?.map((e) => CollectorProblem.fromPartial(e)) || [];
+    message.troubled = object.troubled ?? 0;
+    return message;
+  },
+};
+
+function createBaseCollectorProblem(): CollectorProblem {
+  return { node: "", source: "", reason: "", message: "" };
+}
+
+export const CollectorProblem: MessageFns<CollectorProblem> = {
+  encode(message: CollectorProblem, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.node !== "") {
+      writer.uint32(10).string(message.node);
+    }
+    if (message.source !== "") {
+      writer.uint32(18).string(message.source);
+    }
+    if (message.reason !== "") {
+      writer.uint32(26).string(message.reason);
+    }
+    if (message.message !== "") {
+      writer.uint32(34).string(message.message);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): CollectorProblem {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseCollectorProblem();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.node = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.source = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.reason = reader.string();
+            continue;
+          }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.message = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<CollectorProblem>): CollectorProblem {
+    return CollectorProblem.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<CollectorProblem>): CollectorProblem {
+    const message = createBaseCollectorProblem();
+    message.node = object.node ?? "";
+    message.source = object.source ?? "";
+    message.reason = object.reason ?? "";
+    message.message = object.message ?? "";
+    return message;
+  },
+};
+
+function createBaseStateRequest(): StateRequest {
+  return { kind: Change_Kind.UNSPECIFIED, uid: "", version: "" };
+}
+
+export const StateRequest: MessageFns<StateRequest> = {
+  encode(message: StateRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.kind !== Change_Kind.UNSPECIFIED) {
+      writer.uint32(8).int32(change_KindToNumber(message.kind));
+    }
+    if (message.uid !== "") {
+      writer.uint32(18).string(message.uid);
+    }
+    if (message.version !== "") {
+      writer.uint32(26).string(message.version);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): StateRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseStateRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.kind = change_KindFromJSON(reader.int32());
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.uid = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.version = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<StateRequest>): StateRequest {
+    return StateRequest.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<StateRequest>): StateRequest {
+    const message = createBaseStateRequest();
+    message.kind = object.kind ?? Change_Kind.UNSPECIFIED;
+    message.uid = object.uid ?? "";
+    message.version = object.version ?? "";
+    return message;
+  },
+};
+
+function createBaseStateChanges(): StateChanges {
+  return { version: "", whole: false, gone: [], plan: "", model: undefined, campaign: undefined };
+}
+
+export const StateChanges: MessageFns<StateChanges> = {
+  encode(message: StateChanges, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.version !== "") {
+      writer.uint32(10).string(message.version);
+    }
+    if (message.whole !== false) {
+      writer.uint32(16).bool(message.whole);
+    }
+    for (const v of message.gone) {
+      writer.uint32(26).string(v!);
+    }
+    if (message.plan !== "") {
+      writer.uint32(34).string(message.plan);
+    }
+    if (message.model !== undefined) {
+      ModelState.encode(message.model, writer.uint32(42).fork()).join();
+    }
+    if (message.campaign !== undefined) {
+      CampaignState.encode(message.campaign, writer.uint32(50).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): StateChanges {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseStateChanges();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.version = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.whole = reader.bool();
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.gone.push(reader.string());
+            continue;
+          }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.plan = reader.string();
+            continue;
+          }
+          case 5: {
+            if (tag !== 42) {
+              break;
+            }
+
+            message.model = ModelState.decode(reader, reader.uint32());
+            continue;
+          }
+          case 6: {
+            if (tag !== 50) {
+              break;
+            }
+
+            message.campaign = CampaignState.decode(reader, reader.uint32());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<StateChanges>): StateChanges {
+    return StateChanges.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<StateChanges>): StateChanges {
+    const message = createBaseStateChanges();
+    message.version = object.version ?? "";
+    message.whole = object.whole ?? false;
+    message.gone = object.gone?.map((e) => e) || [];
+    message.plan = object.plan ?? "";
+    message.model = (object.model !== undefined && object.model !== null)
+      ? ModelState.fromPartial(object.model)
+      : undefined;
+    message.campaign = (object.campaign !== undefined && object.campaign !== null)
+      ? CampaignState.fromPartial(object.campaign)
+      : undefined;
+    return message;
+  },
+};
+
+function createBasePlan(): Plan {
+  return { kind: undefined };
+}
+
+export const Plan: MessageFns<Plan> = {
+  encode(message: Plan, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    switch (message.kind?.$case) {
+      case "model":
+        ModelPlan.encode(message.kind.value, writer.uint32(10).fork()).join();
+        break;
+      case "campaign":
+        CampaignPlan.encode(message.kind.value, writer.uint32(18).fork()).join();
+        break;
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): Plan {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBasePlan();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.kind = { $case: "model", value: ModelPlan.decode(reader, reader.uint32()) };
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.kind = { $case: "campaign", value: CampaignPlan.decode(reader, reader.uint32()) };
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<Plan>): Plan {
+    return Plan.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<Plan>): Plan {
+    const message = createBasePlan();
+    switch (object.kind?.$case) {
+      case "model": {
+        if (object.kind?.value !== undefined && object.kind?.value !== null) {
+          message.kind = { $case: "model", value: ModelPlan.fromPartial(object.kind.value) };
+        }
+        break;
+      }
+      case "campaign": {
+        if (object.kind?.value !== undefined && object.kind?.value !== null) {
+          message.kind = { $case: "campaign", value: CampaignPlan.fromPartial(object.kind.value) };
+        }
+        break;
+      }
+    }
+    return message;
+  },
+};
+
+function createBasePlanTaken(): PlanTaken {
+  return {};
+}
+
+export const PlanTaken: MessageFns<PlanTaken> = {
+  encode(_: PlanTaken, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): PlanTaken {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBasePlanTaken();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<PlanTaken>): PlanTaken {
+    return PlanTaken.fromPartial(base ?? {});
+  },
+  fromPartial(_: DeepPartial<PlanTaken>): PlanTaken {
+    const message = createBasePlanTaken();
+    return message;
+  },
+};
+
 function createBaseModelPlan(): ModelPlan {
-  return { uid: "", namespace: "", name: "", storageUri: "", digest: "", servingNodes: [], data: "" };
+  return {
+    uid: "",
+    namespace: "",
+    name: "",
+    storageUri: "",
+    digest: "",
+    servingNodes: [],
+    data: "",
+    rollout: undefined,
+    publishing: undefined,
+  };
 }
 
 export const ModelPlan: MessageFns<ModelPlan> = {
@@ -5648,6 +7498,12 @@ export const ModelPlan: MessageFns<ModelPlan> = {
     }
     if (message.data !== "") {
       writer.uint32(58).string(message.data);
+    }
+    if (message.rollout !== undefined) {
+      RolloutPlan.encode(message.rollout, writer.uint32(66).fork()).join();
+    }
+    if (message.publishing !== undefined) {
+      PublishingPlan.encode(message.publishing, writer.uint32(74).fork()).join();
     }
     return writer;
   },
@@ -5721,6 +7577,22 @@ export const ModelPlan: MessageFns<ModelPlan> = {
             message.data = reader.string();
             continue;
           }
+          case 8: {
+            if (tag !== 66) {
+              break;
+            }
+
+            message.rollout = RolloutPlan.decode(reader, reader.uint32());
+            continue;
+          }
+          case 9: {
+            if (tag !== 74) {
+              break;
+            }
+
+            message.publishing = PublishingPlan.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -5745,6 +7617,225 @@ export const ModelPlan: MessageFns<ModelPlan> = {
     message.digest = object.digest ?? "";
     message.servingNodes = object.servingNodes?.map((e) => e) || [];
     message.data = object.data ?? "";
+    message.rollout = (object.rollout !== undefined && object.rollout !== null)
+      ? RolloutPlan.fromPartial(object.rollout)
+      : undefined;
+    message.publishing = (object.publishing !== undefined && object.publishing !== null)
+      ? PublishingPlan.fromPartial(object.publishing)
+      : undefined;
+    return message;
+  },
+};
+
+function createBasePublishingPlan(): PublishingPlan {
+  return { storageUris: [], rolledOut: 0 };
+}
+
+export const PublishingPlan: MessageFns<PublishingPlan> = {
+  encode(message: PublishingPlan, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.storageUris) {
+      writer.uint32(10).string(v!);
+    }
+    if (message.rolledOut !== 0) {
+      writer.uint32(16).uint32(message.rolledOut);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): PublishingPlan {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBasePublishingPlan();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.storageUris.push(reader.string());
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.rolledOut = reader.uint32();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<PublishingPlan>): PublishingPlan {
+    return PublishingPlan.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<PublishingPlan>): PublishingPlan {
+    const message = createBasePublishingPlan();
+    message.storageUris = object.storageUris?.map((e) => e) || [];
+    message.rolledOut = object.rolledOut ?? 0;
+    return message;
+  },
+};
+
+function createBaseRolloutPlan(): RolloutPlan {
+  return { rollout: "", steps: [], heldNodes: [] };
+}
+
+export const RolloutPlan: MessageFns<RolloutPlan> = {
+  encode(message: RolloutPlan, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.rollout !== "") {
+      writer.uint32(10).string(message.rollout);
+    }
+    for (const v of message.steps) {
+      StepNodes.encode(v!, writer.uint32(18).fork()).join();
+    }
+    for (const v of message.heldNodes) {
+      writer.uint32(26).string(v!);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): RolloutPlan {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseRolloutPlan();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.rollout = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.steps.push(StepNodes.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.heldNodes.push(reader.string());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<RolloutPlan>): RolloutPlan {
+    return RolloutPlan.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<RolloutPlan>): RolloutPlan {
+    const message = createBaseRolloutPlan();
+    message.rollout = object.rollout ?? "";
+    message.steps = object.steps?.map((e) => StepNodes.fromPartial(e)) || [];
+    message.heldNodes = object.heldNodes?.map((e) => e) || [];
+    return message;
+  },
+};
+
+function createBaseStepNodes(): StepNodes {
+  return { step: 0, nodes: [] };
+}
+
+export const StepNodes: MessageFns<StepNodes> = {
+  encode(message: StepNodes, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.step !== 0) {
+      writer.uint32(8).uint32(message.step);
+    }
+    for (const v of message.nodes) {
+      writer.uint32(18).string(v!);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): StepNodes {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseStepNodes();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.step = reader.uint32();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.nodes.push(reader.string());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<StepNodes>): StepNodes {
+    return StepNodes.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<StepNodes>): StepNodes {
+    const message = createBaseStepNodes();
+    message.step = object.step ?? 0;
+    message.nodes = object.nodes?.map((e) => e) || [];
     return message;
   },
 };
@@ -5758,6 +7849,9 @@ function createBaseModelState(): ModelState {
     versions: [],
     agents: [],
     parameterCount: 0,
+    rollout: undefined,
+    places: [],
+    drift: undefined,
   };
 }
 
@@ -5783,6 +7877,15 @@ export const ModelState: MessageFns<ModelState> = {
     }
     if (message.parameterCount !== 0) {
       writer.uint32(56).uint64(message.parameterCount);
+    }
+    if (message.rollout !== undefined) {
+      RolloutState.encode(message.rollout, writer.uint32(66).fork()).join();
+    }
+    for (const v of message.places) {
+      PlaceState.encode(v!, writer.uint32(74).fork()).join();
+    }
+    if (message.drift !== undefined) {
+      DriftState.encode(message.drift, writer.uint32(82).fork()).join();
     }
     return writer;
   },
@@ -5856,6 +7959,30 @@ export const ModelState: MessageFns<ModelState> = {
             message.parameterCount = longToNumber(reader.uint64());
             continue;
           }
+          case 8: {
+            if (tag !== 66) {
+              break;
+            }
+
+            message.rollout = RolloutState.decode(reader, reader.uint32());
+            continue;
+          }
+          case 9: {
+            if (tag !== 74) {
+              break;
+            }
+
+            message.places.push(PlaceState.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 10: {
+            if (tag !== 82) {
+              break;
+            }
+
+            message.drift = DriftState.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -5880,6 +8007,511 @@ export const ModelState: MessageFns<ModelState> = {
     message.versions = object.versions?.map((e) => ModelVersion.fromPartial(e)) || [];
     message.agents = object.agents?.map((e) => AgentState.fromPartial(e)) || [];
     message.parameterCount = object.parameterCount ?? 0;
+    message.rollout = (object.rollout !== undefined && object.rollout !== null)
+      ? RolloutState.fromPartial(object.rollout)
+      : undefined;
+    message.places = object.places?.map((e) => PlaceState.fromPartial(e)) || [];
+    message.drift = (object.drift !== undefined && object.drift !== null)
+      ? DriftState.fromPartial(object.drift)
+      : undefined;
+    return message;
+  },
+};
+
+function createBasePlaceState(): PlaceState {
+  return { storageUri: "", version: 0, address: "", next: 0, reason: "", message: "" };
+}
+
+export const PlaceState: MessageFns<PlaceState> = {
+  encode(message: PlaceState, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.storageUri !== "") {
+      writer.uint32(10).string(message.storageUri);
+    }
+    if (message.version !== 0) {
+      writer.uint32(16).uint32(message.version);
+    }
+    if (message.address !== "") {
+      writer.uint32(26).string(message.address);
+    }
+    if (message.next !== 0) {
+      writer.uint32(32).uint32(message.next);
+    }
+    if (message.reason !== "") {
+      writer.uint32(42).string(message.reason);
+    }
+    if (message.message !== "") {
+      writer.uint32(50).string(message.message);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): PlaceState {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBasePlaceState();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.storageUri = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.version = reader.uint32();
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.address = reader.string();
+            continue;
+          }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.next = reader.uint32();
+            continue;
+          }
+          case 5: {
+            if (tag !== 42) {
+              break;
+            }
+
+            message.reason = reader.string();
+            continue;
+          }
+          case 6: {
+            if (tag !== 50) {
+              break;
+            }
+
+            message.message = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<PlaceState>): PlaceState {
+    return PlaceState.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<PlaceState>): PlaceState {
+    const message = createBasePlaceState();
+    message.storageUri = object.storageUri ?? "";
+    message.version = object.version ?? 0;
+    message.address = object.address ?? "";
+    message.next = object.next ?? 0;
+    message.reason = object.reason ?? "";
+    message.message = object.message ?? "";
+    return message;
+  },
+};
+
+function createBaseDriftState(): DriftState {
+  return { version: 0, judged: 0, drifted: 0 };
+}
+
+export const DriftState: MessageFns<DriftState> = {
+  encode(message: DriftState, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.version !== 0) {
+      writer.uint32(8).uint32(message.version);
+    }
+    if (message.judged !== 0) {
+      writer.uint32(16).uint32(message.judged);
+    }
+    if (message.drifted !== 0) {
+      writer.uint32(24).uint32(message.drifted);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): DriftState {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseDriftState();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.version = reader.uint32();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.judged = reader.uint32();
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.drifted = reader.uint32();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<DriftState>): DriftState {
+    return DriftState.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<DriftState>): DriftState {
+    const message = createBaseDriftState();
+    message.version = object.version ?? 0;
+    message.judged = object.judged ?? 0;
+    message.drifted = object.drifted ?? 0;
+    return message;
+  },
+};
+
+function createBaseRolloutState(): RolloutState {
+  return {
+    stable: 0,
+    candidate: 0,
+    step: 0,
+    steps: 0,
+    chosen: 0,
+    updated: 0,
+    reason: "",
+    message: "",
+    gates: [],
+    refused: [],
+    stepSinceUnixMs: 0,
+  };
+}
+
+export const RolloutState: MessageFns<RolloutState> = {
+  encode(message: RolloutState, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.stable !== 0) {
+      writer.uint32(8).uint32(message.stable);
+    }
+    if (message.candidate !== 0) {
+      writer.uint32(16).uint32(message.candidate);
+    }
+    if (message.step !== 0) {
+      writer.uint32(24).uint32(message.step);
+    }
+    if (message.steps !== 0) {
+      writer.uint32(32).uint32(message.steps);
+    }
+    if (message.chosen !== 0) {
+      writer.uint32(40).uint32(message.chosen);
+    }
+    if (message.updated !== 0) {
+      writer.uint32(48).uint32(message.updated);
+    }
+    if (message.reason !== "") {
+      writer.uint32(58).string(message.reason);
+    }
+    if (message.message !== "") {
+      writer.uint32(66).string(message.message);
+    }
+    for (const v of message.gates) {
+      GateState.encode(v!, writer.uint32(74).fork()).join();
+    }
+    if (message.refused.length !== 0) {
+      writer.uint32(82).fork();
+      for (const v of message.refused) {
+        writer.uint32(v);
+      }
+      writer.join();
+    }
+    if (message.stepSinceUnixMs !== 0) {
+      writer.uint32(88).int64(message.stepSinceUnixMs);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): RolloutState {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseRolloutState();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.stable = reader.uint32();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.candidate = reader.uint32();
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.step = reader.uint32();
+            continue;
+          }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.steps = reader.uint32();
+            continue;
+          }
+          case 5: {
+            if (tag !== 40) {
+              break;
+            }
+
+            message.chosen = reader.uint32();
+            continue;
+          }
+          case 6: {
+            if (tag !== 48) {
+              break;
+            }
+
+            message.updated = reader.uint32();
+            continue;
+          }
+          case 7: {
+            if (tag !== 58) {
+              break;
+            }
+
+            message.reason = reader.string();
+            continue;
+          }
+          case 8: {
+            if (tag !== 66) {
+              break;
+            }
+
+            message.message = reader.string();
+            continue;
+          }
+          case 9: {
+            if (tag !== 74) {
+              break;
+            }
+
+            message.gates.push(GateState.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 10: {
+            if (tag === 80) {
+              message.refused.push(reader.uint32());
+
+              continue;
+            }
+
+            if (tag === 82) {
+              const end2 = reader.uint32() + reader.pos;
+              while (reader.pos < end2) {
+                message.refused.push(reader.uint32());
+              }
+
+              continue;
+            }
+
+            break;
+          }
+          case 11: {
+            if (tag !== 88) {
+              break;
+            }
+
+            message.stepSinceUnixMs = longToNumber(reader.int64());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<RolloutState>): RolloutState {
+    return RolloutState.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<RolloutState>): RolloutState {
+    const message = createBaseRolloutState();
+    message.stable = object.stable ?? 0;
+    message.candidate = object.candidate ?? 0;
+    message.step = object.step ?? 0;
+    message.steps = object.steps ?? 0;
+    message.chosen = object.chosen ?? 0;
+    message.updated = object.updated ?? 0;
+    message.reason = object.reason ?? "";
+    message.message = object.message ?? "";
+    message.gates = object.gates?.map((e) => GateState.fromPartial(e)) || [];
+    message.refused = object.refused?.map((e) => e) || [];
+    message.stepSinceUnixMs = object.stepSinceUnixMs ?? 0;
+    return message;
+  },
+};
+
+function createBaseGateState(): GateState {
+  return { metric: "", verdict: "", low: 0, high: 0, total: 0 };
+}
+
+export const GateState: MessageFns<GateState> = {
+  encode(message: GateState, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.metric !== "") {
+      writer.uint32(10).string(message.metric);
+    }
+    if (message.verdict !== "") {
+      writer.uint32(18).string(message.verdict);
+    }
+    if (message.low !== 0) {
+      writer.uint32(25).double(message.low);
+    }
+    if (message.high !== 0) {
+      writer.uint32(33).double(message.high);
+    }
+    if (message.total !== 0) {
+      writer.uint32(40).uint64(message.total);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): GateState {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseGateState();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.metric = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.verdict = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 25) {
+              break;
+            }
+
+            message.low = reader.double();
+            continue;
+          }
+          case 4: {
+            if (tag !== 33) {
+              break;
+            }
+
+            message.high = reader.double();
+            continue;
+          }
+          case 5: {
+            if (tag !== 40) {
+              break;
+            }
+
+            message.total = longToNumber(reader.uint64());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<GateState>): GateState {
+    return GateState.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<GateState>): GateState {
+    const message = createBaseGateState();
+    message.metric = object.metric ?? "";
+    message.verdict = object.verdict ?? "";
+    message.low = object.low ?? 0;
+    message.high = object.high ?? 0;
+    message.total = object.total ?? 0;
     return message;
   },
 };
@@ -6147,6 +8779,8 @@ function createBaseAgentState(): AgentState {
     lastReportUnixMs: 0,
     connected: false,
     silentSinceUnixMs: 0,
+    heldSinceUnixMs: undefined,
+    preparedVersion: undefined,
   };
 }
 
@@ -6178,6 +8812,12 @@ export const AgentState: MessageFns<AgentState> = {
     }
     if (message.silentSinceUnixMs !== 0) {
       writer.uint32(72).int64(message.silentSinceUnixMs);
+    }
+    if (message.heldSinceUnixMs !== undefined) {
+      writer.uint32(80).int64(message.heldSinceUnixMs);
+    }
+    if (message.preparedVersion !== undefined) {
+      writer.uint32(88).uint32(message.preparedVersion);
     }
     return writer;
   },
@@ -6267,6 +8907,22 @@ export const AgentState: MessageFns<AgentState> = {
             message.silentSinceUnixMs = longToNumber(reader.int64());
             continue;
           }
+          case 10: {
+            if (tag !== 80) {
+              break;
+            }
+
+            message.heldSinceUnixMs = longToNumber(reader.int64());
+            continue;
+          }
+          case 11: {
+            if (tag !== 88) {
+              break;
+            }
+
+            message.preparedVersion = reader.uint32();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -6293,6 +8949,8 @@ export const AgentState: MessageFns<AgentState> = {
     message.lastReportUnixMs = object.lastReportUnixMs ?? 0;
     message.connected = object.connected ?? false;
     message.silentSinceUnixMs = object.silentSinceUnixMs ?? 0;
+    message.heldSinceUnixMs = object.heldSinceUnixMs ?? undefined;
+    message.preparedVersion = object.preparedVersion ?? undefined;
     return message;
   },
 };
@@ -8231,6 +10889,7 @@ function createBaseParticipantState(): ParticipantState {
     trainsFrom: 0,
     countsNext: false,
     otherColumns: false,
+    idleRounds: undefined,
   };
 }
 
@@ -8274,6 +10933,9 @@ export const ParticipantState: MessageFns<ParticipantState> = {
     }
     if (message.otherColumns !== false) {
       writer.uint32(104).bool(message.otherColumns);
+    }
+    if (message.idleRounds !== undefined) {
+      writer.uint32(112).uint32(message.idleRounds);
     }
     return writer;
   },
@@ -8395,6 +11057,14 @@ export const ParticipantState: MessageFns<ParticipantState> = {
             message.otherColumns = reader.bool();
             continue;
           }
+          case 14: {
+            if (tag !== 112) {
+              break;
+            }
+
+            message.idleRounds = reader.uint32();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -8425,6 +11095,7 @@ export const ParticipantState: MessageFns<ParticipantState> = {
     message.trainsFrom = object.trainsFrom ?? 0;
     message.countsNext = object.countsNext ?? false;
     message.otherColumns = object.otherColumns ?? false;
+    message.idleRounds = object.idleRounds ?? undefined;
     return message;
   },
 };
@@ -8681,6 +11352,51 @@ export const DistributionClient = makeGenericClientConstructor(
   serviceName: string;
 };
 
+export type CollectionService = typeof CollectionService;
+export const CollectionService = {
+  /**
+   * One stream a collector: what it hears from sensors and tells actuators, at once, after each change of a problem, and at the latest
+   * every 60 s. No value of a reading. The hub only says that it has taken the first report.
+   */
+  report: {
+    path: "/tributary.v1alpha1.Collection/Report" as const,
+    requestStream: true as const,
+    responseStream: true as const,
+    requestSerialize: (value: CollectorReport): Buffer => Buffer.from(CollectorReport.encode(value).finish()),
+    requestDeserialize: (value: Buffer): CollectorReport => CollectorReport.decode(value),
+    responseSerialize: (value: CollectorReportTaken): Buffer =>
+      Buffer.from(CollectorReportTaken.encode(value).finish()),
+    responseDeserialize: (value: Buffer): CollectorReportTaken => CollectorReportTaken.decode(value),
+  },
+} as const;
+
+export interface CollectionServer extends UntypedServiceImplementation {
+  /**
+   * One stream a collector: what it hears from sensors and tells actuators, at once, after each change of a problem, and at the latest
+   * every 60 s. No value of a reading. The hub only says that it has taken the first report.
+   */
+  report: handleBidiStreamingCall<CollectorReport, CollectorReportTaken>;
+}
+
+export interface CollectionClient extends Client {
+  /**
+   * One stream a collector: what it hears from sensors and tells actuators, at once, after each change of a problem, and at the latest
+   * every 60 s. No value of a reading. The hub only says that it has taken the first report.
+   */
+  report(): ClientDuplexStream<CollectorReport, CollectorReportTaken>;
+  report(options: Partial<CallOptions>): ClientDuplexStream<CollectorReport, CollectorReportTaken>;
+  report(metadata: Metadata, options?: Partial<CallOptions>): ClientDuplexStream<CollectorReport, CollectorReportTaken>;
+}
+
+export const CollectionClient = makeGenericClientConstructor(
+  CollectionService,
+  "tributary.v1alpha1.Collection",
+) as unknown as {
+  new (address: string, credentials: ChannelCredentials, options?: Partial<ClientOptions>): CollectionClient;
+  service: typeof CollectionService;
+  serviceName: string;
+};
+
 /** Called by the operator's service account only. Every call is idempotent: the same plan has the same effect. */
 export type ControlService = typeof ControlService;
 export const ControlService = {
@@ -8747,6 +11463,38 @@ export const ControlService = {
     responseSerialize: (value: ModelVersion): Buffer => Buffer.from(ModelVersion.encode(value).finish()),
     responseDeserialize: (value: Buffer): ModelVersion => ModelVersion.decode(value),
   },
+  /**
+   * What GetModel, GetCampaign, ApplyModel and ApplyCampaign do, for a fleet of any size. ReadState answers with StateChanges,
+   * SendPlan takes a Plan.
+   */
+  readState: {
+    path: "/tributary.v1alpha1.Control/ReadState" as const,
+    requestStream: false as const,
+    responseStream: true as const,
+    requestSerialize: (value: StateRequest): Buffer => Buffer.from(StateRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): StateRequest => StateRequest.decode(value),
+    responseSerialize: (value: Piece): Buffer => Buffer.from(Piece.encode(value).finish()),
+    responseDeserialize: (value: Buffer): Piece => Piece.decode(value),
+  },
+  sendPlan: {
+    path: "/tributary.v1alpha1.Control/SendPlan" as const,
+    requestStream: true as const,
+    responseStream: false as const,
+    requestSerialize: (value: Piece): Buffer => Buffer.from(Piece.encode(value).finish()),
+    requestDeserialize: (value: Buffer): Piece => Piece.decode(value),
+    responseSerialize: (value: PlanTaken): Buffer => Buffer.from(PlanTaken.encode(value).finish()),
+    responseDeserialize: (value: Buffer): PlanTaken => PlanTaken.decode(value),
+  },
+  /** What the collectors of a DeviceProfile say, all together. */
+  readCollection: {
+    path: "/tributary.v1alpha1.Control/ReadCollection" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: CollectionRequest): Buffer => Buffer.from(CollectionRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): CollectionRequest => CollectionRequest.decode(value),
+    responseSerialize: (value: CollectionState): Buffer => Buffer.from(CollectionState.encode(value).finish()),
+    responseDeserialize: (value: Buffer): CollectionState => CollectionState.decode(value),
+  },
   /** Names what changed, never how: the operator reads the state again. Starts with one Change for everything known. */
   watch: {
     path: "/tributary.v1alpha1.Control/Watch" as const,
@@ -8767,6 +11515,14 @@ export interface ControlServer extends UntypedServiceImplementation {
   getCampaign: handleUnaryCall<CampaignReference, CampaignState>;
   deleteCampaign: handleUnaryCall<CampaignReference, Deleted>;
   publishVersion: handleUnaryCall<PublishRequest, ModelVersion>;
+  /**
+   * What GetModel, GetCampaign, ApplyModel and ApplyCampaign do, for a fleet of any size. ReadState answers with StateChanges,
+   * SendPlan takes a Plan.
+   */
+  readState: handleServerStreamingCall<StateRequest, Piece>;
+  sendPlan: handleClientStreamingCall<Piece, PlanTaken>;
+  /** What the collectors of a DeviceProfile say, all together. */
+  readCollection: handleUnaryCall<CollectionRequest, CollectionState>;
   /** Names what changed, never how: the operator reads the state again. Starts with one Change for everything known. */
   watch: handleServerStreamingCall<WatchRequest, Change>;
 }
@@ -8873,6 +11629,42 @@ export interface ControlClient extends Client {
     metadata: Metadata,
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: ModelVersion) => void,
+  ): ClientUnaryCall;
+  /**
+   * What GetModel, GetCampaign, ApplyModel and ApplyCampaign do, for a fleet of any size. ReadState answers with StateChanges,
+   * SendPlan takes a Plan.
+   */
+  readState(request: StateRequest, options?: Partial<CallOptions>): ClientReadableStream<Piece>;
+  readState(request: StateRequest, metadata?: Metadata, options?: Partial<CallOptions>): ClientReadableStream<Piece>;
+  sendPlan(callback: (error: ServiceError | null, response: PlanTaken) => void): ClientWritableStream<Piece>;
+  sendPlan(
+    metadata: Metadata,
+    callback: (error: ServiceError | null, response: PlanTaken) => void,
+  ): ClientWritableStream<Piece>;
+  sendPlan(
+    options: Partial<CallOptions>,
+    callback: (error: ServiceError | null, response: PlanTaken) => void,
+  ): ClientWritableStream<Piece>;
+  sendPlan(
+    metadata: Metadata,
+    options: Partial<CallOptions>,
+    callback: (error: ServiceError | null, response: PlanTaken) => void,
+  ): ClientWritableStream<Piece>;
+  /** What the collectors of a DeviceProfile say, all together. */
+  readCollection(
+    request: CollectionRequest,
+    callback: (error: ServiceError | null, response: CollectionState) => void,
+  ): ClientUnaryCall;
+  readCollection(
+    request: CollectionRequest,
+    metadata: Metadata,
+    callback: (error: ServiceError | null, response: CollectionState) => void,
+  ): ClientUnaryCall;
+  readCollection(
+    request: CollectionRequest,
+    metadata: Metadata,
+    options: Partial<CallOptions>,
+    callback: (error: ServiceError | null, response: CollectionState) => void,
   ): ClientUnaryCall;
   /** Names what changed, never how: the operator reads the state again. Starts with one Change for everything known. */
   watch(request: WatchRequest, options?: Partial<CallOptions>): ClientReadableStream<Change>;

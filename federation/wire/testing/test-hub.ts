@@ -9,6 +9,8 @@ import { Server as GrpcServer, ServerCredentials, type UntypedServiceImplementat
 import { digestOf } from '../digest.ts'
 import { type HubEndpoint, formatHubAddress } from '../endpoint.ts'
 import {
+  type CollectionServer,
+  CollectionService,
   type DistributionServer,
   DistributionService,
   type Parent,
@@ -58,6 +60,7 @@ export interface ReceivedRequest {
 interface Services {
   readonly participation?: ParticipationServer
   readonly distribution?: DistributionServer
+  readonly collection?: CollectionServer
 }
 
 export class TestHub {
@@ -106,6 +109,7 @@ export class TestHub {
   async #listen(tls: TestCertificate, services: Services): Promise<void> {
     if (services.participation) this.#addService(ParticipationService, services.participation)
     if (services.distribution) this.#addService(DistributionService, services.distribution)
+    if (services.collection) this.#addService(CollectionService, services.collection)
     const injector = this.#grpc.createConnectionInjector(ServerCredentials.createInsecure())
     const http = createHttpServer((request, response) => {
       const { socket } = request
@@ -127,7 +131,7 @@ export class TestHub {
   }
 
   #addService(
-    service: typeof ParticipationService | typeof DistributionService,
+    service: typeof ParticipationService | typeof DistributionService | typeof CollectionService,
     implementation: unknown,
   ): void {
     this.#grpc.addService(service, implementation as UntypedServiceImplementation)

@@ -1,0 +1,43 @@
+import { expect, it } from 'vitest'
+import { Piece } from './generated/tributary.ts'
+import { joined, MAXIMUM_JOINED_BYTES, piecesOf } from './pieces.ts'
+
+const KIB = 1024
+
+async function* streamOf(pieces: readonly Piece[]): AsyncGenerator<Piece> {
+  yield* pieces
+}
+
+it.each([
+  { bytes: 0, pieces: 1 },
+  { bytes: 1, pieces: 1 },
+  { bytes: 256 * KIB, pieces: 1 },
+  { bytes: 256 * KIB + 1, pieces: 2 },
+  { bytes: 3_000 * KIB, pieces: 12 },
+])('a message of $bytes bytes travels in $pieces pieces', async ({ bytes, pieces }) => {
+  const message = Buffer.from(Uint8Array.from({ length: bytes }, (_, index) => index % 251))
+  const sent = piecesOf(message)
+  expect(sent).toHaveLength(pieces)
+  for (const piece of sent) expect(Piece.encode(piece).finish().byteLength).toBeLessThan(257 * KIB)
+  expect((await joined(streamOf(sent))).equals(message)).toBe(true)
+})
+
+it.each([
+  { what: 'whose last piece is missing', sent: piecesOf(Buffer.alloc(600 * KIB)).slice(0, -1) },
+  { what: 'that never began', sent: [] },
+])('a message $what does not count', async ({ sent }) => {
+  await expect(joined(streamOf(sent))).rejects.toThrow('the end of a message is missing')
+})
+
+it('a message that is too large is refused with its first piece', async () => {
+  const first = { bytes: Buffer.alloc(10), left: MAXIMUM_JOINED_BYTES }
+  const taken: number[] = []
+  const pieces = async function* (): AsyncGenerator<Piece> {
+    for (const piece of [first, first]) {
+      taken.push(piece.left)
+      yield await Promise.resolve(piece)
+    }
+  }
+  await expect(joined(pieces())).rejects.toThrow('8388618 bytes is too large: at most 8388608')
+  expect(taken).toHaveLength(1)
+})
