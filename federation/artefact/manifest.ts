@@ -13,6 +13,8 @@ export const ModelVersionManifest = z.object({
   namespace: z.string().min(1).max(253),
   name: z.string().min(1).max(253),
   version: z.int().min(1),
+  /** Of the EdgeModel: one that was made anew counts its versions from 1 again. Releases until 9a42cf6 did not sign it. */
+  uid: z.string().min(1).max(64).optional(),
   /** The self-contained .onnx file. */
   model: z.object({ digest, size: z.int().min(1) }),
   /** The version it was trained from; absent for the version a person brought. */

@@ -1,6 +1,5 @@
 // Reads the container that container.ts writes. The reader knows the layout, so it checks every length in the header.
 // The layout also bounds memory, whatever the bytes say.
-import { constants, zstdDecompressSync } from 'node:zlib'
 import { SPARE_BYTES, type CodedBlocks, type Kernels } from '#kernels/kernels.ts'
 import {
   BLOCK_LENGTH,
@@ -11,7 +10,6 @@ import {
   headerBound,
   MAGIC,
   MAXIMUM_RANK,
-  MAXIMUM_WINDOW_LOG,
   PREFIX_BYTES,
   type Units,
 } from './container.ts'
@@ -22,6 +20,7 @@ import type { Layout, Matrix } from './layout.ts'
 import { type Product, productOf } from './low-rank.ts'
 import { Magnitudes, magnitudesSize } from './magnitudes.ts'
 import type { ByteSource } from './source.ts'
+import { unpack } from './unpack.ts'
 
 /** Kernels that decode beside the event loop. What they refuse is decoded here, which finds out why. */
 export type Decoders = Pick<Kernels, 'decodeIntegers' | 'decodeValues'>
@@ -70,7 +69,7 @@ export class Container {
     const bytes = new Uint8Array(stored)
     await source.read(PREFIX_BYTES, bytes)
     const limit = headerBound(layout, expected.fieldsSize)
-    const reader = new ByteReader(decompress(bytes, limit), 'the header')
+    const reader = new ByteReader(unpack(bytes, limit, 'the header'), 'the header')
     const fields = reader.bytes(expected.fieldsSize).slice()
     const scales = layout.matrices.map((matrix) => readScales(reader, matrix))
     const levels = new Int8Array(reader.bytes(magnitudesSize(layout)).slice().buffer)
@@ -148,20 +147,6 @@ async function readPrefix(source: ByteSource, kind: number): Promise<number> {
     throw new EncodingError(`the header takes ${stored} bytes; the encoding has ${source.size}`)
   }
   return stored
-}
-
-function decompress(bytes: Uint8Array, limit: number): Uint8Array {
-  try {
-    return zstdDecompressSync(bytes, {
-      maxOutputLength: limit,
-      params: { [constants.ZSTD_d_windowLogMax]: MAXIMUM_WINDOW_LOG },
-    })
-  } catch (error) {
-    throw new EncodingError(
-      `the header is not a zstd frame of at most ${limit} bytes with a window of at most ` +
-        `${2 ** MAXIMUM_WINDOW_LOG} bytes: ${String(error)}`,
-    )
-  }
 }
 
 function readScales(reader: ByteReader, { rows, columns }: Matrix): Float32Array {

@@ -1,6 +1,6 @@
 // Differences between parameters, for nodes that have older ones: exact, or rounded to few bits. What rounding leaves
 // out is kept, and added in the next merge.
-import type { TransferConfiguration } from '#federation/tensors/configuration.ts'
+import type { DownloadType } from '#federation/tensors/configuration.ts'
 import { digestHex, digestOf } from '#federation/wire/digest.ts'
 import type { Made, ModelCompiler } from '../compiler.ts'
 import type { BlobStore } from '../store/blobs.ts'
@@ -17,9 +17,9 @@ export interface DeltaContext {
 
 export interface Origin {
   readonly campaign: string
-  /** What the round started from. */
+  /** What the round started from, or the version before. */
   readonly attempt: Pick<AttemptRecord, 'round' | 'base' | 'state'>
-  /** To the parameters that it started from. */
+  /** To these parameters. */
   readonly earlier: Deltas
 }
 
@@ -31,7 +31,7 @@ const CARRY = 'leftOutByRounding'
 /** The caller holds the blobs. */
 export async function withDeltas(
   merged: Merged,
-  type: TransferConfiguration['download']['type'],
+  type: DownloadType,
   origin: Origin,
   { blobs, compiler, tensors, signal }: DeltaContext,
 ): Promise<Offered> {

@@ -1,0 +1,177 @@
+import { describe, expect, it } from 'vitest'
+import { quantizationOf } from '#federation/tensors/codec.ts'
+import { EncodingError } from '#federation/tensors/errors.ts'
+import { updateLayout } from '#federation/tensors/layout.ts'
+import { quantizeForPublication } from '#federation/tensors/publication.ts'
+import { floatTensor, type TensorValue } from '#training/model/graph.ts'
+import { modelBytes, node, someNumbers, x } from '#training/testdata/models.ts'
+import { applyModelDelta, encodeModelDelta } from './model-delta.ts'
+
+const [INPUTS, HIDDEN] = [64, 48]
+
+function drawn(seed: number, step: number): number[] {
+  const changes = someNumbers(INPUTS * HIDDEN, seed + 100)
+  return someNumbers(INPUTS * HIDDEN, seed).map((value, index) => value + (step * changes[index]!) / 100)
+}
+
+function modelOf(first: Iterable<number>, second: Iterable<number>, name = 'w2'): Uint8Array {
+  const initializers: Record<string, TensorValue> = {
+    w1: floatTensor([...first], [INPUTS, HIDDEN]),
+    [name]: floatTensor([...second], [HIDDEN, INPUTS]),
+  }
+  const nodes = [node('MatMul', ['x', 'w1'], 'h'), node('MatMul', ['h', name], 'y')]
+  return modelBytes({ nodes, initializers, inputs: [x('batch', INPUTS)] })
+}
+
+/** The same graph with weights that have moved a little with each step. */
+function version(step: number, name = 'w2'): Uint8Array {
+  return modelOf(drawn(1, step), drawn(2, step), name)
+}
+
+const [base, next] = [version(0), version(1)]
+const delta = (await encodeModelDelta(base, next))!
+
+describe('a difference between versions', () => {
+  it('gives the very bytes of the file, for fewer than the file has', async () => {
+    const rebuilt = await applyModelDelta(base, delta, next.length)
+    expect(Buffer.from(rebuilt).equals(next)).toBe(true)
+    expect(delta.length).toBeLessThan(0.8 * next.length)
+  })
+
+  it('gives them also where the rest of the file has changed', async () => {
+    const renamed = version(1, 'a-much-longer-name-than-before')
+    const rebuilt = await applyModelDelta(base, (await encodeModelDelta(base, renamed))!, renamed.length)
+    expect(Buffer.from(rebuilt).equals(renamed)).toBe(true)
+  })
+
+  it('gives them wherever in memory the files lie', async () => {
+    const shifted = new Uint8Array(base.length + 3).subarray(3)
+    shifted.set(base)
+    expect(Buffer.from((await encodeModelDelta(shifted, next))!).equals(delta)).toBe(true)
+    const rebuilt = await applyModelDelta(shifted, delta, next.length)
+    expect(Buffer.from(rebuilt).equals(next)).toBe(true)
+  })
+
+  it('is not made where nothing is alike', async () => {
+    const other = modelBytes({
+      nodes: [node('MatMul', ['x', 'v'], 'y')],
+      initializers: { v: floatTensor(someNumbers(INPUTS * INPUTS, 3), [INPUTS, INPUTS]) },
+      inputs: [x('batch', INPUTS)],
+    })
+    expect(await encodeModelDelta(other, next)).toBeUndefined()
+  })
+
+  it('that is damaged or for another file gives an error or other bytes, and ends', async () => {
+    const cases = [{ from: version(5), bytes: delta }]
+    for (let at = 0; at < delta.length; at += 397) {
+      const bytes = Uint8Array.from(delta)
+      bytes[at] = bytes[at]! ^ 0xff
+      cases.push({ from: base, bytes })
+    }
+    for (const { from, bytes } of cases) {
+      const rebuilt = await applyModelDelta(from, bytes, next.length).catch((error: unknown) => error)
+      if (rebuilt instanceof Uint8Array) expect(Buffer.from(rebuilt).equals(next)).toBe(false)
+      else expect(rebuilt).toBeInstanceOf(EncodingError)
+    }
+  })
+
+  it.each([
+    ['cut short', delta.subarray(0, 6), next.length, /ends at byte/],
+    ['of another format', Buffer.from('not a difference'), next.length, /does not begin with TRM1/],
+    ['for a smaller file', delta, 1000, /outside of the files/],
+    ['for a larger file', delta, next.length + 1, /ends at byte/],
+  ])('%s is refused with the reason', async (_, bytes, size, reason) => {
+    await expect(applyModelDelta(base, bytes, size)).rejects.toThrow(reason)
+  })
+})
+
+describe('a difference to a version whose parameters were rounded', () => {
+  // Training has its parameters in another order than the file.
+  const parameters = [
+    { name: 'w2', initializer: 'w2', shape: [HIDDEN, INPUTS], trainable: true },
+    { name: 'w1', initializer: 'w1', shape: [INPUTS, HIDDEN], trainable: true },
+  ]
+  const layout = updateLayout(parameters)
+  const vectorAt = (step: number) => Float32Array.from([...drawn(2, step), ...drawn(1, step)])
+  const modelWith = (values: Float32Array) =>
+    modelOf(values.subarray(INPUTS * HIDDEN), values.subarray(0, INPUTS * HIDDEN))
+
+  async function rounded(type: 'Int8' | 'Int4', steps: number) {
+    let published = vectorAt(0)
+    const deltas: Uint8Array[] = []
+    for (let seed = 1; seed <= steps; seed++) {
+      const request = { base: published, next: vectorAt(seed), layout, seed }
+      const made = await quantizeForPublication({ ...request, quantization: quantizationOf(type, 16) })
+      published = made.published
+      deltas.push(made.delta)
+    }
+    return { deltas, next: modelWith(published) }
+  }
+
+  it.each([
+    ['Int8', 1, 0.3],
+    ['Int4', 1, 0.2],
+    ['Int4', 2, 0.4],
+  ] as const)(
+    '%s in %i steps gives the very bytes, for less than %f of the file',
+    async (type, steps, share) => {
+      const { deltas, next } = await rounded(type, steps)
+      const delta = (await encodeModelDelta(base, next, { parameters, deltas }))!
+      expect(delta.length).toBeLessThan(share * next.length)
+      const rebuilt = await applyModelDelta(base, delta, next.length)
+      expect(Buffer.from(rebuilt).equals(next)).toBe(true)
+    },
+  )
+
+  it('takes both from the one weight that they shared in the file of a person', async () => {
+    const shared = modelBytes({
+      nodes: [node('MatMul', ['x', 'w'], 'h'), node('MatMul', ['h', 'w'], 'y')],
+      initializers: { w: floatTensor(someNumbers(INPUTS * INPUTS), [INPUTS, INPUTS]) },
+      inputs: [x('batch', INPUTS)],
+    })
+    const twice = ['a', 'b'].map((name) => ({
+      name,
+      initializer: 'w',
+      shape: [INPUTS, INPUTS],
+      trainable: true,
+    }))
+    const start = Float32Array.from([...someNumbers(INPUTS * INPUTS), ...someNumbers(INPUTS * INPUTS)])
+    const request = {
+      base: start,
+      next: start.map((value, index) => value + 0.01 * Math.sin(index)),
+      seed: 1,
+    }
+    const quantization = quantizationOf('Int4', 16)
+    const own = await quantizeForPublication({ ...request, layout: updateLayout(twice), quantization })
+    const weights = [own.published.subarray(0, INPUTS * INPUTS), own.published.subarray(INPUTS * INPUTS)]
+    const next = modelBytes({
+      nodes: [node('MatMul', ['x', 'a'], 'h'), node('MatMul', ['h', 'b'], 'y')],
+      initializers: {
+        a: floatTensor([...weights[0]!], [INPUTS, INPUTS]),
+        b: floatTensor([...weights[1]!], [INPUTS, INPUTS]),
+      },
+      inputs: [x('batch', INPUTS)],
+    })
+    const delta = (await encodeModelDelta(shared, next, { parameters: twice, deltas: [own.delta] }))!
+    expect(delta.length).toBeLessThan(0.2 * next.length)
+    expect(Buffer.from(await applyModelDelta(shared, delta, next.length)).equals(next)).toBe(true)
+  })
+
+  it('is an exact one where a parameter is not among the weights', async () => {
+    const { deltas, next } = await rounded('Int4', 1)
+    const others = parameters.map((parameter) => ({ ...parameter, name: `other-${parameter.name}` }))
+    const delta = (await encodeModelDelta(base, next, { parameters: others, deltas }))!
+    expect(delta).toEqual(await encodeModelDelta(base, next))
+  })
+
+  it('that is damaged gives an error or other bytes, and ends', async () => {
+    const { deltas, next } = await rounded('Int4', 1)
+    const delta = (await encodeModelDelta(base, next, { parameters, deltas }))!
+    for (let at = 0; at < delta.length; at += 97) {
+      const bytes = delta.with(at, delta[at]! ^ 0xff)
+      const rebuilt = await applyModelDelta(base, bytes, next.length).catch((error: unknown) => error)
+      if (rebuilt instanceof Uint8Array) expect(Buffer.from(rebuilt).equals(next)).toBe(false)
+      else expect(rebuilt).toBeInstanceOf(EncodingError)
+    }
+  })
+})

@@ -1,0 +1,86 @@
+// The part of a difference between versions that the hub has from rounding their parameters: a few bits a weight, where the exact difference
+// of any two versions takes about 20. Only the tensors of the parameters take part, in the order in which training has them.
+import { applyDelta } from '#federation/tensors/apply-delta.ts'
+import type { ByteReader, ByteWriter } from '#federation/tensors/cursor.ts'
+import { EncodingError } from '#federation/tensors/errors.ts'
+import { type Layout, updateLayout } from '#federation/tensors/layout.ts'
+import { bytesSource } from '#federation/tensors/source.ts'
+import type { Parameter } from '#training/manifest.ts'
+
+/** How the parameters of a version came from those of the one before. */
+export interface Rounding {
+  readonly parameters: readonly Pick<Parameter, 'name' | 'initializer' | 'trainable'>[]
+  /** What they were rounded to, one after another; the first leads from the version before. */
+  readonly deltas: readonly Uint8Array[]
+}
+
+export interface RoundedTensor {
+  /** Which one of the weights that both files have. */
+  readonly weight: number
+  readonly trainable: boolean
+}
+
+export interface RoundedWeights {
+  readonly tensors: readonly RoundedTensor[]
+  readonly deltas: readonly Uint8Array[]
+}
+
+/** Each takes time on the node. */
+const MOST_DELTAS = 64
+const NONE: RoundedWeights = { tensors: [], deltas: [] }
+
+/** @param names of the weights that both files have; where a parameter is not among them, rounding is of no use */
+export function roundedAmong(names: readonly string[], { parameters, deltas }: Rounding): RoundedWeights {
+  const places = new Map(names.map((name, index) => [name, index]))
+  const tensors = parameters.flatMap(({ name, trainable }) => {
+    const weight = places.get(name)
+    return weight === undefined ? [] : [{ weight, trainable }]
+  })
+  const isWhole = tensors.length === parameters.length && deltas.length <= MOST_DELTAS
+  return isWhole ? { tensors, deltas } : NONE
+}
+
+export function writeRounded(head: ByteWriter, { tensors, deltas }: RoundedWeights): void {
+  head.varint(deltas.length).varint(tensors.length)
+  for (const { weight, trainable } of tensors) head.varint(2 * weight + (trainable ? 1 : 0))
+}
+
+/**
+ * @param weights how many both files have
+ * @param nextDelta gives one after another
+ */
+export function readRounded(head: ByteReader, weights: number, nextDelta: () => Uint8Array): RoundedWeights {
+  const [steps, count] = [head.varint(), head.varint()]
+  if (steps > MOST_DELTAS || count > weights)
+    throw new EncodingError(`${steps} differences of ${count} tensors are more than there can be`)
+  const tensors = Array.from({ length: count }, () => {
+    const field = head.varint()
+    return { weight: Math.floor(field / 2), trainable: field % 2 === 1 }
+  })
+  const named = new Set(tensors.map(({ weight }) => weight))
+  if (named.size < count || tensors.some(({ weight }) => weight >= weights))
+    throw new EncodingError('a rounded tensor is named twice, or is none of the weights')
+  return { tensors, deltas: Array.from({ length: steps }, nextDelta) }
+}
+
+/** Moves the weights of the base, in place, to where rounding put them. */
+export async function followRounding(
+  values: Float32Array,
+  { matrices }: Layout,
+  weights: readonly { readonly shape: readonly number[] }[],
+  { tensors, deltas }: RoundedWeights,
+): Promise<Float32Array> {
+  if (deltas.length === 0) return values
+  const shapeOf = (weight: number): readonly number[] => weights[weight]?.shape ?? []
+  const own = updateLayout(tensors.map(({ weight, trainable }) => ({ shape: shapeOf(weight), trainable })))
+  const slices = tensors.map(({ weight }, index) => {
+    const { offset = 0, length = 0 } = matrices[weight] ?? {}
+    const at = own.matrices[index]?.offset ?? 0
+    return { offset, length, at }
+  })
+  let parameters: Float32Array = new Float32Array(own.length)
+  for (const { offset, length, at } of slices) parameters.set(values.subarray(offset, offset + length), at)
+  for (const delta of deltas) parameters = await applyDelta(parameters, bytesSource(delta), own)
+  for (const { offset, length, at } of slices) values.set(parameters.subarray(at, at + length), offset)
+  return values
+}

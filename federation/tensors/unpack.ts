@@ -1,0 +1,19 @@
+// Unpacks zstd frames of others, with a limit on the memory that they may take.
+import { constants, zstdDecompressSync } from 'node:zlib'
+import { MAXIMUM_WINDOW_LOG } from './container.ts'
+import { EncodingError } from './errors.ts'
+
+/** @param what the bytes are, for the error */
+export function unpack(bytes: Uint8Array, limit: number, what: string): Uint8Array {
+  try {
+    return zstdDecompressSync(bytes, {
+      maxOutputLength: limit,
+      params: { [constants.ZSTD_d_windowLogMax]: MAXIMUM_WINDOW_LOG },
+    })
+  } catch (error) {
+    throw new EncodingError(
+      `${what} is not a zstd frame of at most ${limit} bytes with a window of at most ` +
+        `${2 ** MAXIMUM_WINDOW_LOG} bytes: ${String(error)}`,
+    )
+  }
+}
