@@ -46,7 +46,7 @@ export interface Admitted {
 
 /** Models and parameters are given as paths of files that do not change. The signal ends the work, also while it waits for its turn. */
 export interface ModelCompiler {
-  /** What a job may take. */
+  /** What a job may take now. */
   readonly memoryBytes: number
   /**
    * Reads a model and checks that it can be trained. Rejects with ModelRefused.
@@ -61,6 +61,8 @@ export interface ModelCompiler {
   delta(parts: DeltaParts, signal?: AbortSignal): Promise<Made>
   /** Parameters near to `next` that are few bytes from `base`: federation/tensors publication.ts. */
   quantize(parts: QuantizeParts, signal?: AbortSignal): Promise<QuantizedParameters>
+  /** What a node needs that has one .onnx file and wants another: federation/artefact model-delta.ts. Undefined where that saves too little. */
+  modelDelta(parts: ModelDeltaParts, signal?: AbortSignal): Promise<Made | undefined>
   close(): Promise<void>
 }
 
@@ -69,6 +71,19 @@ export interface DeltaParts {
   readonly base: string
   readonly next: string
   readonly tensors: CompiledTraining['tensors']
+}
+
+export interface ModelDeltaParts {
+  /** Both .onnx files. */
+  readonly base: string
+  readonly next: string
+  /** How the one became the other, where what lies between was rounded. */
+  readonly rounding?: {
+    /** Of the campaign's compilation. */
+    readonly manifest: string
+    /** As quantize() made them; the first leads from the base. */
+    readonly deltas: readonly string[]
+  }
 }
 
 export interface QuantizeParts extends DeltaParts {

@@ -149,6 +149,7 @@ export class Journal {
   }
 }
 
-async function bootOfMachine(): Promise<string> {
+/** Differs after each start of the machine. */
+export async function bootOfMachine(): Promise<string> {
   return readFile('/proc/sys/kernel/random/boot_id', 'utf8').catch(() => '')
 }

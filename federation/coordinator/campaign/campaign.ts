@@ -1,13 +1,13 @@
-// One campaign: its plan, its rounds, and who takes part. All changes run one after another (`locked`), each is on the disk before it
-// shows, and whoever changed something calls `changed` so that the runner and the streams look again.
+// One campaign: its plan, its rounds, and who takes part. Changes run alone (`locked`) or beside those of other nodes (`lockedFor`), and are on
+// the disk before they show. Whoever changed something calls `changed`, so that the runner and the streams look again.
 import { join } from 'node:path'
 import { strategyOf } from '#federation/aggregation/strategies.ts'
 import type { Strategy } from '#federation/aggregation/strategy.ts'
-import { SerialQueue } from '../../serial-queue.ts'
-import { RequestError } from '../errors.ts'
+import type { DownloadType } from '#federation/tensors/configuration.ts'
 import { HISTORY, lateRuleOf, type HubRules, type LateRule } from '../placement.ts'
 import {
   CampaignPlanSchema,
+  refuseChanges,
   strategyConfigurationOf,
   transferOf,
   type CheckedCampaignPlan,
@@ -17,6 +17,7 @@ import { EdgeControllers } from '../presence/edge-controllers.ts'
 import { Presence } from '../presence/presence.ts'
 import { listDirectory, makeDirectory, readRecord, writeRecord } from '../store/files.ts'
 import { CampaignFailureRecord, StartRecord, type AttemptRecord } from '../store/records.ts'
+import { ChangeQueue } from './change-queue.ts'
 import { UpdateCodec } from './codec.ts'
 import { CountedUpdates } from './counted-updates.ts'
 import { Hindrances } from './hindrances.ts'
@@ -28,6 +29,8 @@ import type { Survey } from './survey.ts'
 /** How long the hub waits for a participant that lost its connection; after a restart of the hub, for all of them. */
 export const RECONNECT_GRACE_MS = 30_000
 
+const IDENTITY = ['namespace', 'name', 'modelUid', 'training', 'lateUpdates'] as const
+
 /** Where services find the campaign that a caller names. */
 export interface CampaignsByUid {
   get(uid: string): Campaign | undefined
@@ -37,11 +40,15 @@ export class Campaign {
   readonly directory: string
   /** How updates are merged; it never changes. */
   readonly strategy: Strategy
+  /** What nodes fetch of merged parameters; it never changes. */
+  readonly download: DownloadType
   /** Set when an update may count in a later round than the one it was trained from; it never changes. */
   readonly lateRule: LateRule | undefined
   /** The accepted updates by the round that they count in. */
   readonly counted = new CountedUpdates()
   readonly presence: Presence
+  /** An update that fills a buffer leaves no room for those of others. */
+  readonly #sharesBuffer: boolean
   readonly hindrances = new Hindrances(() => this.changed())
   readonly #rounds = new Map<number, Round>()
   readonly #observers = new Observers()
@@ -54,13 +61,15 @@ export class Campaign {
   #survey: Survey | undefined
   #hubRules: HubRules | undefined
   #startedMs = 0
-  readonly #changes = new SerialQueue()
+  readonly #changes = new ChangeQueue(this.#abort.signal)
 
   private constructor(directory: string, plan: CheckedCampaignPlan) {
     this.directory = directory
     const configuration = strategyConfigurationOf(plan.training)
     this.strategy = strategyOf(configuration)
+    this.download = transferOf(plan.training).download.type
     this.lateRule = lateRuleOf(configuration, plan.lateUpdates)
+    this.#sharesBuffer = this.lateRule?.bufferSize !== undefined
     this.#plan = plan
     this.#podByNode = podByNode(plan)
     this.presence = new Presence(new EdgeControllers(directory, () => this.changed()), () => this.#plan)
@@ -131,12 +140,12 @@ export class Campaign {
     return this.#rounds.get(Math.max(0, ...this.#rounds.keys()))
   }
 
-  /** Runs one change; changes of a campaign never overlap. */
   locked<T>(change: () => Promise<T>): Promise<T> {
-    return this.#changes.run(async () => {
-      this.signal.throwIfAborted()
-      return change()
-    })
+    return this.#changes.run(change)
+  }
+
+  lockedFor<T>(node: string, change: () => Promise<T>): Promise<T> {
+    return this.#sharesBuffer ? this.locked(change) : this.#changes.runForNode(node, change)
   }
 
   /**
@@ -154,13 +163,10 @@ export class Campaign {
 
   /** The same where only these nodes, and their zones, can be told something else than before. */
   changedFor(...nodes: readonly string[]): void {
-    // An update that fills a buffer leaves no room for those of others.
-    const isShared = this.lateRule?.bufferSize !== undefined
     const zones = nodes.flatMap((node) => this.presence.zoneOf(node)?.name ?? [])
-    this.#observers.changed(isShared ? undefined : [...nodes, ...zones.map(zoneKey)])
+    this.#observers.changed(this.#sharesBuffer ? undefined : [...nodes, ...zones.map(zoneKey)])
   }
 
-  /** This process runs the campaign from now on. */
   begin(nowMs: number): void {
     this.#startedMs = nowMs
   }
@@ -178,21 +184,24 @@ export class Campaign {
   async stop(): Promise<void> {
     this.#abort.abort()
     this.presence.controllers.stop()
-    await this.#changes.idle()
+    await this.#changes.ended()
     this.#observers.notify()
   }
 
   async applyPlan(planned: CheckedCampaignPlan, nowMs: number): Promise<void> {
     const isNew = await this.locked(async () => {
       const plan = { ...planned, tiers: withNewestEpochs(this.plan.tiers, planned.tiers) }
-      this.#refuseChangesOfIdentity(plan)
-      if (JSON.stringify(plan) === JSON.stringify(this.plan)) return false
-      await this.presence.controllers.replace(this.plan.tiers, plan.tiers)
-      await writeRecord(join(this.directory, 'plan.json'), plan)
-      this.#plan = plan
-      this.#podByNode = podByNode(plan)
+      refuseChanges(`campaign ${plan.uid}`, IDENTITY, this.plan, plan)
+      const isNew = JSON.stringify(plan) !== JSON.stringify(this.plan)
+      if (isNew) {
+        await this.presence.controllers.replace(this.plan.tiers, plan.tiers)
+        await writeRecord(join(this.directory, 'plan.json'), plan)
+        this.#plan = plan
+        this.#podByNode = podByNode(plan)
+      }
+      // Again of a known plan: a full disk may have kept it from being written.
       await this.#pauseOrResume(nowMs)
-      return true
+      return isNew
     })
     // The operator applies a plan whenever it is told of a change: telling it of none keeps the two from going in circles.
     if (isNew) this.changed()
@@ -269,14 +278,6 @@ export class Campaign {
     const { openedMs, deadlineMs } = round.attempt
     if (!round.isCollecting() || this.startedMs <= openedMs) return deadlineMs
     return Math.max(deadlineMs, this.startedMs + RECONNECT_GRACE_MS)
-  }
-
-  #refuseChangesOfIdentity(plan: CheckedCampaignPlan): void {
-    for (const field of ['namespace', 'name', 'modelUid', 'training', 'lateUpdates'] as const) {
-      if (JSON.stringify(plan[field]) === JSON.stringify(this.plan[field])) continue
-      const detail = `${field} of campaign ${plan.uid} cannot change once applied`
-      throw new RequestError('conflict', 'PlanImmutable', detail)
-    }
   }
 
   /** The clock of a round stops while the plan has no round, and then goes on. */

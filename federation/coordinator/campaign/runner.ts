@@ -5,6 +5,7 @@ import type { Logger } from 'pino'
 import { toRequestError } from '../errors.ts'
 import type { HubMetrics } from '../server/metrics.ts'
 import { wakeAfter, type Clock } from '../clock.ts'
+import type { AttemptRecord } from '../store/records.ts'
 import type { Campaign } from './campaign.ts'
 import { commitOf } from './commit.ts'
 import { decideRound, type RoundDecision } from './decide.ts'
@@ -100,12 +101,11 @@ export class CampaignRunner {
   /** Does everything that is due. Returns after how many milliseconds there is more to do, if nothing else happens. */
   async #pass(): Promise<number | undefined> {
     await this.#context.stages.prepare(this.#campaign)
-    const opened = await this.#campaign.locked(() => this.#openPlannedRound())
-    if (opened) this.#campaign.changed()
+    if (await this.#openPlannedRound()) this.#campaign.changed()
     for (;;) {
       const round = this.#campaign.current
       if (!round || this.#campaign.failure) return undefined
-      const decision = await this.#campaign.locked(() => this.#decideAndRecord(round))
+      const decision = await this.#decideAndRecord(round)
       if (decision.act === 'wait') {
         return decision.wakeAtMs === undefined
           ? undefined
@@ -120,16 +120,33 @@ export class CampaignRunner {
   /** Opens the round or attempt that the plan asks for, if it follows from what is there. */
   async #openPlannedRound(): Promise<boolean> {
     const campaign = this.#campaign
-    const attempt = this.#context.stages.attemptToOpen(campaign, this.#context.clock.now())
-    if (!attempt) return false
-    await campaign.open(attempt)
-    return true
+    const wanted = (): AttemptRecord | undefined =>
+      this.#context.stages.attemptToOpen(campaign, this.#context.clock.now())
+    if (!wanted()) return false
+    return campaign.locked(async () => {
+      const attempt = wanted()
+      if (attempt) await campaign.open(attempt)
+      return attempt !== undefined
+    })
   }
 
-  /** Decides and writes that down in one locked step, so that no update comes in between. */
+  /**
+   * Decides and writes that down in one locked step, so that no update comes in between. Most looks end with waiting, which holds up no
+   * update.
+   */
   async #decideAndRecord(round: Round): Promise<RoundDecision> {
+    const decide = (): RoundDecision => decideRound(factsOf(this.#campaign, round), this.#context.clock.now())
+    const seen = decide()
+    if (seen.act === 'wait') return seen
+    return this.#campaign.locked(async () => {
+      const decision = decide()
+      await this.#record(round, decision)
+      return decision
+    })
+  }
+
+  async #record(round: Round, decision: RoundDecision): Promise<void> {
     const nowMs = this.#context.clock.now()
-    const decision = decideRound(factsOf(this.#campaign, round), nowMs)
     switch (decision.act) {
       case 'commit':
         await round.save('commit', commitOf(this.#campaign.counted.of(round.number).values(), nowMs))
@@ -151,6 +168,5 @@ export class CampaignRunner {
       case 'wait':
       case 'merge':
     }
-    return decision
   }
 }

@@ -11,7 +11,7 @@ export interface Stages {
    * the runner tries again when it rejects.
    */
   prepare(campaign: Campaign): Promise<void>
-  /** The attempt that is to be opened now; undefined when there is none. The caller has the campaign locked. */
+  /** The attempt that is to be opened now; undefined when there is none. Asked again once the campaign is locked. */
   attemptToOpen(campaign: Campaign, nowMs: number): AttemptRecord | undefined
   /**
    * Carries a committed round on. It has a result, or the campaign a failure, when this returns true; false: somebody else brings

@@ -4,6 +4,7 @@
 import type { Campaign } from '../campaign/campaign.ts'
 import type { Round } from '../campaign/round.ts'
 import { unfinishedTraining } from '../placement.ts'
+import { isLastRound } from '../plan/plans.ts'
 
 export function evaluatorsOf(campaign: Campaign, round: Round): string[] {
   const failed = round.failedInTraining()
@@ -17,6 +18,5 @@ function candidates(campaign: Campaign, { number, attempt, commit }: Round): rea
   }
   const merged = commit?.updates.map(({ participant }) => participant) ?? []
   // After the last round there is no update to train for.
-  const isLast = number >= (plan.round?.rounds ?? number)
-  return isLast ? [...new Set([...attempt.participants, ...merged])].sort() : merged
+  return isLastRound(plan, number) ? [...new Set([...attempt.participants, ...merged])].sort() : merged
 }

@@ -35,6 +35,7 @@ function failingWith(error: Error): HubStages {
     logger: pino({ level: 'silent' }),
     metrics: hubMetrics(new Registry(), () => new Map()),
     baseVersion: () => ({ version: 1, digest: `sha256:${'0'.repeat(64)}`, size: 1 }),
+    published: () => undefined,
   })
 }
 

@@ -5,7 +5,6 @@ import type { Kernels } from '#kernels/kernels.ts'
 import type { Statistics } from '#federation/survey/total.ts'
 import type { Clock } from '../clock.ts'
 import { ModelRefused, type CompiledTraining, type ModelCompiler } from '../compiler.ts'
-import { transferOf } from '../plan/plans.ts'
 import type { HubMetrics } from '../server/metrics.ts'
 import { orAborted } from '../sleep.ts'
 import type { BlobStore } from '../store/blobs.ts'
@@ -13,6 +12,7 @@ import type { AttemptRecord, ResultRecord, StartRecord } from '../store/records.
 import type { SpareFiles } from '../store/spares.ts'
 import type { Campaign } from '../campaign/campaign.ts'
 import { type Offered, withDeltas, withoutDeltas } from '../merging/deltas.ts'
+import { originOf, type Published } from '../merging/version-before.ts'
 import { evaluatorsOf } from './evaluators.ts'
 import { mergeRound, type Merged } from '../merging/merging.ts'
 import { attemptToOpen } from './opening.ts'
@@ -37,6 +37,8 @@ export interface HubStagesContext {
   readonly metrics: HubMetrics
   /** The newest version of a model once it is admitted. */
   readonly baseVersion: (modelUid: string) => BaseVersion | undefined
+  /** The newest version that came of a campaign. */
+  readonly published: (campaign: Campaign) => Published
 }
 
 export class HubStages implements Stages {
@@ -129,19 +131,15 @@ export class HubStages implements Stages {
   }
 
   /** The merged parameters as nodes get them. When no difference can be made the round goes on without. */
-  async #offered(
-    { uid, plan, start, signal, rounds }: Campaign,
-    merged: Merged,
-    { number, attempt }: Round,
-  ): Promise<Offered> {
-    const { type } = transferOf(plan.training).download
-    const origin = { campaign: uid, attempt, earlier: rounds.get(number - 1)?.result?.deltas ?? [] }
+  async #offered(campaign: Campaign, merged: Merged, round: Round): Promise<Offered> {
+    const { uid, start, signal, download } = campaign
+    const origin = originOf(campaign, round, this.#context.published(campaign))
     const context = { ...this.#context, tensors: start?.tensors ?? [], signal }
     try {
-      return await orAborted(withDeltas(merged, type, origin, context), signal)
+      return await orAborted(withDeltas(merged, download, origin, context), signal)
     } catch (error) {
       signal.throwIfAborted()
-      const where = { err: error, campaign: uid, round: number }
+      const where = { err: error, campaign: uid, round: round.number }
       this.#context.logger.warn(where, 'no delta of the parameters is offered')
       return withoutDeltas(merged, origin)
     }

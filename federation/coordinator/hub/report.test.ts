@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { CampaignState } from '#federation/wire/generated/tributary.ts'
 import { checkCampaignPlan } from '../plan/plans.ts'
+import type { AttemptRecord } from '../store/records.ts'
 import { campaignPlan } from '../testing/plans.ts'
 import { Campaign } from '../campaign/campaign.ts'
 import { campaignState } from './report.ts'
@@ -60,5 +61,27 @@ describe('the state of a campaign whose whole fleet fails', () => {
     const explained = state.participants.filter(({ failureMessage }) => failureMessage !== '')
     expect(explained.map(({ node }) => node).sort()).toEqual(nodes.toSorted().slice(0, 50))
     for (const { failureMessage } of explained) expect(failureMessage).toHaveLength(512)
+  })
+})
+
+describe('a node that rounds do not draw', () => {
+  it('is told with the number of rounds since the last one that asked it', async () => {
+    const participants = ['always', 'first', 'second', 'never'].map((node) => ({ node, pod: node }))
+    const campaign = await Campaign.create(directory, checkCampaignPlan(campaignPlan({ participants })))
+    const idle = () => campaignState(campaign, undefined).participants.map(({ idleRounds }) => idleRounds)
+    expect(idle()).toEqual([0, 0, 0, 0])
+    const asked = [['always', 'first'], ['always', 'second'], ['always']]
+    for (const [index, nodes] of asked.entries()) {
+      const attempt = { round: index + 1, attempt: 1, participants: nodes, minimumUpdates: 1, population: 4 }
+      const times = { openedMs: 0, deadlineMs: 60_000, learningRate: 0.1 }
+      await campaign.open({ ...attempt, ...times, base, state: {} })
+    }
+    expect(idle()).toEqual([0, 2, 1, 3])
+    await campaign.open({
+      ...(campaign.current?.attempt as AttemptRecord),
+      attempt: 2,
+      participants: ['first'],
+    })
+    expect(idle()).toEqual([0, 0, 1, 3])
   })
 })

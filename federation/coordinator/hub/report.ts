@@ -4,6 +4,7 @@ import {
   type CampaignState,
   type Conflict,
   type LateCounts,
+  type ParticipantState,
   type RoundState,
 } from '#federation/wire/generated/tributary.ts'
 import type { EvaluationRecord, UpdateRecord } from '../store/records.ts'
@@ -43,7 +44,7 @@ export function campaignState(campaign: Campaign, published: Published | undefin
       .toSorted((a, b) => b.number - a.number)
       .slice(0, HISTORY)
       .map((round) => roundState(campaign, round)),
-    participants: participantStates(campaign),
+    participants: withIdleRounds(campaign, participantStates(campaign)),
     failureReason: campaign.failure?.reason ?? '',
     failureMessage: campaign.failure?.message ?? '',
     modelUid: campaign.plan.modelUid,
@@ -54,6 +55,15 @@ export function campaignState(campaign: Campaign, published: Published | undefin
     survey: campaign.start?.survey,
     problem: (campaign.current ? undefined : campaign.hindrances.worst?.message) ?? '',
   }
+}
+
+/** Edge controllers know only their own part of the rounds: the hub alone can say it. */
+function withIdleRounds({ rounds }: Campaign, states: readonly ParticipantState[]): ParticipantState[] {
+  const newestFirst = [...rounds.values()].toSorted((a, b) => b.number - a.number)
+  return states.map((state) => {
+    const last = newestFirst.findIndex((round) => round.wasAsked(state.node))
+    return { ...state, idleRounds: last < 0 ? newestFirst.length : last }
+  })
 }
 
 /** Told at most; a node that goes on sending other bytes adds nothing. */

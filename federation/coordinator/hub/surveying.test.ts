@@ -68,7 +68,8 @@ async function open() {
     metrics: hubMetrics(new Registry(), () => new Map()),
   }
   const baseVersion = () => ({ version: 1, ...model, unlearnt })
-  const stages = new HubStages({ ...shared, blobs, compiler, kernels: referenceKernels, baseVersion })
+  const versions = { baseVersion, published: () => undefined }
+  const stages = new HubStages({ ...shared, blobs, compiler, kernels: referenceKernels, ...versions })
   const campaigns = new Campaigns(directory, { ...shared, stages, sweep: () => undefined }, () => undefined)
   await campaigns.load()
   return { campaigns, settle: async () => campaigns.settle(plan.uid) }

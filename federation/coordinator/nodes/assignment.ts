@@ -1,5 +1,11 @@
 // What a training pod should do now: a pure function of its campaign. Sent again whenever its result changes.
-import type { Assignment, CompiledGraphs, LocalTraining } from '#federation/wire/generated/tributary.ts'
+import { isRounded } from '#federation/tensors/configuration.ts'
+import type {
+  Assignment,
+  CompiledGraphs,
+  LocalTraining,
+  TrainAssignment,
+} from '#federation/wire/generated/tributary.ts'
 import type { Campaign } from '../campaign/campaign.ts'
 import type { Round } from '../campaign/round.ts'
 import type { Survey } from '../campaign/survey.ts'
@@ -50,10 +56,10 @@ function surveyFor(campaign: Campaign, survey: Survey, node: string): Assignment
 }
 
 function roundFor(campaign: Campaign, node: string): Assignment {
-  const { plan, start, current } = campaign
+  const { start, current } = campaign
   if (!start) return idle('CompilingTraining')
   if (!current) return idle('WaitingForRound')
-  if (!current.closed && current.lacksEvaluationOf(node)) return evaluationFor(current, start, plan)
+  if (!current.closed && current.lacksEvaluationOf(node)) return evaluationFor(campaign, current, start)
   if (current.attempt.pausedMs !== undefined) return idle('RoundPaused')
   const round = unfinishedTraining(campaign, node) ?? keptUpdate(campaign, node)
   if (round) return trainingFor(campaign, round, start)
@@ -85,20 +91,30 @@ function trainingFor(campaign: Campaign, round: Round, start: StartRecord): Assi
     measureInitialLoss: campaign.strategy.needsInitialLoss,
     transfer: campaign.plan.training.transfer,
     deltas: round.attempt.deltas ?? campaign.rounds.get(round.number - 1)?.result?.deltas ?? [],
+    ...keptParameters(campaign, start),
   }
   return { kind: { $case: 'train', value } }
 }
 
-function evaluationFor(round: Round, start: StartRecord, plan: CheckedCampaignPlan): Assignment {
+function evaluationFor(campaign: Campaign, round: Round, start: StartRecord): Assignment {
   const value = {
     round: round.number,
     graphs: graphsOf(start),
     parameters: round.result?.parameters,
-    training: trainingOf(plan, round),
+    training: trainingOf(campaign.plan, round),
     deadlineUnixMs: round.result?.evaluationDeadlineMs ?? 0,
     deltas: round.result?.deltas ?? [],
+    ...keptParameters(campaign, start),
   }
   return { kind: { $case: 'evaluate', value } }
+}
+
+/** The last round's are a small difference from those that the campaign began with. */
+function keptParameters(
+  { download }: Campaign,
+  { parameters }: StartRecord,
+): Pick<TrainAssignment, 'keptParameters'> {
+  return isRounded(download) ? { keptParameters: parameters.digest } : {}
 }
 
 function graphsOf(start: StartRecord): CompiledGraphs {

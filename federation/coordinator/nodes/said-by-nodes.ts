@@ -64,7 +64,7 @@ export async function recordEvaluation(
   if (message !== undefined) {
     return recordFailure(campaign, node, { round: result.round, reason: 'EvaluationRefused', message })
   }
-  await campaign.locked(async () => {
+  await campaign.lockedFor(node, async () => {
     const round = campaign.rounds.get(result.round)
     if (!round?.result || round.closed || round.result.parameters.digest !== result.parametersDigest) return
     if (!round.result.evaluators.includes(node) || round.evaluations.has(node)) return
@@ -88,7 +88,7 @@ export async function recordFailure(
   node: string,
   failure: ParticipantFailure & Pick<MemberFailure, 'attempt'>,
 ): Promise<void> {
-  await campaign.locked(async () => {
+  await campaign.lockedFor(node, async () => {
     const stale = unfinishedTraining(campaign, node)
     const round = failure.round === stale?.number ? stale : campaign.current
     // A failure of an earlier round does not matter any more. One without a round counts for the current one.

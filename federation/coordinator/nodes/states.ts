@@ -2,22 +2,16 @@
 import type { ParticipantState } from '#federation/wire/generated/tributary.ts'
 import type { Campaign } from '../campaign/campaign.ts'
 import { unfinishedTraining } from '../placement.ts'
+import { withFewMessages } from './few-messages.ts'
 import { nodesWithOtherColumns } from './other-columns.ts'
 
-const MAXIMUM_FAILURE_MESSAGES = 50
-const MAXIMUM_FAILURE_MESSAGE = 512
-
-/** All participants. Only some have the message of their failure: those of a whole fleet do not fit into one answer. */
 export function participantStates(campaign: Campaign): ParticipantState[] {
-  const nodes = campaign.plan.participants.map(({ node }) => node)
-  const failing = nodes.filter((node) => campaign.current?.failureOf(node)).sort()
   const others = nodesWithOtherColumns(campaign.rounds.values())
-  const explained = new Set(failing.slice(0, MAXIMUM_FAILURE_MESSAGES))
-  return nodes.map((node) => {
-    const state = participantState(campaign, node)
-    const message = explained.has(node) ? state.failureMessage.slice(0, MAXIMUM_FAILURE_MESSAGE) : ''
-    return { ...state, failureMessage: message, otherColumns: others.has(node) }
-  })
+  const states = campaign.plan.participants.map(({ node }) => ({
+    ...participantState(campaign, node),
+    otherColumns: others.has(node),
+  }))
+  return withFewMessages(states)
 }
 
 function participantState(campaign: Campaign, node: string): Omit<ParticipantState, 'otherColumns'> {
@@ -43,5 +37,6 @@ function participantState(campaign: Campaign, node: string): Omit<ParticipantSta
     totalSteps: isPresent ? (progress?.totalSteps ?? 0) : 0,
     trainsFrom,
     countsNext: counted.of(number + 1).has(node),
+    idleRounds: undefined,
   }
 }

@@ -159,6 +159,11 @@ export function strategyConfigurationOf({
   return StrategyConfiguration.parse(JSON.parse(strategy))
 }
 
+/** Nothing is known to follow where the plan has no round. */
+export function isLastRound({ round }: Pick<CheckedCampaignPlan, 'round'>, number: number): boolean {
+  return number >= (round?.rounds ?? number)
+}
+
 export type CheckedCampaignPlan = z.infer<typeof CampaignPlanSchema>
 export { CampaignPlanSchema }
 
@@ -174,6 +179,18 @@ export const ModelPlanSchema = z.object({
     .string()
     .max(2 * 1024 * 1024)
     .default(''),
+  /** Read by the hub's rollout; absent: a new version goes to all nodes at once. */
+  rollout: z
+    .object({
+      rollout: z.string().max(MAXIMUM_CONFIGURATION),
+      steps: z.array(z.object({ step: z.int().min(0), nodes: z.array(name).max(20_000) })).max(16),
+      heldNodes: z.array(name).max(20_000),
+    })
+    .optional(),
+  /** Absent: versions are copied nowhere. */
+  publishing: z
+    .object({ storageUris: z.array(z.string().min(1).max(2048)).max(16), rolledOut: z.int().min(0) })
+    .optional(),
 })
 export type CheckedModelPlan = z.infer<typeof ModelPlanSchema>
 
@@ -198,4 +215,16 @@ export function hasControllers({
   controllersStay,
 }: Pick<CheckedCampaignPlan, 'finished' | 'controllersStay'>): boolean {
   return !finished || controllersStay
+}
+
+/** @param fields that make a plan what it is */
+export function refuseChanges<Plan>(
+  what: string,
+  fields: readonly (keyof Plan & string)[],
+  before: Plan,
+  after: Plan,
+): void {
+  const changed = fields.find((field) => JSON.stringify(before[field]) !== JSON.stringify(after[field]))
+  if (changed === undefined) return
+  throw new RequestError('conflict', 'PlanImmutable', `${changed} of ${what} cannot change once applied`)
 }

@@ -12,7 +12,10 @@ export function authorizationOf(metadata: Metadata): string | undefined {
   return typeof value === 'string' ? value : undefined
 }
 
-export function toServiceError(error: unknown, self?: string): Partial<ServiceError> {
+export function toServiceError(
+  error: unknown,
+  self?: string,
+): Pick<ServiceError, 'code' | 'details' | 'metadata'> {
   const shown = toRequestError(error, self)
   const metadata = new Metadata()
   metadata.set(REASON_TRAILER, shown.reason)
@@ -26,14 +29,28 @@ export interface CallContext {
   readonly self?: string
 }
 
+/** What a method knows of any call. */
+interface AnyCall {
+  readonly metadata: Metadata
+  getPath(): string
+}
+
 /** A unary method whose handler is an async function of identity and request. */
 export function unary<Request, Response>(
-  { identities, logger, self }: CallContext,
+  context: CallContext,
   handler: (request: Request, identity: ReviewedIdentity) => Promise<Response>,
 ): (call: ServerUnaryCall<Request, Response>, callback: sendUnaryData<Response>) => void {
+  return answerOnce(context, (call, identity) => handler(call.request, identity))
+}
+
+/** A method with one answer, whose handler reads the call itself. */
+export function answerOnce<Call extends AnyCall, Response>(
+  { identities, logger, self }: CallContext,
+  handler: (call: Call, identity: ReviewedIdentity) => Promise<Response>,
+): (call: Call, callback: sendUnaryData<Response>) => void {
   return (call, callback) => {
     const answer = async (): Promise<Response> =>
-      handler(call.request, await identities.identify(authorizationOf(call.metadata)))
+      handler(call, await identities.identify(authorizationOf(call.metadata)))
     answer().then(
       (response) => callback(null, response),
       (error: unknown) => {

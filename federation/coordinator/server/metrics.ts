@@ -8,6 +8,8 @@ export interface HubMetrics {
   readonly roundsEnded: Counter<'outcome'>
   readonly mergeSeconds: Histogram
   readonly streams: Gauge<'service'>
+  readonly connections: Gauge
+  readonly connectionsRefused: Counter<'reason'>
   readonly openRounds: Gauge<'phase'>
   readonly roundsByPhase: Gauge<'phase'>
 }
@@ -61,10 +63,27 @@ export function hubMetrics(registry: Registry, countPhases: () => ReadonlyMap<st
       labelNames: ['service'],
       registers,
     }),
+    ...connectionMetrics(registers),
     openRounds: byPhase('tributary_hub_open_rounds', 'Current rounds by phase'),
     roundsByPhase: byPhase(
       'tributary_hub_rounds',
       'Same as tributary_hub_open_rounds. Deprecated: OpenMetrics takes it for tributary_hub_rounds_total',
     ),
+  }
+}
+
+function connectionMetrics(registers: Registry[]): Pick<HubMetrics, 'connections' | 'connectionsRefused'> {
+  return {
+    connections: new Gauge({
+      name: 'tributary_hub_connections',
+      help: 'Open connections of nodes and of the operator',
+      registers,
+    }),
+    connectionsRefused: new Counter({
+      name: 'tributary_hub_connections_refused_total',
+      help: 'Calls, requests and connections that were turned away: no place was free, or a crowd waited for one',
+      labelNames: ['reason'],
+      registers,
+    }),
   }
 }

@@ -1,10 +1,17 @@
 // One TLS port for calls and bytes: the client chooses by ALPN. `h2` connections go to grpc-js, `http/1.1` connections
 // to node:http. Pings (gRPC) and idle limits (HTTP) end connections that are dead, so that they hold nothing for long.
-import { Server as GrpcServer, ServerCredentials, type UntypedServiceImplementation } from '@grpc/grpc-js'
+import {
+  Server as GrpcServer,
+  ServerCredentials,
+  type ServerInterceptor,
+  type UntypedServiceImplementation,
+} from '@grpc/grpc-js'
 import { createServer as createHttpServer, type RequestListener, type Server as HttpServer } from 'node:http'
-import type { AddressInfo, Socket } from 'node:net'
-import { createServer as createTlsServer, type Server as TlsServer, type TLSSocket } from 'node:tls'
+import { createServer as createTcpServer, type AddressInfo, type Server as TcpServer } from 'node:net'
+import { createServer as createTlsServer, type TLSSocket } from 'node:tls'
 import { MAXIMUM_MESSAGE_BYTES } from '#federation/wire/names.ts'
+import { Connections, type ConnectionLimits } from './connections.ts'
+import { callsWithPlace, requestsWithPlace } from './turn-away.ts'
 
 export interface MuxOptions {
   readonly key: string
@@ -15,12 +22,17 @@ export interface MuxOptions {
   readonly services: readonly {
     definition: Parameters<GrpcServer['addService']>[0]
     implementation: UntypedServiceImplementation
+    /** Its calls get a place when all are taken. */
+    isNeverTurnedAway?: boolean
   }[]
   readonly onRequest: RequestListener
   readonly keepaliveMs: number
   /** How long an HTTP connection may take to say what it wants. */
   readonly idleMs: number
   readonly onConnectionError: (error: Error) => void
+  readonly limits?: ConnectionLimits
+  /** Who answers; the hub unless given. */
+  readonly self?: string
 }
 
 export interface MuxServer {
@@ -31,7 +43,6 @@ export interface MuxServer {
 const HANDSHAKE_TIMEOUT_MS = 10_000
 const MAXIMUM_HEADER_BYTES = 32 * 1024
 const MAXIMUM_STREAMS_PER_CONNECTION = 100
-const MAXIMUM_CONNECTIONS = 20_000
 /** Connections end after this time, so that the identity is checked again when they open anew. */
 const LONGEST_CONNECTION_MS = 30 * 60_000
 const DRAIN_MS = 1_000
@@ -41,23 +52,22 @@ const PROBE_IDLE_MS = 15_000
 const LOOKS_AT_IDLE = 6
 
 export async function startMuxServer(options: MuxOptions): Promise<MuxServer> {
-  const grpc = grpcServer(options)
+  const connections = new Connections(options.limits)
+  const always = new Set(
+    options.services.flatMap(({ definition, isNeverTurnedAway }) =>
+      isNeverTurnedAway ? Object.values(definition).map(({ path }) => path) : [],
+    ),
+  )
+  const turnAway = { connections, always, self: options.self }
+  const grpc = grpcServer(options, callsWithPlace(turnAway))
   const injector = grpc.createConnectionInjector(ServerCredentials.createInsecure())
-  const http = httpServer(options)
-  const sockets = new Set<Socket>()
+  const http = httpServer(options, requestsWithPlace(turnAway, options.onRequest))
   const tls = createTlsServer({
     key: options.key,
     cert: options.certificate,
     ALPNProtocols: ['h2', 'http/1.1'],
     minVersion: 'TLSv1.2',
     handshakeTimeout: HANDSHAKE_TIMEOUT_MS,
-    keepAlive: true,
-    keepAliveInitialDelay: PROBE_IDLE_MS,
-  })
-  tls.maxConnections = MAXIMUM_CONNECTIONS
-  tls.on('connection', (socket: Socket) => {
-    sockets.add(socket)
-    socket.on('close', () => sockets.delete(socket))
   })
   tls.on('tlsClientError', options.onConnectionError)
   tls.on('secureConnection', (socket: TLSSocket) => {
@@ -66,16 +76,17 @@ export async function startMuxServer(options: MuxOptions): Promise<MuxServer> {
     if (socket.alpnProtocol === 'h2') injector.injectConnection(socket)
     else http.emit('connection', socket)
   })
-  const port = await listen(tls, options)
+  const tcp = createTcpServer({ keepAlive: true, keepAliveInitialDelay: PROBE_IDLE_MS }, (socket) => {
+    connections.add(socket, () => tls.emit('connection', socket))
+  })
+  const port = await listen(tcp, options)
   return {
     port,
     close: async () => {
-      const closed = new Promise<void>((resolve) => tls.close(() => resolve()))
+      const closed = new Promise<void>((resolve) => tcp.close(() => resolve()))
       injector.drain(DRAIN_MS)
       http.closeIdleConnections()
-      const force = setTimeout(() => {
-        for (const socket of sockets) socket.destroy()
-      }, DRAIN_MS)
+      const force = setTimeout(() => connections.destroyAll(), DRAIN_MS)
       await closed
       clearTimeout(force)
       grpc.forceShutdown()
@@ -84,8 +95,9 @@ export async function startMuxServer(options: MuxOptions): Promise<MuxServer> {
   }
 }
 
-function grpcServer(options: MuxOptions): GrpcServer {
+function grpcServer(options: MuxOptions, interceptor: ServerInterceptor): GrpcServer {
   const server = new GrpcServer({
+    interceptors: [interceptor],
     'grpc.max_receive_message_length': MAXIMUM_MESSAGE_BYTES,
     'grpc.max_send_message_length': MAXIMUM_MESSAGE_BYTES,
     'grpc.max_concurrent_streams': MAXIMUM_STREAMS_PER_CONNECTION,
@@ -98,7 +110,7 @@ function grpcServer(options: MuxOptions): GrpcServer {
   return server
 }
 
-function httpServer(options: MuxOptions): HttpServer {
+function httpServer(options: MuxOptions, onRequest: RequestListener): HttpServer {
   const lookMs = Math.ceil(options.idleMs / LOOKS_AT_IDLE)
   const server = createHttpServer(
     {
@@ -109,7 +121,7 @@ function httpServer(options: MuxOptions): HttpServer {
       // A slow link may take long for a body; what ends a request is standing still (uploads.ts, blob-server.ts).
       requestTimeout: 0,
     },
-    options.onRequest,
+    onRequest,
   )
   // node:http begins to look after the time limits of its connections when it listens. This one never does: its
   // connections come from the TLS server.
@@ -117,7 +129,7 @@ function httpServer(options: MuxOptions): HttpServer {
   return server
 }
 
-async function listen(server: TlsServer, { host, port }: MuxOptions): Promise<number> {
+async function listen(server: TcpServer, { host, port }: MuxOptions): Promise<number> {
   await new Promise<void>((resolve, reject) => {
     server.once('error', reject)
     server.listen({ port, host }, () => {

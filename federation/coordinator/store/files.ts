@@ -34,8 +34,15 @@ export async function writeFileDurably(path: string, bytes: string | Uint8Array)
 }
 
 export async function writeRecord(path: string, record: unknown): Promise<void> {
-  await makeDirectory(dirname(path))
-  await writeFileDurably(path, `${JSON.stringify(record)}\n`)
+  const text = `${JSON.stringify(record)}\n`
+  try {
+    await writeFileDurably(path, text)
+  } catch (error) {
+    // Nearly always the folder is there.
+    if (!isMissing(error)) throw error
+    await makeDirectory(dirname(path))
+    await writeFileDurably(path, text)
+  }
 }
 
 /** Reads a record; undefined when there is none. A record that does not parse is an error naming file and field. */

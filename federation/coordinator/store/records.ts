@@ -4,7 +4,8 @@
 //   fleet.json                               until when agents keep what they serve, whatever is planned
 //   blobs/sha256/<hex>                       models, graphs, parameters, signed manifests
 //   spares/                                  files of merged updates, to be written over; removed at every start
-//   models/<uid>/plan.json admission.json versions/<n>.json agents/<node>.json
+//   models/<uid>/plan.json admission.json versions/<n>.json agents.json rollout.json
+//   models/<uid>/publishing.json             what is copied to other servers, and what is still to be
 //   campaigns/<uid>/plan.json start.json failure.json
 //   campaigns/<uid>/rounds/<n>/plan.json     the current attempt
 //       updates/<node>/<hex>.update          an update trained from here, as far as it has arrived; dropped once merged
@@ -246,6 +247,18 @@ export const VersionRecord = z.object({
   participants: z.number(),
   samples: z.number(),
   manifest: BlobRecord,
+  /** How its parameters came from those of an older version, where what lies between was rounded. */
+  rounding: z
+    .object({
+      baseDigest: z.string(),
+      /** Of the campaign's compilation. */
+      manifest: BlobRecord,
+      /** The first leads from the older version. */
+      deltas: z.array(BlobRecord),
+    })
+    .optional(),
+  /** Signed again later, for agents that had a version which was signed after this one. */
+  renewed: z.object({ manifest: BlobRecord, createdMs: z.number() }).optional(),
 })
 export type VersionRecord = z.infer<typeof VersionRecord>
 
@@ -269,5 +282,7 @@ export const AgentRecord = z.object({
   failureMessage: z.string(),
   failedVersion: z.number(),
   lastReportMs: z.number(),
+  /** Since when this version answers. */
+  sinceMs: z.number().optional(),
 })
 export type AgentRecord = z.infer<typeof AgentRecord>

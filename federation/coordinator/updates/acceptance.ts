@@ -78,7 +78,7 @@ export async function noteConflict(
 
 /** @param change says whether it changed anything */
 async function changing(campaign: Campaign, node: string, change: () => Promise<boolean>): Promise<boolean> {
-  const isNew = await campaign.locked(change)
+  const isNew = await campaign.lockedFor(node, change)
   if (isNew) campaign.changedFor(node)
   return isNew
 }

@@ -1,0 +1,88 @@
+import { setImmediate as turn } from 'node:timers/promises'
+import { expect, it } from 'vitest'
+import { ChangeQueue } from './change-queue.ts'
+
+/** Changes that end when they are told to, and what has begun and ended. */
+function changes(queue: ChangeQueue) {
+  const seen: string[] = []
+  const ends = new Map<string, () => void>()
+  const change = (name: string) => async (): Promise<string> => {
+    seen.push(`${name} begins`)
+    await new Promise<void>((resolve) => ends.set(name, resolve))
+    seen.push(`${name} ends`)
+    return name
+  }
+  return {
+    seen,
+    alone: (name: string) => queue.run(change(name)),
+    ofNode: (node: string, name = node) => queue.runForNode(node, change(name)),
+    end: async (...names: string[]) => {
+      for (const name of names) ends.get(name)?.()
+      await turn()
+    },
+  }
+}
+
+it('runs changes of different nodes side by side, and those of one node one after another', async () => {
+  const { seen, ofNode, end } = changes(new ChangeQueue(new AbortController().signal))
+  const all = [ofNode('a', 'a1'), ofNode('a', 'a2'), ofNode('b')]
+  await turn()
+  expect(seen).toEqual(['a1 begins', 'b begins'])
+  await end('a1')
+  expect(seen.slice(2)).toEqual(['a1 ends', 'a2 begins'])
+  await end('a2', 'b')
+  expect(await Promise.all(all)).toEqual(['a1', 'a2', 'b'])
+})
+
+it('runs any other change alone, ahead of the nodes that wait', async () => {
+  const { seen, alone, ofNode, end } = changes(new ChangeQueue(new AbortController().signal))
+  const all = [ofNode('a'), alone('plan'), ofNode('b')]
+  await turn()
+  expect(seen).toEqual(['a begins'])
+  await end('a')
+  expect(seen.slice(1)).toEqual(['a ends', 'plan begins'])
+  await end('plan')
+  expect(seen.slice(3)).toEqual(['plan ends', 'b begins'])
+  await end('b')
+  await Promise.all(all)
+})
+
+it('goes on after changes that fail', async () => {
+  const queue = new ChangeQueue(new AbortController().signal)
+  const fails = (): Promise<never> => Promise.reject(new Error('the disk is full'))
+  await expect(queue.run(fails)).rejects.toThrow('the disk is full')
+  await expect(queue.runForNode('a', fails)).rejects.toThrow('the disk is full')
+  expect(await queue.runForNode('a', () => Promise.resolve('done'))).toBe('done')
+  expect(await queue.run(() => Promise.resolve('done'))).toBe('done')
+})
+
+it('keeps a plan waiting for a bounded number of changes only', async () => {
+  const { seen, alone, ofNode, end } = changes(new ChangeQueue(new AbortController().signal))
+  const nodes = Array.from({ length: 100 }, (_, i) => `node-${i}`)
+  const all = nodes.map((node) => ofNode(node))
+  await turn()
+  const begun = nodes.slice(0, seen.length)
+  expect(begun).toHaveLength(32)
+  all.push(alone('plan'))
+  await end(...begun)
+  expect(seen.at(-1)).toBe('plan begins')
+  await end('plan')
+  for (let i = 0; i < nodes.length; i += 32) await end(...nodes)
+  expect(await Promise.all(all)).toHaveLength(101)
+})
+
+it('begins no change once the campaign is over, and says when the last has ended', async () => {
+  const over = new AbortController()
+  const queue = new ChangeQueue(over.signal)
+  const { seen, ofNode, end } = changes(queue)
+  const running = ofNode('a')
+  const late = expect(ofNode('a', 'late')).rejects.toThrow('the campaign is over')
+  await turn()
+  over.abort(new Error('the campaign is over'))
+  const ended = queue.ended().then(() => seen.push('ended'))
+  await turn()
+  expect(seen).toEqual(['a begins'])
+  await end('a')
+  await Promise.all([running, late, ended])
+  expect(seen).toEqual(['a begins', 'a ends', 'ended'])
+})

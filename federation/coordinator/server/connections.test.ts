@@ -1,0 +1,75 @@
+import { EventEmitter } from 'node:events'
+import type { Socket } from 'node:net'
+import { expect, it, vi } from 'vitest'
+import { clientOf, Connections, type Refusal } from './connections.ts'
+
+class FakeSocket extends EventEmitter {
+  readonly remoteAddress = '192.0.2.1'
+  readonly remotePort: number
+
+  constructor(port: number) {
+    super()
+    this.remotePort = port
+  }
+
+  destroy(): void {
+    this.emit('close')
+  }
+}
+
+function connectionsFor(most: number, waiting?: number) {
+  const refused: Refusal[] = []
+  let open = 0
+  const connections = new Connections({
+    most,
+    ...(waiting !== undefined && { waiting }),
+    onCount: (count) => (open = count),
+    onRefused: (reason) => refused.push(reason),
+  })
+  const connect = (port: number) => {
+    const socket = new FakeSocket(port)
+    const connection = { socket, client: clientOf(socket), hasBegun: false }
+    connections.add(socket as unknown as Socket, () => (connection.hasBegun = true))
+    return connection
+  }
+  return { connections, connect, refused, open: () => open }
+}
+
+it('whoever has a place keeps it, others get one when it is free, and the operator always does', () => {
+  const { connections, connect, refused } = connectionsFor(2)
+  const [first, second, third] = [connect(1), connect(2), connect(3)]
+  expect(connections.claim(first.client, 'stream')).toBe(true)
+  expect(connections.claim(second.client, 'stream')).toBe(true)
+  expect(connections.claim(third.client, 'stream')).toBe(false)
+  expect(connections.claim(first.client, 'stream')).toBe(true)
+  expect(connections.claim(connect(4).client, 'always')).toBe(true)
+  second.socket.destroy()
+  expect(connections.claim(third.client, 'stream')).toBe(false)
+  first.socket.destroy()
+  expect(connections.claim(third.client, 'stream')).toBe(true)
+  expect(refused).toEqual(['full', 'full'])
+})
+
+it('streams leave places to requests', () => {
+  const { connections, connect } = connectionsFor(8)
+  const got = Array.from({ length: 8 }, (_, port) => connections.claim(connect(port).client, 'stream'))
+  expect(got.filter(Boolean)).toHaveLength(7)
+  expect(connections.claim(connect(9).client, 'request')).toBe(true)
+})
+
+it('a crowd stands in line, and one that asks for nothing is put out', () => {
+  vi.useFakeTimers()
+  try {
+    const { connections, connect, refused, open } = connectionsFor(2, 2)
+    const all = [1, 2, 3, 4].map(connect)
+    const begun = () => all.map(({ hasBegun }) => hasBegun)
+    expect(begun()).toEqual([true, true, false, false])
+    expect(connections.claim(all[0]?.client ?? '', 'request')).toBe(true)
+    expect(begun()).toEqual([true, true, false, true])
+    expect([connect(5).hasBegun, refused]).toEqual([false, ['crowded']])
+    vi.advanceTimersByTime(40_000)
+    expect(open()).toBe(1)
+  } finally {
+    vi.useRealTimers()
+  }
+})

@@ -1,0 +1,39 @@
+// Many clients at once over real TLS: what they send while they stand in line is not lost.
+import { once } from 'node:events'
+import { connect, type TLSSocket } from 'node:tls'
+import { expect, it } from 'vitest'
+import { testCertificate } from '#federation/wire/testing/certificate.ts'
+import { startMuxServer } from './server.ts'
+
+it('a server that begins one connection at a time answers all that come at once', async () => {
+  const { key, certificate } = await testCertificate()
+  const server = await startMuxServer({
+    key,
+    certificate,
+    host: '127.0.0.1',
+    port: 0,
+    services: [],
+    onRequest: (_request, response) => response.end('here'),
+    keepaliveMs: 30_000,
+    idleMs: 30_000,
+    onConnectionError: () => undefined,
+    limits: { most: 100, waiting: 1 },
+  })
+  const ask = async (): Promise<string> => {
+    const options = {
+      port: server.port,
+      host: '127.0.0.1',
+      rejectUnauthorized: false,
+      ALPNProtocols: ['http/1.1'],
+    }
+    const socket: TLSSocket = connect(options)
+    await once(socket, 'secureConnect')
+    socket.write('GET / HTTP/1.1\r\nhost: test\r\nconnection: close\r\n\r\n')
+    let text = ''
+    for await (const part of socket.setEncoding('utf8')) text += String(part)
+    return text.slice(-4)
+  }
+  const answers = await Promise.all(Array.from({ length: 40 }, ask))
+  await server.close()
+  expect(new Set(answers)).toEqual(new Set(['here']))
+})
