@@ -9,14 +9,28 @@ import { readRows } from './formats/format.ts'
 import { Mismatch } from './table/header.ts'
 import type { TableSettings } from './table/settings.ts'
 import { type Limits, readTogether } from './table/together.ts'
+import { type LabelsFrom, readLater } from './later.ts'
 import { Unreadable } from './table/unreadable.ts'
+import { GroupNumbers } from './windows/row-keys.ts'
 import { type SampleRows, type SampleSettings, samplesOf } from './windows/samples.ts'
 
-export interface TableOptions extends Omit<TableSettings, 'labelColumns'>, SampleSettings, Limits {}
+/** Numbers of the last rows that were there. */
+export interface Ends {
+  readonly rows: number
+  /** Of labels that come later. */
+  readonly labels?: number | undefined
+}
+
+export interface TableOptions
+  extends Omit<TableSettings, 'labelColumns' | 'lastRow'>, SampleSettings, Limits {
+  /** Where the label columns are, if not in the same file. */
+  readonly labelsFrom?: LabelsFrom | undefined
+  /** Those of an earlier reading give its rows again, whatever came since. */
+  readonly ends?: Ends | undefined
+}
 
 export interface Table extends SampleRows {
-  /** Whether more rows may be there in the next round. */
-  readonly grows?: boolean
+  readonly ends?: Ends
   readonly path: string
   readonly labelColumns: readonly string[]
   /** How many classes are declared; 0 where labels are numbers. */
@@ -27,15 +41,30 @@ export interface Table extends SampleRows {
 export async function readTable(
   path: string,
   labelColumns: readonly string[],
-  { maximumBytes, maximumRows, ...model }: TableOptions,
+  { maximumBytes, maximumRows, labelsFrom, ends, ...model }: TableOptions,
 ): Promise<Table> {
+  const options = { limits: { maximumBytes, maximumRows }, read: readRows, reasonOf }
+  // Both files name the same devices.
+  const settings = { ...model, labelColumns, groupNumbers: new GroupNumbers() }
+  let file = path
   try {
-    const options = { limits: { maximumBytes, maximumRows }, read: readRows, reasonOf }
-    const rows = await readTogether(path, { ...model, labelColumns }, options)
-    return { path, labelColumns, classes: classesOf(model), ...samplesOf(rows, model) }
+    const own = { ...settings, lastRow: ends?.rows, ...(labelsFrom && { labelColumns: [] }) }
+    const rows = await readTogether(path, own, options)
+    const later =
+      labelsFrom &&
+      (await readLater(labelsFrom, path, { ...settings, lastRow: ends?.labels }, async (beside, settings) => {
+        file = beside
+        return await readTogether(beside, settings, options)
+      }))
+    file = path
+    return {
+      ...{ path, labelColumns, classes: classesOf(model) },
+      ends: { rows: rows.lastRow ?? rows.rows, ...(later && { labels: later.lastRow }) },
+      ...samplesOf(rows, model, later?.labels),
+    }
   } catch (error) {
     const reason = error instanceof Mismatch ? 'DatasetMismatch' : 'DatasetUnreadable'
-    throw new TrainingFailure(reason, `data set ${path}: ${reasonOf(error)}`)
+    throw new TrainingFailure(reason, `data set ${file}: ${reasonOf(error)}`)
   }
 }
 

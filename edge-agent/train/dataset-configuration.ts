@@ -69,6 +69,17 @@ export const DatasetConfiguration = z.strictObject({
     .optional(),
   /** From names in the file to those of the manifests. */
   rename: z.record(z.string().max(256), ColumnName).optional(),
+  /** Whether they are rows that a collector keeps of a sensor. */
+  collected: z.literal(true).optional(),
+  /** The labels come later, in a file beside this one: the first row counts that has the same groupBy and comes in time. */
+  labelsFrom: z
+    .strictObject({
+      file: z.string().regex(/^[^/]+$/, 'expected the name of a file'),
+      withinSeconds: z.number().gt(0),
+      /** The label when none came; absent: there is none. */
+      otherwise: z.string().min(1).max(256).optional(),
+    })
+    .optional(),
   /** Whether the data grow, and each round trains on what is there then. */
   reread: z.enum(['Never', 'EachRound']).optional(),
   /** Of the file once decompressed. */

@@ -1,15 +1,27 @@
-// The node's data set as the trainer wants it: read once, and checked against the compiled model.
+// The node's data set as the trainer wants it: read, and checked against the compiled model.
 import type { Samples, TrainingManifest } from '#training/index.ts'
 
 import { type Table, readTable } from './csv.ts'
 import type { DatasetConfiguration } from './dataset-configuration.ts'
 import { TrainingFailure } from './failures.ts'
+import type { Extent } from './sample-record.ts'
 import { withoutRowNumbers } from './table/row-numbers.ts'
 
-export async function readDataset(configuration: DatasetConfiguration): Promise<Table> {
-  const { reread, ...options } = configuration
-  const table = await readTable(configuration.path, configuration.labelColumns, options)
-  return { ...table, grows: reread === 'EachRound' }
+/** A data set of the node. */
+export interface Dataset extends Table {
+  /** Whether more rows may be there in the next round. */
+  readonly grows?: boolean
+  readonly extent?: Extent
+}
+
+/** @param again gives the same rows as the reading that had this extent, whatever came since */
+export async function readDataset(configuration: DatasetConfiguration, again?: Extent): Promise<Dataset> {
+  const { reread, path, labelColumns, ...options } = configuration
+  const grows = reread === 'EachRound'
+  const source = JSON.stringify([path, options.time])
+  const known = again?.source === source ? again.ends : undefined
+  const { ends, ...table } = await readTable(path, labelColumns, { ...options, ends: known })
+  return { ...table, grows, extent: { source, ends: grows ? ends : undefined } }
 }
 
 /** Refuses a table whose shape or labels the model cannot learn from. */

@@ -4,7 +4,7 @@ import { isDiskUnusable } from '#federation/disk-errors.ts'
 
 export const FAILURE_REASONS = {
   DatasetUnreadable:
-    'The data set cannot be read on the node: the file is missing, of no known format, too large, or a cell is not a finite number.',
+    'The data set cannot be read on the node: the file is missing, of no known format, too large, or a cell is not a finite number; or a sensor has no readings yet.',
   DatasetMismatch:
     "The data set does not fit the model: another number of feature or label columns, labels outside the loss's range, or too few rows for a held-out part.",
   TrainingDiverged: 'The loss or a parameter became infinite or not a number during training.',

@@ -16,8 +16,9 @@ export function trainSettings(
   { round, transfer, measureInitialLoss }: TrainAssignment,
   { epochs, learningRate, seed }: LocalTraining,
   node: string,
-): Pick<TrainJob, 'epochs' | 'learningRate' | 'seed' | 'measureInitialLoss' | 'encoding'> {
+): Pick<TrainJob, 'round' | 'epochs' | 'learningRate' | 'seed' | 'measureInitialLoss' | 'encoding'> {
   return {
+    round,
     epochs,
     learningRate,
     measureInitialLoss,

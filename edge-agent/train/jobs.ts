@@ -14,7 +14,7 @@ export interface GraphFiles {
   readonly personal?: { readonly manifest: string; readonly trainingStep: string } | undefined
 }
 
-interface DataJob {
+export interface DataJob {
   /** Whose samples, where one thread trains for several devices. */
   readonly device?: string
   readonly holdoutFraction: number
@@ -23,7 +23,7 @@ interface DataJob {
   readonly campaignSeed: number
 }
 
-interface GraphJob extends DataJob {
+export interface GraphJob extends DataJob {
   readonly graphs: GraphFiles
   /** Flat float32 vector, little-endian. */
   readonly parameters: string
@@ -33,6 +33,8 @@ interface GraphJob extends DataJob {
 
 export interface TrainJob extends GraphJob {
   readonly kind: 'train'
+  /** Of the campaign: data that grow are read anew for each. */
+  readonly round: number
   readonly epochs: number
   readonly learningRate: number
   /** Drives the order of the samples and Dropout in this round on this node. */
@@ -136,6 +138,8 @@ export interface ThreadSettings {
   /** The value of TRIBUTARY_DATASET. */
   readonly dataset: string
   readonly dataFolder: string
+  /** Where it is written down what the samples are. */
+  readonly samplesFile: string
   /** URL that the threads of a training which is divided among several start from. */
   readonly shardEntry?: string | undefined
 }

@@ -89,6 +89,8 @@ const settings = fc.record(
     labelClasses: fc.constant(['low', 'high']),
     time: fc.constant({ column: 'y', format: 'Auto', timeZone: 'UTC' } as const),
     groupBy: fc.constantFrom(['y'], ['z']),
+    collected: fc.constantFrom(true, false, false, false),
+    lastRow: fc.constantFrom(0, 1, 2),
   } satisfies Record<keyof Omit<TableSettings, 'labelColumns' | 'ignored' | 'groupNumbers'>, unknown>,
   { requiredKeys: [] },
 )

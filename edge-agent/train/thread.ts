@@ -9,6 +9,7 @@ import { readDataset } from './dataset.ts'
 import { readDatasetConfiguration } from './dataset-configuration.ts'
 import { asTrainingFailure } from './failures.ts'
 import type { Job, ThreadReply, ThreadRequest, ThreadSettings, TrainerProgress } from './jobs.ts'
+import type { Extent } from './sample-record.ts'
 import { inWords } from './table/left-out.ts'
 import { Workbench } from './workbench.ts'
 
@@ -68,13 +69,13 @@ function throttled(send: (progress: TrainerProgress) => void): (progress: Traine
 
 const settings = workerData as Partial<ThreadSettings> | null
 if (parentPort && settings?.role === 'trainer') {
-  const { dataset, dataFolder, shardEntry } = settings as ThreadSettings
+  const { dataset, dataFolder, samplesFile, shardEntry } = settings as ThreadSettings
   const port = parentPort
-  const readTable = async () => {
-    const table = await readDataset(readDatasetConfiguration(dataset, dataFolder))
+  const readData = async (_device: string | undefined, again?: Extent) => {
+    const table = await readDataset(readDatasetConfiguration(dataset, dataFolder), again)
     const leftOut = inWords(table.leftOut ?? {})
     port.postMessage({ kind: 'read', rows: table.rows, leftOut } satisfies ThreadReply)
     return table
   }
-  serveJobs(port, new Workbench({ shardEntry, readTable }))
+  serveJobs(port, new Workbench({ shardEntry, readData, samplesFile }))
 }

@@ -17,6 +17,7 @@ import { Pacer } from '#federation/wire/pacer.ts'
 
 import { LOCAL, ScriptedCampaign, rowsAsCsv } from '../testing/campaign.ts'
 import { ENTRY } from '../testing/edge-process.ts'
+import { Readings } from '../testing/readings.ts'
 import { runTraining } from './train.ts'
 
 const CAMPAIGN = 'f0000000-0000-4000-8000-00000000000b'
@@ -120,6 +121,45 @@ describe('a training pod', () => {
     })
   })
 
+  it('trains on the same samples again when it was killed in the round, whatever came meanwhile', async () => {
+    const dataset = JSON.stringify({ ...(JSON.parse(datasetOf('rows.csv')) as object), reread: 'EachRound' })
+    campaign.assignTraining({ training: { ...LOCAL, epochs: 1_000_000 } })
+    const first = startPod({ dataset })
+    await expect.poll(() => campaign.said('progress').length).toBeGreaterThan(0)
+    stop.abort(new Error('the pod is killed'))
+    await expect(first).rejects.toThrow('the pod is killed')
+
+    stop = new AbortController()
+    await writeFile(join(folder, 'rows.csv'), rowsAsCsv(80))
+    campaign.assignTraining()
+    startPod({ dataset }).catch(() => undefined)
+    await expect.poll(() => upload()?.accepted).toBe(true)
+    expect(upload()?.headers['update-samples']).toBe('30')
+  })
+
+  it('says that a sensor has no readings yet, and trains once there are some', async () => {
+    const dataset = JSON.stringify({
+      ...(JSON.parse(datasetOf('presses.sqlite')) as object),
+      ...{ sqlite: { table: 'readings' }, time: { column: 'time', format: 'Milliseconds' } },
+      ...{ groupBy: ['device'], reread: 'EachRound', collected: true },
+    })
+    campaign.assignTraining()
+    startPod({ dataset }).catch(() => undefined)
+    const message = expect.stringContaining('this node has no readings of the sensor yet') as string
+    await expect
+      .poll(() => campaign.said('failure'))
+      .toEqual([{ round: 1, reason: 'DatasetUnreadable', message }])
+
+    const [header = '', ...lines] = rowsAsCsv(40).split('\n')
+    using readings = new Readings(join(folder, 'presses.sqlite'), header.split(','))
+    readings.add(
+      ...lines.map((line, time) => ({ time, device: 'press', values: line.split(',').map(Number) })),
+    )
+    campaign.assignTraining({ round: 2 })
+    await expect.poll(() => upload(2)?.accepted).toBe(true)
+    expect(upload(2)?.headers['update-samples']).toBe('30')
+  })
+
   it('keeps its transfers to the share of the link that it is told', async () => {
     const waitMs = vi.spyOn(Pacer.prototype, 'waitMs')
     campaign.assignTraining()
@@ -182,6 +222,27 @@ describe('a training pod', () => {
     expect(campaign.said('evaluation')[0]).toMatchObject({ parametersDigest: parameters.digest })
     const fetched = campaign.hub.requests.filter(({ path }) => path === blobPath(parameters.digest))
     expect(fetched).toHaveLength(full)
+    campaign.finish()
+    await pod
+  })
+
+  it('keeps the first parameters where the hub says so, for the difference to the last ones', async () => {
+    campaign.assignTraining()
+    const pod = startPod()
+    await expect.poll(() => upload()?.accepted).toBe(true)
+    const first = campaign.train.parameters!.digest
+    const base = new Float32Array(campaign.compiled.initialParameters.slice().buffer)
+    const [middle, last] = [1, 2].map((round) => base.map((value) => value + Math.fround(0.01 * round)))
+    const parameters = campaign.hub.addBlob(new Uint8Array(middle!.buffer))
+    campaign.assignEvaluation({ parameters, keptParameters: first })
+    await expect.poll(() => campaign.said('evaluation')).toHaveLength(1)
+    const layout = updateLayout(campaign.compiled.manifest.parameters)
+    const blob = campaign.hub.addBlob(encodeParameterDelta(base, last!, layout))
+    const wanted = campaign.hub.addBlob(new Uint8Array(last!.buffer))
+    campaign.assignEvaluation({ parameters: wanted, deltas: [{ baseDigest: first, blob }] })
+    await expect.poll(() => campaign.said('evaluation')).toHaveLength(2)
+    expect(campaign.said('evaluation')[1]).toMatchObject({ parametersDigest: wanted.digest })
+    expect(campaign.hub.requests.filter(({ path }) => path === blobPath(wanted.digest))).toEqual([])
     campaign.finish()
     await pod
   })

@@ -59,7 +59,8 @@ export async function runTraining(options: TrainOptions): Promise<string> {
   const uplink = await Uplink.open({ hub, connect, memory: memories.parent, log, random, now })
   sayKernels(log)
   const shardEntry = options.shardEntry?.href
-  const settings = { role: 'trainer', dataset, dataFolder, shardEntry } as const
+  const samplesFile = join(options.workFolder, 'samples.json')
+  const settings = { role: 'trainer', dataset, dataFolder, samplesFile, shardEntry } as const
   const thread = new TrainerThread(options.threadEntry, settings, {
     onRead: ({ rows, leftOut }) => {
       log.info({ rows, linesLeftOut: leftOut }, 'the data set has been read')

@@ -4,7 +4,7 @@
 import { readdir, rm } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 
-import { DownloadRefused, downloadBlob } from '#federation/wire/download.ts'
+import { blobFile, DownloadRefused, downloadBlob } from '#federation/wire/download.ts'
 import type {
   Blob,
   CompiledGraphs,
@@ -178,12 +178,14 @@ async function prepare(
   const path = made ?? (await fetch(parameters, 'parameters'))
   const control = 'serverControl' in assignment ? assignment.serverControl : undefined
   const serverControl = control && (await fetch(control, 'server_control'))
+  const kept = assignment.keptParameters && { digest: assignment.keptParameters, size: parameters.size }
   const { personal, ...shared } = files
   await keepOnly(context.blobFolder, [
     ...Object.values(shared),
     ...Object.values(personal ?? {}),
     path,
     ...(serverControl ? [serverControl] : []),
+    ...(kept ? [blobFile(blobFolder, kept)] : []),
   ])
   return { graphs: files, parameters: path, parametersDigest: parameters.digest, training, serverControl }
 }

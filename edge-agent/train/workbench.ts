@@ -1,10 +1,10 @@
-// Trains and evaluates on the node's samples: what the training thread does for a job. The samples are read once and
-// stay split the same way for the whole campaign; the compiled graphs are loaded once. Same job, same bits.
+// Trains and evaluates on the node's samples: what the training thread does for a job. The compiled graphs are loaded once. Same job, same
+// bits.
 import { readFile } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 
 import { loadKernels } from '#kernels/native-kernels.ts'
-import { type Summary, summarise } from '#federation/survey/summary.ts'
+import type { Summary } from '#federation/survey/summary.ts'
 import { digestHex, digestOf } from '#federation/wire/digest.ts'
 import {
   LocalTrainer,
@@ -14,14 +14,11 @@ import {
   type TrainingManifest,
   readManifest,
 } from '#training/index.ts'
-import { columnOfValue } from '#training/data/windows.ts'
 import { writeDurably } from '#federation/durable.ts'
-import { HoldoutSplit } from '#federation/wire/generated/tributary.ts'
 
+import { CampaignSamples, type DividedSamples, type ReadData } from './campaign-samples.ts'
 import { causeInGraph, causeWithoutData } from './causes.ts'
 import type { StateVector } from './client-state.ts'
-import type { Table } from './csv.ts'
-import { toSamples } from './dataset.ts'
 import { encode } from './encoding.ts'
 import { TrainingFailure } from './failures.ts'
 import type {
@@ -37,39 +34,28 @@ import type {
 import { type Trainers, trainLocally } from './local-training.ts'
 import { ParameterFile } from './parameter-file.ts'
 import { type ClientVectors, personalParameters } from './personal.ts'
-import { type SplitSamples, splitSamples } from './split.ts'
 
 interface Work {
   readonly trainers: Trainers
-  readonly samples: SplitSamples
-  /** Whether data come: each training reads them anew. */
-  readonly grows: boolean
-  /** Digest of the names of the feature columns. */
-  readonly columns: string
-}
-
-interface Loaded<Part> {
-  readonly key: string
-  readonly part: Part
+  readonly samples: DividedSamples
 }
 
 export interface WorkbenchSettings extends Pick<ThreadSettings, 'shardEntry'> {
-  /** @param device whose data, where there are those of several */
-  readonly readTable: (device: string | undefined) => Promise<Table>
+  readonly readData: ReadData
+  /** Where it is written down what the samples are; absent: nowhere. */
+  readonly samplesFile?: string
 }
 
 export class Workbench {
   readonly #settings: WorkbenchSettings
   readonly #parameters = new ParameterFile()
   readonly #memory = new TrainingMemory()
-  #trainers: Loaded<Trainers> | undefined
-  #samples: Loaded<Omit<Work, 'trainers'>> | undefined
-  #surveyed: Loaded<Table> | undefined
-  /** Where the held-out samples began when they were read last. */
-  readonly #borders = new Map<string, number>()
+  readonly #samples: CampaignSamples
+  #trainers: { readonly graphs: string; readonly loaded: Trainers } | undefined
 
   constructor(settings: WorkbenchSettings) {
     this.#settings = settings
+    this.#samples = new CampaignSamples(settings.readData, settings.samplesFile)
   }
 
   async train(
@@ -77,7 +63,6 @@ export class Workbench {
     onProgress: (progress: TrainerProgress) => void,
     signal: AbortSignal,
   ): Promise<TrainAnswer> {
-    if (this.#samples?.part.grows) this.#samples = undefined
     const { trainers, samples } = await this.#load(job)
     const { manifest } = trainers.shared
     const { epochs, learningRate, seed, measureInitialLoss } = job
@@ -105,7 +90,8 @@ export class Workbench {
   }
 
   async evaluate(job: EvaluateJob, signal: AbortSignal): Promise<EvaluateAnswer> {
-    const { trainers, samples, columns } = await this.#load(job)
+    const { trainers, samples } = await this.#load(job)
+    const { columns } = samples
     if (samples.heldOut.count === 0) return { samples: 0, metrics: {}, columns }
     const { shared } = trainers
     const { manifest } = shared
@@ -118,49 +104,21 @@ export class Workbench {
     return { samples: result.samples, metrics: finiteMetrics(result.metrics), columns }
   }
 
-  async survey({ device, minimumSamples: minimum, columns, ...split }: SurveyJob): Promise<Summary> {
-    const table = await this.#settings.readTable(device)
-    // Training begins with the same table.
-    this.#surveyed = { key: String(device), part: table }
-    const { features: x, labels: y, rows: count, classes, window, spans } = table
-    const { holdoutFraction: fraction, holdoutSplit: kind, campaignSeed: seed } = split
-    const whole = { x, y, count }
-    const samples =
-      count < minimum ? whole : splitSamples(whole, { fraction, kind, seed, spans }, table.path).training
-    const columnOf = (value: number): number => columnOfValue(value, columns, window)
-    return summarise(samples, { minimum, columns, columnOf, classes })
-  }
-
-  async #table(device: string | undefined): Promise<Table> {
-    const surveyed = this.#surveyed
-    this.#surveyed = undefined
-    return surveyed?.key === String(device) ? surveyed.part : await this.#settings.readTable(device)
+  async survey(job: SurveyJob): Promise<Summary> {
+    return await this.#samples.survey(job)
   }
 
   async #load(job: TrainJob | EvaluateJob): Promise<Work> {
-    const { graphs, device, holdoutFraction: fraction, holdoutSplit: kind, campaignSeed: seed } = job
-    const keys = { trainers: JSON.stringify(graphs), samples: JSON.stringify([fraction, kind, seed, device]) }
-    if (this.#trainers?.key !== keys.trainers) await this.#dropTrainers()
-    const manifest = this.#trainers?.part.shared.manifest ?? (await readManifestFile(graphs.manifest))
-    if (this.#samples?.key !== keys.samples) {
-      this.#samples = undefined
-      const table = await this.#table(device)
-      const { grows = false } = table
-      if (grows && kind === HoldoutSplit.RANDOM) throw trainedBefore(table)
-      const border = this.#borders.get(keys.samples)
-      const split = { fraction, kind, seed, border, spans: table.spans }
-      const samples = splitSamples(toSamples(table, manifest), split, table.path)
-      if (samples.border !== undefined) this.#borders.set(keys.samples, samples.border)
-      this.#samples = { key: keys.samples, part: { samples, grows, columns: columnsDigest(table) } }
-    }
-    this.#trainers ??= { key: keys.trainers, part: await this.#loadTrainers(graphs, manifest) }
-    return { trainers: this.#trainers.part, ...this.#samples.part }
+    const graphs = JSON.stringify(job.graphs)
+    if (this.#trainers?.graphs !== graphs) await this.#dropTrainers()
+    const manifest = this.#trainers?.loaded.shared.manifest ?? (await readManifestFile(job.graphs.manifest))
+    const samples = await this.#samples.of(job, manifest)
+    this.#trainers ??= { graphs, loaded: await this.#loadTrainers(job.graphs, manifest) }
+    return { trainers: this.#trainers.loaded, samples }
   }
 
-  /** The samples go, too: other graphs may want other labels. */
   async #dropTrainers(): Promise<void> {
-    const trainers = this.#trainers?.part
-    this.#samples = undefined
+    const trainers = this.#trainers?.loaded
     this.#trainers = undefined
     await trainers?.shared.close()
     await trainers?.personal?.close()
@@ -188,17 +146,6 @@ export class Workbench {
       throw graphsUnusable(error)
     }
   }
-}
-
-/** Without names there are row numbers, which nobody learns from. */
-function columnsDigest({ featureColumns }: Table): string {
-  return digestOf(Buffer.from(JSON.stringify(featureColumns.filter((name) => name !== ''))))
-}
-
-function trainedBefore({ path }: Table): TrainingFailure {
-  const why = 'it is read anew for each round: rows drawn for evaluation would have been trained on before'
-  const remedy = "set evaluation.split of the FederatedRound to Tail, or leave out the data set's reread"
-  return new TrainingFailure('DatasetMismatch', `data set ${path}: ${why}; ${remedy}`)
 }
 
 async function readManifestFile(path: string): Promise<TrainingManifest> {

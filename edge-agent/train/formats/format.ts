@@ -10,6 +10,7 @@ import type { Limits } from '../table/together.ts'
 import type { TableSettings } from '../table/settings.ts'
 import { readNpy, readNpz } from './numpy.ts'
 import { readParquet } from './parquet.ts'
+import { readReadings } from './readings.ts'
 import { readSqlite } from './sqlite.ts'
 
 type Read = (path: string, settings: TableSettings, limits: Limits) => Promise<Rows>
@@ -25,6 +26,7 @@ const START_BYTES = 16
 const PACKED = 'only text may be compressed with gzip or zstd; unpack it'
 
 export async function readRows(path: string, settings: TableSettings, limits: Limits): Promise<Rows> {
+  if (settings.collected) return await readReadings(path, settings, limits)
   const start = await startOf(path)
   const read = binaryReader(start) ?? readText
   return await read(path, settings, limits)

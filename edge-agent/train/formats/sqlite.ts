@@ -1,9 +1,9 @@
 // Reads a table of an SQLite database, and leaves the database as it is, also while somebody writes to it.
 import { existsSync } from 'node:fs'
-import { open, realpath } from 'node:fs/promises'
+import { open, realpath, stat } from 'node:fs/promises'
 import { DatabaseSync } from 'node:sqlite'
 import { setImmediate } from 'node:timers/promises'
-import { fileURLToPath, pathToFileURL } from 'node:url'
+import { pathToFileURL } from 'node:url'
 
 import { Mismatch } from '../table/header.ts'
 import type { Rows } from '../table/rows.ts'
@@ -22,24 +22,56 @@ const ROWS_AT_ONCE = 10_000
 const TABLES =
   "SELECT name, type FROM sqlite_schema WHERE type IN ('table', 'view') AND name NOT LIKE 'sqlite\\_%' ESCAPE '\\'"
 const CANNOT_OPEN = 14
+/** While writers come and go. */
+const MOST_ATTEMPTS = 10
 
 export async function readSqlite(path: string, settings: TableSettings, limits: Limits): Promise<Rows> {
   // A log lies beside the database, not beside a link to it.
-  const location = pathToFileURL(await realpath(path))
-  // To read a log, SQLite needs files beside the database. Where there is no log, it need not make them.
-  if ((await hasLog(path)) && !existsSync(`${fileURLToPath(location)}-wal`)) location.search = 'immutable=1'
-  try {
-    using database = new DatabaseSync(location, { readOnly: true, timeout: BUSY_MS })
-    return await readFrom(database, settings, limits)
-  } catch (error) {
-    throw understood(error)
+  const file = await realpath(path)
+  for (let attempt = 1; attempt <= MOST_ATTEMPTS; attempt++) {
+    const before = await stateOf(file)
+    const isAsBefore = async (): Promise<boolean> => (await stateOf(file)).changedNs === before.changedNs
+    try {
+      const rows = await readAt(file, before.isAlone, settings, limits)
+      if (!before.isAlone || (await isAsBefore())) return rows
+    } catch (error) {
+      const mayBeOfWriter = before.isAlone || codeOf(error) !== undefined
+      if (!mayBeOfWriter || (await isAsBefore())) throw understood(error)
+    }
   }
+  throw new Unreadable('somebody opens and closes it all the time')
+}
+
+interface State {
+  /** It may have a log, but has none: nobody has it open. */
+  readonly isAlone: boolean
+  /** By whoever came or went: the last one to go puts the log into the database. */
+  readonly changedNs: bigint
+}
+
+async function stateOf(file: string): Promise<State> {
+  const isAlone = (await hasLog(file)) && !existsSync(`${file}-wal`)
+  const { mtimeNs } = await stat(file, { bigint: true })
+  return { isAlone, changedNs: isAlone ? mtimeNs : -mtimeNs }
 }
 
 async function hasLog(path: string): Promise<boolean> {
   await using file = await open(path)
   const { buffer } = await file.read(Buffer.alloc(1), 0, 1, VERSION_AT)
   return buffer[0] === LOG_VERSION
+}
+
+async function readAt(
+  file: string,
+  isAlone: boolean,
+  settings: TableSettings,
+  limits: Limits,
+): Promise<Rows> {
+  const location = pathToFileURL(file)
+  // To read a log, SQLite needs files beside the database. Where there is no log, it need not make them.
+  if (isAlone) location.search = 'immutable=1'
+  using database = new DatabaseSync(location, { readOnly: true, timeout: BUSY_MS })
+  return await readFrom(database, settings, limits)
 }
 
 async function readFrom(database: DatabaseSync, settings: TableSettings, limits: Limits): Promise<Rows> {
@@ -50,18 +82,26 @@ async function readFrom(database: DatabaseSync, settings: TableSettings, limits:
     .map(({ name }) => name)
   const rows = new TypedRows(names, settings, { ...limits, unit: 'row' })
   const wanted = names.map((name, column) => (rows.columns.has(column) ? identifier(name) : 'NULL'))
+  const lastRow = settings.collected ? lastRowOf(database, table, settings.lastRow) : undefined
+  const counting = lastRow === undefined ? '' : ` WHERE rowid <= ${lastRow}`
   // An index has an order of its own.
-  const statement = database.prepare(`SELECT ${wanted.join(', ')} FROM ${table} NOT INDEXED`)
+  const statement = database.prepare(`SELECT ${wanted.join(', ')} FROM ${table} NOT INDEXED${counting}`)
   statement.setReturnArrays(true)
   statement.setReadBigInts(true)
-  const count = Number(database.prepare(`SELECT count(*) AS count FROM ${table}`).get()?.['count'])
+  const count = Number(database.prepare(`SELECT count(*) AS count FROM ${table}${counting}`).get()?.['count'])
   let row = 0
   for (const cells of statement.iterate() as Iterable<unknown>) {
     row += 1
     rows.add((column) => (cells as readonly unknown[])[column], row, row / count)
     if (row % ROWS_AT_ONCE === 0) await setImmediate()
   }
-  return await rows.end()
+  return { ...(await rows.end()), ...(lastRow !== undefined && { lastRow }) }
+}
+
+/** Collectors append rows and delete the oldest: a row keeps its number, and later ones have higher numbers. */
+function lastRowOf(database: DatabaseSync, table: string, wanted = Infinity): number {
+  const newest = database.prepare(`SELECT max(rowid) AS newest FROM ${table}`).get()?.['newest']
+  return Math.min(Number(newest ?? 0), wanted)
 }
 
 /** @param wanted what the manifest says */
@@ -83,11 +123,16 @@ function identifier(name: string): string {
 
 /** SQLite's messages may quote the database; what its codes mean does not. */
 function understood(error: unknown): unknown {
-  const { errcode, errstr } = error as { errcode?: number; errstr?: string }
+  const errcode = codeOf(error)
   if (errcode === undefined) return error
+  const { errstr } = error as { errstr?: string }
   const remedy =
     errcode === CANNOT_OPEN
       ? '; it has a write-ahead log that nobody keeps open: run PRAGMA wal_checkpoint(TRUNCATE) on the node'
       : ''
   return new Unreadable(`SQLite cannot read it: ${errstr}${remedy}`)
+}
+
+function codeOf(error: unknown): number | undefined {
+  return (error as { errcode?: number }).errcode
 }

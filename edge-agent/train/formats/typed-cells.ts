@@ -1,6 +1,7 @@
 // The number of a cell that has a type: the same that a CSV file with its text would give.
 import { CellReader } from '../table/cell-reader.ts'
 import type { KeyRole, Role } from '../table/columns.ts'
+import { Mismatch } from '../table/header.ts'
 import type { Unit } from '../table/problems.ts'
 import type { TableSettings } from '../table/settings.ts'
 import type { Trouble } from '../table/wording.ts'
@@ -19,12 +20,17 @@ const AS_NUMBERS = 'write numbers as numbers, not as texts'
 
 export class TypedCells {
   readonly #cells: CellReader
+  /** Rows of a sensor may lack values, which are for those who make samples of them. */
+  readonly #isCollected: boolean
+  /** Labels of a sensor that are there, but no class of the model. */
+  #strange = 0
 
   constructor(settings: TableSettings, unit: Unit) {
+    this.#isCollected = settings.collected === true
     this.#cells = new CellReader(settings, unit)
   }
 
-  /** NaN where there is none: then it may be missing, or `check` throws. */
+  /** NaN where there is none: then it may be missing, or a check throws. */
   numberOf(cell: unknown, role: Role, place: number): number {
     if ((typeof cell === 'number' || typeof cell === 'bigint') && !role.classes) {
       const value = Number(cell)
@@ -56,6 +62,11 @@ export class TypedCells {
     this.#cells.check(true, AS_NUMBERS)
   }
 
+  checkLabels(labels: Float32Array): void {
+    if (this.#strange > 0 && labels.every(Number.isNaN))
+      throw new Mismatch(`none of its ${this.#strange} labels is a class that the EdgeModel's outputs name`)
+  }
+
   /** What float32 loses shows everywhere in a column. */
   #lookAt(value: number, role: Role, place: number): void {
     if (Math.abs(value) < LARGE || (place > FIRST_ROWS && place % OF_ROWS >= SOME_ROWS)) return
@@ -68,6 +79,10 @@ export class TypedCells {
   }
 
   #refuse(text: string | undefined, role: Role, place: number): void {
+    if (this.#isCollected) {
+      if (role.isLabel && text !== '') this.#strange += 1
+      return
+    }
     if (text === undefined) this.#cells.complain(NOT_ONE_VALUE, place, role)
     else this.#cells.explain(text, role, place)
     this.#cells.endLine(place)

@@ -187,6 +187,24 @@ describe('an SQLite database', () => {
     expect((await readdir(folder)).filter((name) => name.startsWith('logged'))).toEqual(['logged.db'])
   })
 
+  it('is read again when its writer comes back meanwhile', async () => {
+    const { path, database } = open(
+      'returning.db',
+      'PRAGMA journal_mode = WAL; CREATE TABLE t (x, y); INSERT INTO t VALUES (1, 0)',
+    )
+    database.close()
+    let writer: DatabaseSync | undefined
+    const settings = {
+      // Asked for once the file is open.
+      get table(): string {
+        writer ??= open('returning.db', 'INSERT INTO t VALUES (2, 0)').database
+        return 't'
+      },
+    }
+    expect((await read(path, 'y', { sqlite: settings })).features).toEqual([1, 2])
+    writer?.close()
+  })
+
   it('is refused without a word of its content when it is damaged', async () => {
     const { path, database } = open(
       'damaged.db',

@@ -25,7 +25,8 @@ export class TypedLayout {
       throw new Mismatch(`${absent(missing, settings)} not in the file, which has ${columns.length} columns`)
     this.roles = rolesOf(columns, { places, keyColumns }, settings)
     const { features, labels } = this.roles
-    if (features.length === 0) throw new Unreadable('every column is a label; expected features too')
+    if (features.length === 0 && !settings.featureColumns)
+      throw new Unreadable('every column is a label; expected features too')
     const rowBytes = (features.length + labels.length) * Float32Array.BYTES_PER_ELEMENT
     this.maximumRows = Math.min(maximumRows, Math.floor(maximumBytes / rowBytes))
     this.#featureColumns = settings.featureColumns ?? features.map(({ column }) => columns[column] ?? '')

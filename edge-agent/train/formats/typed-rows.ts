@@ -53,6 +53,8 @@ export class TypedRows {
 
   async end(): Promise<Rows> {
     this.cells.check()
-    return this.#layout.rowsOf(this.#matrix.rows, await this.#matrix.split())
+    const parts = await this.#matrix.split()
+    this.cells.checkLabels(parts.labels)
+    return this.#layout.rowsOf(this.#matrix.rows, parts)
   }
 }

@@ -1,4 +1,4 @@
-// Counts the lines that are no rows and stand in nobody's way, for the log of the pod. Blank lines are not worth a word.
+// Counts what is left out and stands in nobody's way, such as lines that are no rows, for the log of the pod. Blank lines are not worth a word.
 
 const REASONS = {
   torn: 'break off',
@@ -7,6 +7,8 @@ const REASONS = {
   remarks: 'are remarks',
   totals: 'are totals',
   units: 'have units',
+  incomplete: 'lack a value',
+  unlabelled: 'have no label yet',
 } as const
 
 export type LeftOut = Partial<Record<keyof typeof REASONS, number>>

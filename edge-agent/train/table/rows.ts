@@ -30,6 +30,8 @@ export interface Rows extends Parts, RowKeys {
   readonly featureColumns: readonly string[]
   /** Lines that are no rows. */
   readonly leftOut?: LeftOut
+  /** With this number in the settings the same rows are read again, whatever came meanwhile. */
+  readonly lastRow?: number
 }
 
 export interface Size {

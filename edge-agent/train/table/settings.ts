@@ -23,6 +23,10 @@ export interface TableSettings extends ModelColumns {
   readonly sqlite?: { readonly table: string } | undefined
   /** Further words and numbers that mean that there is no value. */
   readonly missing?: readonly (string | number)[] | undefined
+  /** Rows that a collector keeps of a sensor. */
+  readonly collected?: boolean | undefined
+  /** Rows beyond it came later, and do not count. The rows of a reading say which number that is. */
+  readonly lastRow?: number | undefined
   /** From names in the file to those of the manifests. */
   readonly rename?: Readonly<Record<string, string>> | undefined
 }

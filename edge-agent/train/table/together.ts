@@ -24,7 +24,7 @@ export async function readTogether(
   settings: TableSettings,
   { limits, read, reasonOf }: { limits: Limits; read: ReadFile; reasonOf: (error: unknown) => string },
 ): Promise<Rows> {
-  if (!isPattern(path)) return await read(path, settings, limits)
+  if (!isPattern(path)) return firstOf(await read(path, settings, limits), settings)
   const groupNumbers = new GroupNumbers()
   const tables: Rows[] = []
   const failures: string[] = []
@@ -41,10 +41,25 @@ export async function readTogether(
       failures.push(`${file.title}: ${reasonOf(error)}`)
     }
   }
-  if (failures.length === 0) return joined(tables)
+  if (failures.length === 0) return firstOf(joined(tables), settings)
   const more = failures.length - MOST_SHOWN
   const shown = [...failures.slice(0, MOST_SHOWN), ...(more > 0 ? [`${more} more files cannot be read`] : [])]
   throw new (isMismatch ? Mismatch : Unreadable)(shown.join('; '))
+}
+
+/** Those that were there before: files grow at their end. What numbers its rows itself has left out the others already. */
+function firstOf(table: Rows, { lastRow = Infinity }: TableSettings): Rows {
+  if (table.lastRow !== undefined) return table
+  const { times, groups, features, labels } = table
+  const rows = Math.min(table.rows, lastRow)
+  if (rows === table.rows) return { ...table, lastRow: rows }
+  const part = (values: Float32Array): Float32Array => values.subarray(0, (values.length / table.rows) * rows)
+  return {
+    ...table,
+    ...{ rows, lastRow: rows, features: part(features), labels: part(labels) },
+    ...(times && { times: times.subarray(0, rows) }),
+    ...(groups && { groups: groups.subarray(0, rows) }),
+  }
 }
 
 /** With the columns where the first file has them. */

@@ -1,5 +1,6 @@
 // Finds the windows in the rows of one group. Where they begin depends on times alone, so that the same rows give the same windows,
 // whatever came before them.
+import type { RowOrder } from './row-order.ts'
 
 export interface WindowForm {
   /** Of the input. */
@@ -10,6 +11,13 @@ export interface WindowForm {
   readonly every?: number | undefined
   /** Between neighbours; absent: any. */
   readonly maximumGap?: number | undefined
+}
+
+/** Where each sample begins in the order of the rows. */
+export interface Cut {
+  readonly order: RowOrder
+  readonly begins: Uint32Array
+  readonly form: WindowForm
 }
 
 /** What kept rows from being neighbours. */

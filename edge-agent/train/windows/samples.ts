@@ -4,8 +4,11 @@ import { type WindowShape, valueName, valuesOf } from '#training/data/windows.ts
 
 import { Mismatch } from '../table/header.ts'
 import type { Rows } from '../table/rows.ts'
-import { type Breaks, type WindowForm, cutWindows } from './cut.ts'
+import { type LeftOut, added } from '../table/left-out.ts'
+import { type Breaks, type Cut, type WindowForm, cutWindows } from './cut.ts'
+import { type LaterLabels, latest } from './later-labels.ts'
 import { type RowOrder, orderOf } from './row-order.ts'
+import { withAllValues, withLabels } from './usable.ts'
 
 interface Window extends WindowShape {
   /** From the beginning of one to that of the next. */
@@ -20,39 +23,46 @@ export interface SampleSettings {
   readonly ahead?: number | undefined
   /** Make classes of numbers: 0 from the first limit on, 1 below it, and so on. */
   readonly labelLimits?: readonly number[] | undefined
+  /** Whether they are rows of a sensor, which may lack values. */
+  readonly collected?: boolean | undefined
+  readonly optionalColumns?: readonly string[] | undefined
 }
 
 /** What a model can learn from: a row is a sample. */
-export interface SampleRows extends Omit<Rows, 'times' | 'groups'> {
+export interface SampleRows extends Omit<Rows, 'times' | 'groups' | 'lastRow'> {
   /** When what a sample was made of began and ended, in milliseconds: two a sample. Absent where they are the rows of the file. */
   readonly spans?: Float64Array
   /** Absent where samples are single rows. */
   readonly window?: WindowShape
 }
 
-/** Where each sample begins in the order of the rows. */
-interface Cut {
-  readonly order: RowOrder
-  readonly begins: Uint32Array
-  readonly form: WindowForm
-}
-
 const SECOND_MS = 1000
 
-export function samplesOf(table: Rows, settings: SampleSettings): SampleRows {
-  const { times, groups, ...content } = table
+/** @param later labels that are not in the table */
+export function samplesOf(table: Rows, settings: SampleSettings, later?: LaterLabels): SampleRows {
+  const { times, groups, lastRow: _lastRow, ...content } = table
   const { window, ahead = 0, labelLimits } = settings
-  const labels = labelLimits ? classesOf(table.labels, labelLimits) : table.labels
   const isOrdered = times ?? groups ?? window ?? ahead > 0
-  if (!isOrdered || table.rows === 0) return { ...content, labels }
-  const cut = cutTable(orderOf(table.rows, table), formOf(settings))
+  if (!isOrdered || table.rows === 0) return { ...content, labels: classesOf(table.labels, labelLimits) }
+  const all = cutTable(orderOf(table.rows, table), formOf(settings))
+  const whole = settings.collected ? withAllValues(all, table, settings.optionalColumns) : all
+  const { cut, labels } = withLabels(whole, labelsOf(whole, table, later))
+  const leftOut = {
+    ...countOf('incomplete', all, whole),
+    ...countOf('unlabelled', whole, cut),
+  }
   return {
     ...content,
     ...(window ? windowsOf(table, cut, window) : rowsOf(table, cut)),
     rows: cut.begins.length,
-    labels: rowsAt(labels, table.rows, labelRows(cut)),
+    labels: classesOf(labels, labelLimits),
     spans: spansOf(cut),
+    ...(cut !== all && { leftOut: added([table.leftOut, leftOut]) }),
   }
+}
+
+function countOf(reason: keyof LeftOut, { begins: all }: Cut, { begins: kept }: Cut): LeftOut {
+  return kept.length < all.length ? { [reason]: all.length - kept.length } : {}
 }
 
 function formOf({ window, ahead = 0 }: SampleSettings): WindowForm {
@@ -65,7 +75,8 @@ function formOf({ window, ahead = 0 }: SampleSettings): WindowForm {
   }
 }
 
-function classesOf(labels: Float32Array, limits: readonly number[]): Float32Array {
+function classesOf(labels: Float32Array, limits?: readonly number[]): Float32Array {
+  if (!limits) return labels
   return labels.map((label) => limits.filter((limit) => label < Math.fround(limit)).length)
 }
 
@@ -130,6 +141,15 @@ function windowsOf(
     features: values,
     window,
   }
+}
+
+/** Of each sample; NaN where one has none. */
+function labelsOf(cut: Cut, table: Rows, later: LaterLabels | undefined): Float32Array {
+  if (!later) return rowsAt(table.labels, table.rows, labelRows(cut))
+  const { order, begins, form } = cut
+  const groups = begins.map((begin) => table.groups?.[order.rows[begin] as number] ?? 0)
+  const ends = Float64Array.from(begins, (begin) => order.times[begin + form.rows - 1] as number)
+  return later.of(groups, ends, latest(order.times))
 }
 
 function labelRows({ order, begins, form: { rows, ahead } }: Cut): Uint32Array {

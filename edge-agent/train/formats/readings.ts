@@ -1,0 +1,30 @@
+// Reads the rows that a collector keeps of a sensor. Before the first of them there may be no file yet.
+import { stat } from 'node:fs/promises'
+
+import type { Rows } from '../table/rows.ts'
+import type { TableSettings } from '../table/settings.ts'
+import type { Limits } from '../table/together.ts'
+import { Unreadable } from '../table/unreadable.ts'
+import { readSqlite } from './sqlite.ts'
+
+export class NoReadings extends Unreadable {
+  constructor() {
+    super('this node has no readings of the sensor yet')
+  }
+}
+
+export async function readReadings(path: string, settings: TableSettings, limits: Limits): Promise<Rows> {
+  if ((await sizeOf(path)) === 0) throw new NoReadings()
+  const rows = await readSqlite(path, settings, limits)
+  if (rows.rows === 0) throw new NoReadings()
+  return rows
+}
+
+async function sizeOf(path: string): Promise<number> {
+  try {
+    return (await stat(path)).size
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return 0
+    throw error
+  }
+}

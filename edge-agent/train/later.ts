@@ -1,0 +1,55 @@
+// Reads the labels that come later, from a file beside that of the samples.
+import { dirname, join } from 'node:path'
+
+import { NoReadings } from './formats/readings.ts'
+import { Classes } from './table/classes.ts'
+import { readCell } from './table/columns.ts'
+import { DeclaredMissing } from './table/missing.ts'
+import type { Rows } from './table/rows.ts'
+import type { TableSettings } from './table/settings.ts'
+import { Unreadable } from './table/unreadable.ts'
+import { quote } from './table/wording.ts'
+import { LaterLabels } from './windows/later-labels.ts'
+
+export interface LabelsFrom {
+  /** Its name. */
+  readonly file: string
+  readonly withinSeconds: number
+  /** The label when none came, as it would stand in the file. */
+  readonly otherwise?: string | undefined
+}
+
+const SECOND_MS = 1000
+const NO_ROWS = { rows: 0, labels: new Float32Array(), lastRow: 0 }
+
+/** @param path of the samples  @param settings of both files  @param read reads a file */
+export async function readLater(
+  { file, withinSeconds, otherwise }: LabelsFrom,
+  path: string,
+  settings: TableSettings,
+  read: (path: string, settings: TableSettings) => Promise<Rows>,
+): Promise<{ readonly labels: LaterLabels; readonly lastRow: number | undefined }> {
+  const { optionalColumns: _optional, featureCategories: _categories, ...shared } = settings
+  const rows = await read(join(dirname(path), file), { ...shared, featureColumns: [] }).catch(
+    (error: unknown) => {
+      // Nobody has sent one so far.
+      if (error instanceof NoReadings) return NO_ROWS
+      throw error
+    },
+  )
+  const labels = new LaterLabels(rows, {
+    withinMs: withinSeconds * SECOND_MS,
+    otherwise: otherwise === undefined ? undefined : labelIn(otherwise, settings),
+  })
+  return { labels, lastRow: rows.lastRow }
+}
+
+function labelIn(text: string, { labelClasses }: TableSettings): number {
+  const role = { column: 0, title: '', classes: labelClasses && new Classes(labelClasses) }
+  const label = readCell(text, role, { decimal: '.', missing: new DeclaredMissing() })
+  if (label) return label.value
+  const wanted = labelClasses ? `one of its ${labelClasses.length} classes` : 'a number'
+  throw new Unreadable(
+    `outputs.later.otherwise of the EdgeModel is ${quote(text)}, expected ${wanted}: create another EdgeModel`,
+  )
+}

@@ -1,0 +1,198 @@
+// Samples of what a collector keeps: of one sensor, and with labels that another one brings later.
+import { mkdtemp, rm, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+
+import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+
+import { type Reading, Readings } from '../testing/readings.ts'
+import { readDataset } from './dataset.ts'
+import { DatasetConfiguration } from './dataset-configuration.ts'
+import type { Extent } from './sample-record.ts'
+
+const HOUR = 3_600_000
+
+let folder: string
+beforeEach(async () => {
+  folder = await mkdtemp(join(tmpdir(), 'readings-'))
+})
+afterEach(async () => {
+  await rm(folder, { recursive: true })
+})
+
+type Changes = Partial<Record<keyof DatasetConfiguration, unknown>>
+
+/** As the operator describes a sensor. */
+async function read(changes: Changes = {}, again?: Extent) {
+  const table = await readDataset(
+    DatasetConfiguration.parse({
+      path: join(folder, 'presses.sqlite'),
+      sqlite: { table: 'readings' },
+      time: { column: 'time', format: 'Milliseconds' },
+      groupBy: ['device'],
+      reread: 'EachRound',
+      collected: true,
+      featureColumns: ['heat'],
+      labelColumns: ['fault'],
+      ...changes,
+    }),
+    again,
+  )
+  const { features, labels, leftOut, extent } = table
+  return { features: [...features], labels: [...labels], leftOut, extent }
+}
+
+const refusal = async (changes?: Changes): Promise<string> =>
+  await read(changes).then(
+    () => '',
+    (error: unknown) => String(error).replaceAll(`${folder}/`, ''),
+  )
+
+/** Their hours, devices and values. */
+type Row = readonly [hour: number, device: string, ...values: (number | null)[]]
+
+function keep(sensor: string, columns: readonly string[], ...rows: readonly Row[]): void {
+  using readings = new Readings(join(folder, `${sensor}.sqlite`), columns)
+  readings.add(...rows.map(([hour, device, ...values]): Reading => ({ time: hour * HOUR, device, values })))
+}
+
+describe('the rows of a sensor', () => {
+  it('count when they have all that the model takes; samples need a label, too', async () => {
+    keep(
+      'presses',
+      ['heat', 'fault', 'other'],
+      [1, 'a', 10, 0, null],
+      [2, 'a', null, 0, 1],
+      [3, 'a', 30, null, 1],
+      [4, 'a', 40, 1, 1],
+    )
+    const { features, labels, leftOut } = await read()
+    expect({ features, labels, leftOut }).toEqual({
+      features: [10, 40],
+      labels: [0, 1],
+      leftOut: { incomplete: 1, unlabelled: 1 },
+    })
+    expect((await read({ optionalColumns: ['heat'] })).features).toEqual([10, NaN, 40])
+  })
+
+  it('that lack a value are in no window', async () => {
+    keep(
+      'presses',
+      ['heat', 'fault'],
+      [1, 'a', 10, 0],
+      [2, 'a', 20, 0],
+      [3, 'a', null, 0],
+      [4, 'a', 40, 1],
+      [5, 'a', 50, 1],
+    )
+    const window = { rows: 2, order: 'RowsFirst' }
+    expect((await read({ window })).features).toEqual([10, 20, 40, 50])
+  })
+
+  it('are left out one by one when their label is none of the classes', async () => {
+    keep('presses', ['heat', 'fault'], [1, 'a', 10, 0], [2, 'a', 20, 7], [3, 'a', 30, 1])
+    expect((await read({ labelClasses: ['0', '1'] })).labels).toEqual([0, 1])
+    expect(await refusal({ labelClasses: ['good', 'bad'] })).toContain(
+      "data set presses.sqlite: none of its 3 labels is a class that the EdgeModel's outputs name",
+    )
+  })
+
+  it.each<{ name: string; given: () => unknown; want: string }>([
+    { name: 'there is no file', given: () => undefined, want: 'this node has no readings of the sensor yet' },
+    {
+      name: 'the file is still empty',
+      given: async () => {
+        await writeFile(join(folder, 'presses.sqlite'), '')
+      },
+      want: 'this node has no readings of the sensor yet',
+    },
+    {
+      name: 'there is no row',
+      given: () => {
+        keep('presses', ['heat', 'fault'])
+      },
+      want: 'this node has no readings of the sensor yet',
+    },
+    {
+      name: 'no row has all values',
+      given: () => {
+        keep('presses', ['heat', 'fault'], [1, 'a', null, 0], [2, 'a', null, 0])
+      },
+      want: 'none of its 2 samples has all values: 2 rows lack column "heat"; let the EdgeModel',
+    },
+    {
+      name: 'a column is not there',
+      given: () => {
+        keep('presses', ['warmth', 'fault'], [1, 'a', 1, 0])
+      },
+      want: 'column "heat" is not in the file',
+    },
+  ])('give a reason when there are none: $name', async ({ given, want }) => {
+    await given()
+    expect(await refusal()).toContain(`data set presses.sqlite: ${want}`)
+  })
+})
+
+describe('labels that come later', () => {
+  const later = { labelsFrom: { file: 'findings.sqlite', withinSeconds: 7200 } }
+  const otherwise = { labelsFrom: { ...later.labelsFrom, otherwise: '0' } }
+  const heat = (device: string, ...hours: number[]): Row[] => hours.map((hour) => [hour, device, hour])
+
+  beforeEach(() => {
+    keep('presses', ['heat'], ...heat('a', 1, 2, 3, 4, 5, 6), ...heat('b', 3, 4))
+  })
+
+  it('are those of the first row about the same device that comes in time', async () => {
+    keep('findings', ['fault'], [4, 'a', 1], [4.5, 'a', 2], [4, 'b', null], [6, 'b', 3], [5, 'c', 4])
+    const { features, labels, leftOut } = await read(later)
+    expect(features).toEqual([2, 3, 4, 4])
+    expect(labels).toEqual([1, 1, 1, 3])
+    expect(leftOut).toEqual({ unlabelled: 4 })
+  })
+
+  it('are what holds otherwise once their time is over, and none before', async () => {
+    keep('findings', ['fault'], [4, 'a', 1])
+    expect(await read(otherwise)).toMatchObject({ features: [1, 2, 3, 3, 4], labels: [0, 1, 1, 0, 1] })
+    keep('findings', ['fault'], [6.5, 'b', 1])
+    expect(await read(otherwise)).toMatchObject({ features: [1, 2, 3, 3, 4, 4], labels: [0, 1, 1, 0, 1, 0] })
+  })
+
+  it('may not have come at all so far', async () => {
+    expect(await read(otherwise)).toMatchObject({ features: [1, 2, 3, 3], labels: [0, 0, 0, 0] })
+    expect(await refusal(later)).toContain('presses.sqlite: none of its 8 samples has a label yet')
+  })
+
+  it('have classes as others do', async () => {
+    keep('findings', ['fault'], [4, 'a', 12])
+    expect((await read({ ...otherwise, labelLimits: [20, 10] })).labels).toEqual([2, 1, 1, 2, 1])
+    const labelClasses = ['12', '0']
+    expect((await read({ ...otherwise, labelClasses })).labels).toEqual([1, 0, 0, 1, 0])
+  })
+
+  it('follow the last row of a window', async () => {
+    keep('findings', ['fault'], [4, 'a', 1])
+    const window = { rows: 2, order: 'RowsFirst' }
+    expect(await read({ ...later, window })).toMatchObject({
+      features: [1, 2, 2, 3, 3, 4],
+      labels: [1, 1, 1],
+    })
+  })
+
+  it('are refused by the name of their file, or of the field', async () => {
+    keep('findings', ['finding'], [4, 'a', 1])
+    expect(await refusal(later)).toContain('findings.sqlite: label column "fault" is not in the file')
+    const labelsFrom = { ...later.labelsFrom, file: 'none.sqlite', otherwise: 'fine' }
+    expect(await refusal({ labelsFrom })).toContain(
+      'outputs.later.otherwise of the EdgeModel is "fine", expected a number',
+    )
+  })
+
+  it('and rows are the same again, whatever came since', async () => {
+    keep('findings', ['fault'], [4, 'a', 1])
+    const first = await read(otherwise)
+    keep('presses', ['heat'], ...heat('b', 2, 9))
+    keep('findings', ['fault'], [3.5, 'a', 5])
+    expect(await read(otherwise, first.extent)).toEqual(first)
+    expect((await read(otherwise)).labels).not.toEqual(first.labels)
+  })
+})

@@ -1,0 +1,45 @@
+// Which samples a model can learn from, of those that a sensor gave. Nobody can mend what a device did not send: a sample that lacks a
+// value or its label is left out, and the others count. Agents do not answer samples that lack a value either.
+import { Mismatch } from '../table/header.ts'
+import type { Rows } from '../table/rows.ts'
+import { quote } from '../table/wording.ts'
+import type { Cut } from './cut.ts'
+
+const REMEDY =
+  "let the EdgeModel's inputs fill in what is missing, give the sensor's properties a default, or name fewer columns in inputs"
+
+/** @param optional columns whose values may be missing */
+export function withAllValues(cut: Cut, table: Rows, optional: readonly string[] = []): Cut {
+  const { features, featureColumns } = table
+  if (!features.includes(NaN)) return cut
+  const { order, begins, form } = cut
+  const width = featureColumns.length
+  const needed = [...featureColumns.keys()].filter(
+    (column) => !optional.includes(featureColumns[column] ?? ''),
+  )
+  const lacks = (row: number, column: number): boolean => Number.isNaN(features[row * width + column])
+  /** Before each place, in how many rows something is missing. */
+  const before = new Uint32Array(order.rows.length + 1)
+  for (const [place, row] of order.rows.entries())
+    before[place + 1] = (before[place] as number) + (needed.some((column) => lacks(row, column)) ? 1 : 0)
+  const whole = begins.filter((begin) => before[begin] === before[begin + form.rows])
+  if (whole.length > 0) return { ...cut, begins: whole }
+  const counts = needed.flatMap((column) => {
+    const rows = order.rows.filter((row) => lacks(row, column)).length
+    return rows > 0 ? [`${rows} rows lack column ${quote(featureColumns[column] ?? '')}`] : []
+  })
+  throw new Mismatch(`none of its ${begins.length} samples has all values: ${counts.join(', ')}; ${REMEDY}`)
+}
+
+/** @param labels of the samples; NaN where one has none */
+export function withLabels(cut: Cut, labels: Float32Array): { cut: Cut; labels: Float32Array } {
+  if (!labels.includes(NaN)) return { cut, labels }
+  const count = cut.begins.length
+  const width = labels.length / count
+  const labelsOf = (sample: number): Float32Array => labels.subarray(sample * width, (sample + 1) * width)
+  const kept = cut.begins.map((_, sample) => sample).filter((sample) => !labelsOf(sample).includes(NaN))
+  if (kept.length === 0) throw new Mismatch(`none of its ${count} samples has a label yet`)
+  const found = new Float32Array(kept.length * width)
+  for (const [place, sample] of kept.entries()) found.set(labelsOf(sample), place * width)
+  return { cut: { ...cut, begins: kept.map((sample) => cut.begins[sample] as number) }, labels: found }
+}
