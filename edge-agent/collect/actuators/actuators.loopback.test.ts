@@ -1,0 +1,103 @@
+// From a sensor's message to an actuator's, with the programs that run on a node: collector and agent, and a real broker between.
+import { mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+
+import { type MqttClient, connectAsync } from 'mqtt'
+import { afterEach, beforeEach, expect, it } from 'vitest'
+
+import { Mosquitto } from '#e2e/broker/mosquitto.ts'
+import { lastingPort } from '#federation/wire/testing/lasting-port.ts'
+import { describedModel } from '#training/data/described-model.ts'
+import { modelBytes, node, x } from '#training/testdata/models.ts'
+
+import { startCollector } from '../../testing/collector.ts'
+import { type EdgeProcess, startEdgeProcess } from '../../testing/edge-process.ts'
+import { SIGNING } from '../../testing/published.ts'
+import { ScriptedDistribution } from '../../testing/scripted-distribution.ts'
+
+let folder: string
+let broker: Mosquitto
+let device: MqttClient
+let distribution: ScriptedDistribution
+let agentPort: number
+let processes: EdgeProcess[]
+/** What the device was told. */
+let told: string[]
+beforeEach(async () => {
+  folder = await mkdtemp(join(tmpdir(), 'actuators-'))
+  broker = await Mosquitto.start()
+  device = await connectAsync(`mqtt://127.0.0.1:${broker.port}`)
+  told = []
+  device.on('message', (topic, payload) => told.push(`${topic} ${payload.toString()}`))
+  await device.subscribeAsync('press/+/valve')
+  distribution = await ScriptedDistribution.start()
+  const model = modelBytes({ nodes: [node('Identity', ['x'], 'y')], inputs: [x('batch', 1)] })
+  distribution.want({ model: describedModel(model, JSON.stringify({ columns: [{ name: 'pressure' }] })) })
+  agentPort = await lastingPort()
+  processes = []
+})
+afterEach(async () => {
+  for (const running of processes) await running.kill('SIGKILL')
+  await device.endAsync(true)
+  await broker.remove()
+  distribution.hub.close()
+  await rm(folder, { recursive: true })
+})
+
+async function startAgent(): Promise<EdgeProcess> {
+  const flags = ['agent', '--state-folder', join(folder, 'agent'), '--port', String(agentPort)]
+  const settings = { hub: distribution.hub.endpoint, environment: SIGNING }
+  const running = await startEdgeProcess(folder, [...flags, '--host', '127.0.0.1'], settings)
+  processes.push(running)
+  return running
+}
+
+async function start(): Promise<EdgeProcess> {
+  const address = `mqtt://127.0.0.1:${broker.port}`
+  const sensor = {
+    name: 'gauges',
+    mqtt: { address, topic: 'press/{device}/pressure' },
+    properties: [{ name: 'pressure' }],
+    retentionSeconds: 3600,
+    maximumBytes: 2 ** 24,
+  }
+  const actuator = {
+    name: 'valves',
+    mqtt: { address, topic: 'press/{device}/valve' },
+    ...{ model: 'city.traffic', sensor: 'gauges', input: { columns: ['pressure'] } },
+    on: { level: 8, payload: 'open' },
+    off: { level: 6, payload: 'close' },
+    failSafe: { afterSeconds: 3, payload: 'safe' },
+  }
+  const settings = { hub: distribution.hub.endpoint, sensors: [sensor], actuators: [actuator], agentPort }
+  const running = await startCollector(folder, settings)
+  processes.push(running)
+  return running
+}
+
+/** Sends readings until the device is told this. */
+async function tells(pressure: number, want: string): Promise<void> {
+  await expect
+    .poll(async () => {
+      await device.publishAsync('press/a/pressure', String(pressure))
+      return told.at(-1)
+    })
+    .toBe(`press/a/valve ${want}`)
+}
+
+it('tells a device what the model says, and makes it safe when the agent is killed, restart or not', async () => {
+  const agent = await startAgent()
+  const collector = await start()
+  await tells(9, 'open')
+  await tells(1, 'close')
+  await tells(9, 'open')
+  await agent.kill('SIGKILL')
+  await expect.poll(() => told.at(-1)).toBe('press/a/valve safe')
+  const before = told.length
+  await collector.kill('SIGKILL')
+  await start()
+  await expect.poll(() => told.slice(before)).toEqual(['press/a/valve safe'])
+  await startAgent()
+  await tells(9, 'open')
+})

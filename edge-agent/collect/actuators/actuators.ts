@@ -1,0 +1,70 @@
+// What a collector tells devices: every actuator of a DeviceProfile hears the rows of its sensor, asks the node's agent, and sends.
+import type { ActuatorReport } from '#federation/wire/generated/tributary.ts'
+
+import type { Actuator, CollectionConfiguration, Sensor } from '../configuration.ts'
+import type { Row } from '../row.ts'
+import { ActuatorLoop } from './actuator-loop.ts'
+import { Agent } from './agent.ts'
+import { newestRows } from './recall.ts'
+import type { Target } from './target.ts'
+
+export interface ActuatorsOptions {
+  readonly configuration: CollectionConfiguration
+  /** Of the node's agent, such as http://192.0.2.7:8000 */
+  readonly agent: string
+  readonly targetOf: (actuator: Actuator) => Target
+  /** The database of a sensor. */
+  readonly fileOf: (sensor: Sensor) => string
+  /** Unix milliseconds. */
+  readonly now: () => number
+  readonly signal: AbortSignal
+}
+
+/** Enough to make whole samples of, at once. */
+const RECENT_ROWS = 100_000
+
+export class Actuators {
+  readonly #loops: readonly { readonly sensor: string; readonly loop: ActuatorLoop }[]
+  readonly #now: () => number
+
+  /** Reads what the sensors have heard before, which may take a second. */
+  constructor(options: ActuatorsOptions) {
+    const { configuration, targetOf, signal } = options
+    const agent = new Agent(options.agent, signal)
+    this.#now = options.now
+    this.#loops = configuration.actuators.flatMap((actuator) => {
+      const sensor = configuration.sensors.find(({ name }) => name === actuator.sensor)
+      if (!sensor) return []
+      const clock = () => performance.now()
+      const loop = new ActuatorLoop({ actuator, sensor, agent, target: targetOf(actuator), clock })
+      recall(loop, actuator, sensor, options)
+      return [{ sensor: sensor.name, loop }]
+    })
+  }
+
+  take(row: Row): void {
+    for (const { sensor, loop } of this.#loops) if (sensor === row.sensor) loop.take(row, this.#now())
+  }
+
+  report(): ActuatorReport[] {
+    return this.#loops.map(({ loop }) => loop.report())
+  }
+
+  /** Makes devices safe, and sends what could not be sent. Call it several times a second. */
+  look(): void {
+    for (const { loop } of this.#loops) loop.look()
+  }
+}
+
+function recall(
+  loop: ActuatorLoop,
+  { input, failSafe }: Actuator,
+  sensor: Sensor,
+  { fileOf, now }: ActuatorsOptions,
+): void {
+  const beforeMs = (failSafe?.afterSeconds ?? 0) * 1000
+  const reach = { rows: input?.rows ?? 1, among: RECENT_ROWS, beforeMs }
+  // The time of a step is its beginning.
+  const stepMs = (sensor.stepSeconds ?? 0) * 1000
+  for (const row of newestRows(fileOf(sensor), sensor, reach)) loop.recall(row, now() - row.timeMs - stepMs)
+}

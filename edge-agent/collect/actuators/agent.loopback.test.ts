@@ -1,0 +1,96 @@
+// Against the agent's own endpoints, with real models.
+import { once } from 'node:events'
+import type { AddressInfo } from 'node:net'
+
+import { type ServerType, createAdaptorServer } from '@hono/node-server'
+import { afterAll, beforeAll, expect, it } from 'vitest'
+
+import { describedModel } from '#training/data/described-model.ts'
+import { floatTensor } from '#training/model/graph.ts'
+import { modelBytes, node } from '#training/testdata/models.ts'
+
+import { scalingModel } from '../../testing/published.ts'
+import { ServedModels } from '../../testing/served.ts'
+import { Agent } from './agent.ts'
+
+const columns = ['a', 'b', 'c']
+const served = new ServedModels()
+const ending = new AbortController()
+let server: ServerType
+let address: string
+let agent: Agent
+
+beforeAll(async () => {
+  const described = (model: Uint8Array, data: object = {}) =>
+    describedModel(model, JSON.stringify({ columns: columns.map((name) => ({ name })), ...data }))
+  /** Of the last column. */
+  const endingIn = (op: string) =>
+    modelBytes({
+      nodes: [node('MatMul', ['x', 'w'], 'last'), node(op, ['last'], 'y')],
+      initializers: { w: floatTensor([0, 0, 1], [3, 1]) },
+    })
+  await served.add('plain', described(scalingModel(2)))
+  await served.add('named', described(scalingModel(2), { classes: ['free', 'slow', 'jammed'] }))
+  await served.add('value', described(endingIn('Identity')))
+  await served.add('probability', described(endingIn('Sigmoid'), { classes: ['quiet', 'loud'] }))
+  server = createAdaptorServer({ fetch: served.app.fetch })
+  server.listen(0, '127.0.0.1')
+  await once(server, 'listening')
+  address = `http://127.0.0.1:${(server.address() as AddressInfo).port}`
+  agent = new Agent(address, ending.signal)
+})
+afterAll(async () => {
+  ending.abort()
+  server.close()
+  await served.close()
+})
+
+const question = (model: string, values: (number | null)[] = [0.25, -3, 5]) => {
+  return { model: `city.${model}`, columns, sample: [{ timeMs: 0, values }], patienceMs: 60_000 }
+}
+
+it.each([
+  { model: 'plain', what: 'the best of several', want: { level: 2 } },
+  { model: 'named', what: 'a class with a name', want: { level: 2, name: 'jammed' } },
+  { model: 'value', what: 'a value', want: { level: 5 } },
+  { model: 'probability', what: 'the likelier of two classes', want: { level: 1, name: 'loud' } },
+])('says $what', async ({ model, want }) => {
+  expect(await agent.ask(question(model))).toEqual(want)
+  expect(await agent.ask(question(model))).toEqual(want)
+})
+
+it.each([
+  {
+    what: 'the model needs a value that is missing',
+    asked: question('plain', [1, null, 3]),
+    want: {
+      reason: 'ModelMismatch',
+      message: expect.stringMatching(/^city\.plain needs a value of b, which a row lacks: /) as string,
+    },
+  },
+  {
+    what: 'the model has other columns',
+    asked: { ...question('plain'), columns: ['a', 'b', 'd'] },
+    want: {
+      reason: 'ModelMismatch',
+      message: expect.stringMatching(/^city\.plain does not take what the sensor has: /) as string,
+    },
+  },
+  {
+    what: 'the model is not there in time',
+    asked: { ...question('other'), patienceMs: 1 },
+    want: { reason: 'AgentUnreachable', message: expect.stringMatching(/^the agent at /) as string },
+  },
+])('says why there is no answer: $what', async ({ asked, want }) => {
+  expect(await agent.ask(asked)).toEqual(want)
+})
+
+it('waits for an agent that starts again', async () => {
+  const { port } = server.address() as AddressInfo
+  server.close()
+  if ('closeAllConnections' in server) server.closeAllConnections()
+  await once(server, 'close')
+  const asked = agent.ask(question('value'))
+  server.listen(port, '127.0.0.1')
+  expect(await asked).toEqual({ level: 5 })
+})

@@ -1,0 +1,29 @@
+import { setImmediate } from 'node:timers/promises'
+
+import { expect, it } from 'vitest'
+
+import { Line } from './line.ts'
+
+it('does few things at once, one for each device, and the newest only', async () => {
+  const begun: string[] = []
+  const ends: (() => void)[] = []
+  const line = new Line<number>(async (device, item) => {
+    begun.push(`${device}${item}`)
+    await new Promise<void>((resolve) => ends.push(resolve))
+  }, 2)
+  for (const [device, item] of [
+    ['a', 1],
+    ['a', 2],
+    ['b', 1],
+    ['c', 1],
+    ['a', 3],
+    ['c', 2],
+  ] as const)
+    line.add(device, item)
+  expect(begun).toEqual(['a1', 'b1'])
+  while (ends.length > 0) {
+    ends.shift()?.()
+    await setImmediate()
+  }
+  expect(begun).toEqual(['a1', 'b1', 'a3', 'c2'])
+})

@@ -1,0 +1,57 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+
+import { afterEach, beforeEach, expect, it } from 'vitest'
+
+import { SensorDatabase } from '../store/database.ts'
+import { sensorOf } from '../testing/sensors.ts'
+import { type Reach, newestRows } from './recall.ts'
+
+const sensor = sensorOf({ properties: [{ name: 'speed' }, { name: 'later' }] })
+
+let folder: string
+let file: string
+beforeEach(() => {
+  folder = mkdtempSync(join(tmpdir(), 'recall-'))
+  file = join(folder, 'segments.sqlite')
+})
+afterEach(() => {
+  rmSync(folder, { recursive: true })
+})
+
+/** Of the rows that are stored, by device and time. */
+function recalled(devices: string, reach: Partial<Reach>): string[] {
+  const settings = {
+    file,
+    columns: ['speed'],
+    isStepped: false,
+    retentionMs: Infinity,
+    maximumBytes: 2 ** 24,
+  }
+  const database = new SensorDatabase(settings)
+  const rows = Array.from(devices, (device, timeMs) => {
+    return { sensor: sensor.name, device, timeMs, values: [timeMs] }
+  })
+  database.append(rows)
+  database.close()
+  const found = newestRows(file, sensor, { rows: 2, among: 100, beforeMs: 0, ...reach })
+  expect(found.every(({ timeMs, values }) => values[0] === timeMs && values[1] === null)).toBe(true)
+  return found.map(({ device, timeMs }) => `${device}${timeMs}`)
+}
+
+it('finds the last rows of each device, the oldest first', () => {
+  expect(recalled('abaabb', {})).toEqual(['a2', 'a3', 'b4', 'b5'])
+})
+
+it('finds devices that were silent for some time, with their last row', () => {
+  expect(recalled('ccdaaa', { among: 3, beforeMs: 4 })).toEqual(['c1', 'd2', 'a4', 'a5'])
+  expect(recalled('', { among: 3, beforeMs: 3 })).toEqual(['d2', 'a4', 'a5'])
+})
+
+it('finds nothing where there is no database, or a broken one', () => {
+  const reach = { rows: 2, among: 100, beforeMs: 0 }
+  expect(newestRows(file, sensor, reach)).toEqual([])
+  writeFileSync(file, 'no database at all '.repeat(100))
+  expect(newestRows(file, sensor, reach)).toEqual([])
+})

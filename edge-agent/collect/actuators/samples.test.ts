@@ -1,0 +1,146 @@
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+
+import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+
+import { someNumbers } from '#training/testdata/models.ts'
+
+import { fromTable } from '../../agent/table-request.ts'
+import { DatasetConfiguration } from '../../train/dataset-configuration.ts'
+import { readDataset } from '../../train/dataset.ts'
+import type { Row } from '../row.ts'
+import { SensorDatabase } from '../store/database.ts'
+import { sensorOf } from '../testing/sensors.ts'
+import { tensorsOf } from './agent.ts'
+import { newestRows } from './recall.ts'
+import { type SampleRow, Samples } from './samples.ts'
+
+const MINUTE = 60_000
+
+describe('the newest rows of a device', () => {
+  const rowAt = (minute: number, device = 'a'): Row => ({
+    sensor: 'segments',
+    device,
+    timeMs: minute * MINUTE,
+    values: [minute],
+  })
+
+  it.each([
+    { name: 'are a sample when there are enough', minutes: [1, 2, 3, 4], want: ['1 2 3', '2 3 4'] },
+    { name: 'are none across a gap', minutes: [1, 2, 4, 5, 6], want: ['4 5 6'] },
+    { name: 'are none with two rows of one time', minutes: [1, 2, 2, 3, 4], want: ['2 3 4'] },
+    { name: 'take in one that comes late', minutes: [1, 2, 4, 3], want: ['2 3 4'] },
+    { name: 'take in none that is older than all', minutes: [2, 3, 4, 1], want: ['2 3 4'] },
+    {
+      name: 'keep the first row of a step, as the store does',
+      minutes: [1, 2, 2, 3],
+      isStepped: true,
+      want: ['1 2 3'],
+    },
+  ])('$name', ({ minutes, isStepped = false, want }) => {
+    const samples = new Samples({ rows: 3, maximumGapSeconds: 60, places: [0], isStepped })
+    const found = minutes.map((minute) => samples.add(rowAt(minute)))
+    const shown = found.map((sample) => sample?.map(({ values }) => values[0]).join(' '))
+    expect(shown.filter((sample) => sample !== undefined)).toEqual(want)
+  })
+
+  it('are those that come when the clock of the node was ahead, and is right again', () => {
+    const samples = new Samples({ rows: 1, places: [0], isStepped: false })
+    const found = [9_000_000, 1, 2].map((minute) => samples.add(rowAt(minute), minute * MINUTE))
+    expect(found.map((sample) => sample?.[0]?.values[0])).toEqual([9_000_000, 1, 2])
+  })
+
+  it('are those of one device', () => {
+    const samples = new Samples({ rows: 2, places: [0], isStepped: false })
+    const found = [rowAt(1), rowAt(2, 'b'), rowAt(3), rowAt(4, 'b')].map((row) => samples.add(row))
+    expect(found.map((sample) => sample?.map(({ timeMs }) => timeMs / MINUTE))).toEqual([
+      undefined,
+      undefined,
+      [1, 3],
+      [2, 4],
+    ])
+  })
+})
+
+describe('what the agent is asked', () => {
+  const sensor = sensorOf({ properties: [{ name: 'speed' }, { name: 'count' }, { name: 'other' }] })
+  const columns = ['count', 'speed']
+  const window = { rows: 4, order: 'ColumnsFirst', maximumGapSeconds: 60 } as const
+  const form = { ...window, places: [1, 0], isStepped: false }
+
+  let folder: string
+  beforeEach(() => {
+    folder = mkdtempSync(join(tmpdir(), 'samples-'))
+  })
+  afterEach(() => {
+    rmSync(folder, { recursive: true })
+  })
+
+  /** Of three devices that miss a row now and then, or a value. */
+  function manyRows(): Row[] {
+    const numbers = someNumbers(4000)
+    return numbers.flatMap((number, place) => {
+      const [device, minute] = [`d${place % 3}`, Math.floor(place / 3)]
+      const values = [
+        place % 17 === 0 ? null : number * 10 ** (place % 9),
+        place % 5 === 0 ? -0 : 1 / number,
+        7,
+      ]
+      return place % 23 === 0 ? [] : [{ sensor: sensor.name, device, timeMs: minute * MINUTE, values }]
+    })
+  }
+
+  function store(rows: readonly Row[]): string {
+    const file = join(folder, 'segments.sqlite')
+    const names = sensor.properties.map(({ name }) => name)
+    const settings = { file, columns: names, isStepped: false, retentionMs: Infinity, maximumBytes: 2 ** 30 }
+    const database = new SensorDatabase(settings)
+    database.append(rows)
+    database.close()
+    return file
+  }
+
+  /** As the model gets it, in hexadecimal digits. */
+  function bitsOf(sample: readonly SampleRow[]): string {
+    const tensors = JSON.parse(JSON.stringify(tensorsOf(columns, sample))) as ReturnType<typeof tensorsOf>
+    const described = columns.map((name) => ({ name, optional: true }))
+    const input = { name: 'x', type: 'float32', shape: [-1, 2, 4], columns: described, window } as const
+    const [asked] = fromTable(tensors, [input])
+    return Buffer.from((asked?.data as Float32Array).buffer).toString('hex')
+  }
+
+  function askedOf(samples: Samples, rows: readonly Row[]): string[] {
+    return rows.flatMap((row) => {
+      const sample = samples.add(row)
+      return sample ? [bitsOf(sample)] : []
+    })
+  }
+
+  it('is the training row, bit for bit, for 1,000 windows and more', async () => {
+    const rows = manyRows()
+    const samples = new Samples(form)
+    const asked = askedOf(samples, rows)
+    const configuration = {
+      path: store(rows),
+      ...{ labelColumns: ['other'], featureColumns: columns, optionalColumns: columns, window },
+      ...{ time: { column: 'time', format: 'Milliseconds' }, groupBy: ['device'] },
+    }
+    const table = await readDataset(DatasetConfiguration.parse(configuration))
+    const width = columns.length * window.rows
+    const trained = Array.from({ length: table.rows }, (_, row) =>
+      Buffer.from(table.features.slice(row * width, (row + 1) * width).buffer).toString('hex'),
+    )
+    expect(asked.length).toBeGreaterThan(1000)
+    expect(asked.toSorted()).toEqual(trained.toSorted())
+  })
+
+  it('is the same after a restart in between', () => {
+    const rows = manyRows().slice(0, 100)
+    const [before, after] = [new Samples(form), new Samples(form)]
+    for (const row of rows.slice(0, 60)) before.add(row)
+    const known = newestRows(store(rows.slice(0, 60)), sensor, { rows: window.rows, among: 60, beforeMs: 0 })
+    for (const row of known) after.add(row)
+    expect(askedOf(after, rows.slice(60))).toEqual(askedOf(before, rows.slice(60)))
+  })
+})

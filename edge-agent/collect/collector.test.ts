@@ -1,0 +1,45 @@
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { DatabaseSync } from 'node:sqlite'
+
+import { pino } from 'pino'
+import { afterEach, beforeEach, expect, it } from 'vitest'
+
+import { Collector } from './collector.ts'
+import { sensorOf } from './testing/sensors.ts'
+
+const NOON = Date.UTC(2026, 11, 22, 12)
+
+let folder: string
+beforeEach(() => {
+  folder = mkdtempSync(join(tmpdir(), 'readings-'))
+})
+afterEach(() => {
+  rmSync(folder, { recursive: true })
+})
+
+/** Hears a value so many seconds after noon, and ends. */
+async function collect(second: number, value: number): Promise<void> {
+  const nowMs = NOON + second * 1000
+  const collector = new Collector({
+    sensors: [sensorOf({ stepSeconds: 60, properties: [{ name: 'cars', aggregate: 'Sum' }] })],
+    node: 'edge-a',
+    folder,
+    threadEntry: new URL('store/thread.ts', import.meta.url),
+    log: pino({ level: 'silent' }),
+  })
+  collector.resume(nowMs)
+  collector.take(0, { topic: 'traffic/a1/minute', payload: Buffer.from(String(value)), arrivedMs: nowMs })
+  await collector.write(nowMs)
+  await collector.close()
+}
+
+it('a step goes on where the collector before left it', async () => {
+  await collect(10, 2)
+  await collect(40, 3)
+  await collect(70, 100)
+  using database = new DatabaseSync(join(folder, 'segments.sqlite'))
+  const rows = database.prepare('SELECT * FROM readings').all()
+  expect(rows.map((row) => ({ ...row }))).toEqual([{ time: NOON, device: 'a1', cars: 5 }])
+})

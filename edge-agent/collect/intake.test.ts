@@ -1,0 +1,59 @@
+import { beforeEach, expect, it } from 'vitest'
+
+import { Intake } from './intake.ts'
+import type { Row } from './row.ts'
+import { sensorOf } from './testing/sensors.ts'
+
+const NOON = Date.UTC(2026, 11, 22, 12)
+
+let rows: Row[]
+let intake: Intake
+beforeEach(() => {
+  rows = []
+  intake = new Intake(sensorOf({ timestamp: 'time' }), 'edge-a', (row) => rows.push(row))
+})
+
+function take(payload: string, arrivedMs = NOON): void {
+  intake.take({ topic: 'traffic/a1/minute', payload: Buffer.from(payload), arrivedMs })
+}
+
+it('keeps none of ten thousand messages that are no readings, and goes on', () => {
+  const wrong = [
+    '{"speed":',
+    'secret',
+    '{"speed":"secret","time":1}',
+    '{"secret":1}',
+    '[]',
+    'null',
+    '',
+    '\0',
+    '[['.repeat(9999),
+  ]
+  for (let sent = 0; sent < 10_000; sent++) take(wrong[sent % wrong.length] ?? '')
+  expect(rows).toEqual([])
+  expect(intake.counts).toEqual({ refused: 10_000, late: 0, dropped: 0 })
+  take(`{"speed":1,"time":${NOON}}`)
+  expect(rows).toHaveLength(1)
+})
+
+it('has a problem when messages are refused and no reading came for minutes', () => {
+  expect(intake.problem(NOON)).toBeUndefined()
+  take('{"speed":"secret","time":1}')
+  expect(intake.problem(NOON)).toBe(
+    'messages are no readings; of the last one: its field speed holds no number',
+  )
+  take(`{"speed":1,"time":${NOON}}`)
+  take('secret')
+  expect(intake.problem(NOON)).toBeUndefined()
+  expect(intake.problem(NOON + 300_000)).toContain('neither JSON nor a number')
+})
+
+it('counts readings with a time that cannot be, and has a problem when there are no others', () => {
+  take(`{"speed":1,"time":${NOON + 120_000}}`)
+  expect(intake.counts).toEqual({ refused: 0, late: 1, dropped: 0 })
+  expect(intake.lastReadingMs).toBeUndefined()
+  expect(intake.problem(NOON)).toContain('compare the clocks')
+  take(`{"speed":1,"time":${NOON}}`)
+  expect(intake.lastReadingMs).toBe(NOON)
+  expect(intake.problem(NOON)).toBeUndefined()
+})

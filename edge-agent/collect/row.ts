@@ -1,0 +1,9 @@
+// One row of a sensor: what the store keeps, training reads and actuators answer to.
+export interface Row {
+  readonly sensor: string
+  readonly device: string
+  /** Unix time; of a step, its beginning. */
+  readonly timeMs: number
+  /** In the order of the sensor's properties; null is a missing value. */
+  readonly values: readonly (number | null)[]
+}

@@ -1,0 +1,148 @@
+// Against a real broker, which goes away and comes back.
+import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises'
+import { createServer } from 'node:net'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+
+import { connectAsync } from 'mqtt'
+import { pino } from 'pino'
+import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+
+import { type BrokerOptions, Mosquitto } from '#e2e/broker/mosquitto.ts'
+import { CertificateAuthority } from '#e2e/cluster/certificates.ts'
+
+import { MqttConnection, type MqttOptions } from './mqtt.ts'
+
+const log = pino({ level: 'silent' })
+
+let folder: string
+let ending: AbortController
+let broker: Mosquitto | undefined
+let heard: string[]
+beforeEach(async () => {
+  folder = await mkdtemp(join(tmpdir(), 'secret-'))
+  ending = new AbortController()
+  broker = undefined
+  heard = []
+})
+afterEach(async () => {
+  ending.abort()
+  await broker?.remove()
+  await rm(folder, { recursive: true })
+})
+
+async function startBroker(options: BrokerOptions = {}): Promise<Mosquitto> {
+  broker = await Mosquitto.start(options)
+  return broker
+}
+
+function connectTo(port: number, more: Partial<MqttOptions> = {}): MqttConnection {
+  const onMessage = (topic: string, payload: Uint8Array) =>
+    heard.push(`${topic} ${Buffer.from(payload).toString()}`)
+  const connection = new MqttConnection({
+    address: `mqtt://127.0.0.1:${port}`,
+    subscription: { filter: 'plant/+', onMessage },
+    log,
+    random: Math.random,
+    ...more,
+  })
+  connection.run(ending.signal).catch(() => {})
+  return connection
+}
+
+/** Sends until it arrives: nothing else tells that a subscription stands. */
+async function hears(connection: MqttConnection, text: string): Promise<void> {
+  await expect
+    .poll(async () => {
+      await connection.publish('plant/a', text).catch(() => {})
+      return heard.at(-1)
+    })
+    .toBe(`plant/a ${text}`)
+}
+
+async function writeSecret(keys: Record<string, string>): Promise<void> {
+  await mkdir(folder, { recursive: true })
+  for (const [key, text] of Object.entries(keys)) await writeFile(join(folder, key), text)
+}
+
+it('hears messages again when the broker is back, and says meanwhile that it is away', async () => {
+  const { port } = await startBroker()
+  const connection = connectTo(port)
+  await hears(connection, 'one')
+  await broker?.goAway()
+  await expect
+    .poll(() => connection.trouble)
+    .toMatchObject({
+      reason: 'SourceUnreachable',
+      message: expect.stringContaining(`mqtt://127.0.0.1:${port}: `) as string,
+    })
+  await expect(connection.publish('plant/a', 'lost')).rejects.toThrow(`127.0.0.1:${port}`)
+  await broker?.comeBack()
+  await hears(connection, 'two')
+  expect(connection.trouble).toBeUndefined()
+})
+
+it('logs in with what the Secret holds by then, over TLS that it verifies', async () => {
+  const authority = await CertificateAuthority.create('authority of the plant')
+  const server = await authority.server('broker', { dns: [], addresses: ['127.0.0.1'] })
+  const client = await authority.user('collector', [])
+  const tls = { ...server, clientAuthority: authority.certificate }
+  const { port } = await startBroker({ tls, user: { name: 'edge', password: 'good' } })
+  const connection = connectTo(port, { address: `mqtts://127.0.0.1:${port}`, secretFolder: folder })
+  const message = async () => connection.trouble?.message
+  await expect.poll(message).toContain('its Secret is not there')
+  await writeSecret({
+    username: 'edge\n',
+    password: 'bad\n',
+    'tls.crt': client.certificate,
+    'tls.key': client.key,
+  })
+  await expect.poll(message).toContain('certificate')
+  await writeSecret({ 'ca.crt': authority.certificate })
+  await expect.poll(message).toMatch(/not authorized/i)
+  await writeSecret({ password: 'good\n' })
+  await hears(connection, 'one')
+})
+
+it('tries again after a Secret that holds no certificates', async () => {
+  const authority = await CertificateAuthority.create('authority of the plant')
+  const server = await authority.server('broker', { dns: [], addresses: ['127.0.0.1'] })
+  const { port } = await startBroker({ tls: server })
+  const wrong = '-----BEGIN CERTIFICATE-----\nbm9uZQ==\n-----END CERTIFICATE-----\n'
+  await writeSecret({ 'ca.crt': wrong, 'tls.crt': wrong, 'tls.key': 'none' })
+  const connection = connectTo(port, { address: `mqtts://127.0.0.1:${port}`, secretFolder: folder })
+  await expect.poll(() => connection.trouble?.reason).toBe('SourceUnreachable')
+  for (const key of ['tls.crt', 'tls.key']) await rm(join(folder, key))
+  await writeSecret({ 'ca.crt': authority.certificate })
+  await hears(connection, 'one')
+})
+
+it('does not take what a broker kept from before', async () => {
+  const { port } = await startBroker()
+  const device = await connectAsync(`mqtt://127.0.0.1:${port}`)
+  await device.publishAsync('plant/a', 'old', { qos: 1, retain: true })
+  await device.endAsync()
+  await hears(connectTo(port), 'new')
+  expect(new Set(heard)).toEqual(new Set(['plant/a new']))
+})
+
+describe('a broker that knows version 3.1.1 alone', () => {
+  it.each([
+    { name: 'says so', answer: Uint8Array.of(0x20, 2, 0, 1) },
+    { name: 'closes the connection', answer: new Uint8Array() },
+  ])('is asked in its own version when it $name', async ({ answer }) => {
+    const versions: (number | undefined)[] = []
+    const server = createServer((socket) => {
+      socket.once('data', (data) => {
+        // Behind the name of the protocol.
+        versions.push(data.at(8))
+        socket.end(answer)
+      })
+    })
+    await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
+    const { port } = server.address() as { port: number }
+    connectTo(port)
+    await expect.poll(() => versions.slice(0, 2)).toEqual([5, 4])
+    server.close()
+  })
+})

@@ -1,0 +1,169 @@
+// The rows of one sensor in an SQLite database, which training reads while this one writes. A row that was committed stays until it is
+// too old or the room is used up; the oldest go first. A step of a device has one row, whatever restarts and clocks do.
+import { existsSync, renameSync, rmSync } from 'node:fs'
+import { DatabaseSync, type StatementSync } from 'node:sqlite'
+
+import type { Row } from '../row.ts'
+
+export interface DatabaseSettings {
+  readonly file: string
+  /** Names of the sensor's properties. */
+  readonly columns: readonly string[]
+  /** A device has one row a step. */
+  readonly isStepped: boolean
+  readonly retentionMs: number
+  readonly maximumBytes: number
+}
+
+/** For a checkpoint that waits for a reader. */
+const BUSY_MS = 10_000
+const PAGE_BYTES = 4096
+/** Of the pages that there may be, so that max_page_count is never reached. */
+const MOST_USED = 0.9
+/** Of the room, in one transaction. */
+const MOST_AT_ONCE = 0.05
+/** Rows and pages that go at once, so that new rows do not wait for long. */
+const [DELETED_AT_ONCE, FREED_AT_ONCE] = [100_000, 10_000]
+/** SQLite's codes for a database that is none, or is damaged. */
+const BROKEN = new Set([11, 26])
+
+export class SensorDatabase {
+  readonly #settings: DatabaseSettings
+  readonly #database: DatabaseSync
+  readonly #insert: StatementSync
+  readonly #pages: number
+
+  /** Throws SQLite's error when the file cannot be used; isBroken tells whether it ever can. */
+  constructor(settings: DatabaseSettings) {
+    this.#settings = settings
+    this.#pages = Math.floor(settings.maximumBytes / PAGE_BYTES)
+    this.#database = new DatabaseSync(settings.file, { timeout: BUSY_MS })
+    try {
+      this.#prepareTable()
+      this.#insert = this.#database.prepare(insertion(settings))
+    } catch (error) {
+      this.#database.close()
+      throw error
+    }
+  }
+
+  /** Rows that may be appended at once. */
+  get mostAtOnce(): number {
+    const { columns, isStepped, maximumBytes } = this.#settings
+    const rowBytes = 9 * columns.length + (isStepped ? 128 : 64)
+    return Math.max(1, Math.floor((MOST_AT_ONCE * maximumBytes) / rowBytes))
+  }
+
+  /**
+   * All of them are on the disk when it returns, but for those of steps that have a row already. Throws SQLite's error, and then none is.
+   * @returns how many were stored
+   */
+  append(rows: readonly Row[]): number {
+    this.#makeRoom()
+    this.#database.exec('BEGIN IMMEDIATE')
+    try {
+      let stored = 0
+      for (const { timeMs, device, values } of rows) {
+        stored += Number(this.#insert.run(timeMs, device, ...values).changes)
+      }
+      this.#database.exec('COMMIT')
+      return stored
+    } catch (error) {
+      // SQLite ends the transaction itself after some errors.
+      if (this.#database.isTransaction) this.#database.exec('ROLLBACK')
+      throw error
+    }
+  }
+
+  /** Rows lie in the order in which they came, which is nearly that of their times. */
+  deleteOld(nowMs: number): void {
+    const oldestMs = nowMs - this.#settings.retentionMs
+    const kept = this.#number(`SELECT rowid FROM readings WHERE time >= ${oldestMs} ORDER BY rowid LIMIT 1`)
+    this.#deleteOldest(kept === undefined ? Infinity : kept - (this.#first() ?? kept))
+  }
+
+  close(): void {
+    this.#database.close()
+  }
+
+  #prepareTable(): void {
+    const { columns, isStepped } = this.#settings
+    this.#database.exec(`
+      PRAGMA page_size = ${PAGE_BYTES};
+      PRAGMA auto_vacuum = INCREMENTAL;
+      PRAGMA journal_mode = WAL;
+      PRAGMA synchronous = FULL;
+      PRAGMA journal_size_limit = ${1024 * PAGE_BYTES};
+      PRAGMA max_page_count = ${this.#pages};
+      CREATE TABLE IF NOT EXISTS readings (time INTEGER NOT NULL, device TEXT NOT NULL)`)
+    const known = this.#database.prepare('SELECT name FROM pragma_table_info(?)').all('readings')
+    const names = new Set(known.map(({ name }) => String(name).toLowerCase()))
+    for (const column of columns) {
+      if (!names.has(column.toLowerCase())) {
+        this.#database.exec(`ALTER TABLE readings ADD COLUMN "${column}" REAL`)
+      }
+    }
+    this.#database.exec(
+      isStepped
+        ? 'CREATE INDEX IF NOT EXISTS steps ON readings (device, time)'
+        : 'DROP INDEX IF EXISTS steps',
+    )
+  }
+
+  #makeRoom(): void {
+    const used = this.#usedPages()
+    const most = MOST_USED * this.#pages
+    if (used > most) this.#deleteOldest(Math.ceil((this.#count() * (used - most)) / used))
+    const tooMany = (this.#number('PRAGMA page_count') ?? 0) - this.#pages
+    if (tooMany > 0) this.#database.exec(`PRAGMA incremental_vacuum(${Math.min(tooMany, FREED_AT_ONCE)})`)
+  }
+
+  #deleteOldest(count: number): void {
+    const first = this.#first()
+    if (count <= 0 || first === undefined) return
+    this.#database
+      .prepare('DELETE FROM readings WHERE rowid < ?')
+      .run(first + Math.min(count, DELETED_AT_ONCE))
+  }
+
+  #usedPages(): number {
+    return (this.#number('PRAGMA page_count') ?? 0) - (this.#number('PRAGMA freelist_count') ?? 0)
+  }
+
+  #count(): number {
+    return (this.#number('SELECT max(rowid) FROM readings') ?? 0) - (this.#first() ?? 1) + 1
+  }
+
+  #first(): number | undefined {
+    return this.#number('SELECT min(rowid) FROM readings')
+  }
+
+  #number(query: string): number | undefined {
+    const [value] = Object.values(this.#database.prepare(query).get() ?? {})
+    return typeof value === 'number' ? value : undefined
+  }
+}
+
+function insertion({ columns, isStepped }: DatabaseSettings): string {
+  const names = ['time', 'device', ...columns.map((column) => `"${column}"`)]
+  const values = names.map((_, place) => `?${place + 1}`).join(', ')
+  const once = isStepped ? ' WHERE NOT EXISTS (SELECT 1 FROM readings WHERE device = ?2 AND time = ?1)' : ''
+  return `INSERT INTO readings (${names.join(', ')}) SELECT ${values}${once}`
+}
+
+/** Whether SQLite will never read it again. */
+export function isBroken(error: unknown): boolean {
+  const { errcode } = error as { errcode?: number }
+  // The low byte is the code, the others tell more.
+  return errcode !== undefined && BROKEN.has(errcode & 0xff)
+}
+
+/** Beside its place, in place of one that was set aside before. */
+export function setAside(file: string): void {
+  const aside = `${file}.broken`
+  for (const end of ['', '-wal']) {
+    rmSync(`${aside}${end}`, { force: true })
+    if (existsSync(`${file}${end}`)) renameSync(`${file}${end}`, `${aside}${end}`)
+  }
+  rmSync(`${file}-shm`, { force: true })
+}

@@ -1,0 +1,80 @@
+import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { DatabaseSync } from 'node:sqlite'
+
+import { afterEach, beforeEach, expect, it } from 'vitest'
+
+import type { Row } from '../row.ts'
+import { Store, Waiting } from './store.ts'
+
+const row = (timeMs: number): Row => ({ sensor: 'a', device: 'd', timeMs, values: [timeMs] })
+
+let folder: string
+let store: Store | undefined
+beforeEach(() => {
+  folder = mkdtempSync(join(tmpdir(), 'readings-'))
+})
+afterEach(async () => {
+  await store?.close()
+  rmSync(folder, { recursive: true })
+})
+
+function storeIn(place: string, entry = new URL('thread.ts', import.meta.url)): Store {
+  const settings = { columns: ['speed'], isStepped: false, retentionMs: 1000, maximumBytes: 2 ** 20 }
+  const databases = ['a', 'b'].map((name) => ({ ...settings, file: join(place, `${name}.sqlite`) }))
+  store = new Store(entry, databases)
+  return store
+}
+
+it('writes the rows of each sensor to its own database', async () => {
+  const written = storeIn(folder)
+  written.add(0, row(1))
+  written.add(1, row(2))
+  written.add(1, row(3))
+  await written.commit(0)
+  written.add(1, row(4))
+  await written.commit(0)
+  expect([written.counts(0), written.counts(1)]).toEqual([
+    { stored: 1, late: 0, dropped: 0 },
+    { stored: 3, late: 0, dropped: 0 },
+  ])
+  using database = new DatabaseSync(join(folder, 'b.sqlite'))
+  expect(
+    database
+      .prepare('SELECT time FROM readings')
+      .all()
+      .map(({ time }) => time),
+  ).toEqual([2, 3, 4])
+})
+
+it('keeps the rows that the disk does not take, until it does', async () => {
+  const place = join(folder, 'later')
+  const waiting = storeIn(place)
+  waiting.add(0, row(1))
+  await waiting.commit(0)
+  waiting.add(0, row(2))
+  expect(waiting.counts(0).stored).toBe(0)
+  mkdirSync(place)
+  await waiting.commit(0)
+  expect(waiting.counts(0)).toEqual({ stored: 2, late: 0, dropped: 0 })
+})
+
+it('says so when its thread has ended', async () => {
+  const script =
+    "import { parentPort } from 'node:worker_threads'; parentPort.on('message', () => process.exit(0))"
+  const ending = storeIn(folder, new URL(`data:text/javascript,${encodeURIComponent(script)}`))
+  await expect(ending.commit(0)).rejects.toThrow('the thread that writes readings: it ended')
+  await expect(ending.commit(0)).rejects.toThrow('it ended')
+})
+
+it('rows wait in a line that drops the oldest and counts them', () => {
+  const waiting = new Waiting(20)
+  for (let time = 0; time < 20; time++) waiting.add(row(time))
+  const first = waiting.takeAll()
+  waiting.add(row(20))
+  waiting.putBack(first)
+  const left = waiting.takeAll().map(({ timeMs }) => timeMs)
+  expect(left).toEqual(Array.from({ length: 19 }, (_, index) => index + 2))
+  expect(waiting.counts.dropped).toBe(2)
+})

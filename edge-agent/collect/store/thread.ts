@@ -1,0 +1,15 @@
+// The thread that writes rows to the disk: a disk may take a second for it, and SQLite waits. Importing this file does nothing but in a
+// thread that was started for it.
+import { parentPort, workerData } from 'node:worker_threads'
+
+import type { Batch, StoreThreadSettings } from './messages.ts'
+import { Writer } from './writer.ts'
+
+const settings = workerData as Partial<StoreThreadSettings> | null
+if (parentPort && settings?.role === 'readings') {
+  const port = parentPort
+  const writers = (settings.databases ?? []).map((database) => new Writer(database))
+  port.on('message', ({ rows, nowMs }: Batch) => {
+    port.postMessage(writers.map((writer, place) => writer.write(rows[place] ?? [], nowMs)))
+  })
+}

@@ -1,0 +1,146 @@
+import { existsSync, mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { DatabaseSync } from 'node:sqlite'
+
+import { afterEach, beforeEach, expect, it } from 'vitest'
+
+import type { Row } from '../row.ts'
+import type { DatabaseSettings } from './database.ts'
+import { Writer } from './writer.ts'
+
+const NOON = Date.UTC(2026, 11, 22, 12)
+const DAY = 86_400_000
+
+let folder: string
+let file: string
+let writers: Writer[]
+beforeEach(() => {
+  folder = mkdtempSync(join(tmpdir(), 'readings-'))
+  file = join(folder, 'segments.sqlite')
+  writers = []
+})
+afterEach(() => {
+  for (const writer of writers) writer.close()
+  rmSync(folder, { recursive: true })
+})
+
+function writerOf(settings: Partial<DatabaseSettings> = {}): Writer {
+  const common = { file, columns: ['speed'], isStepped: false, retentionMs: DAY, maximumBytes: 2 ** 30 }
+  const writer = new Writer({ ...common, ...settings })
+  writers.push(writer)
+  return writer
+}
+
+const row = (timeMs: number, ...values: (number | null)[]): Row => ({
+  sensor: 'segments',
+  device: 'a',
+  timeMs,
+  values,
+})
+
+/** As whoever trains reads it, while the writer has it open. */
+function stored(query = 'SELECT * FROM readings'): Record<string, unknown>[] {
+  using database = new DatabaseSync(file, { readOnly: true })
+  return database
+    .prepare(query)
+    .all()
+    .map((one) => ({ ...one }))
+}
+
+const times = () => stored().map(({ time }) => ((time as number) - NOON) / 1000)
+
+it('rows are on the disk when they are written', () => {
+  expect(writerOf().write([row(NOON, 0.1), row(NOON + 1, null)], NOON)).toEqual({
+    taken: 2,
+    stored: 2,
+    isReplaced: false,
+  })
+  expect(stored()).toEqual([
+    { time: NOON, device: 'a', speed: 0.1 },
+    { time: NOON + 1, device: 'a', speed: null },
+  ])
+})
+
+it('a new property becomes a column, and one that is gone keeps its own', () => {
+  writerOf({ columns: ['speed', 'Wind "N'.replace('"', '')] }).write([row(NOON, 1, 2)], NOON)
+  writerOf({ columns: ['SPEED', 'rain'] }).write([row(NOON, 3, 4)], NOON)
+  expect(stored()).toEqual([
+    { time: NOON, device: 'a', speed: 1, 'Wind N': 2, rain: null },
+    { time: NOON, device: 'a', speed: 3, 'Wind N': null, rain: 4 },
+  ])
+})
+
+it('a step of a device has one row, also after a restart', () => {
+  const steps = { isStepped: true }
+  writerOf(steps).write([row(NOON, 1)], NOON)
+  expect(writerOf(steps).write([row(NOON, 2), row(NOON + 60_000, 3)], NOON)).toMatchObject({
+    taken: 2,
+    stored: 1,
+  })
+  expect(stored('SELECT speed FROM readings')).toEqual([{ speed: 1 }, { speed: 3 }])
+})
+
+it('rows that are too old go', () => {
+  const writer = writerOf()
+  writer.write([row(NOON, 1), row(NOON + 1000, 1), row(NOON + 2000, 1)], NOON)
+  writer.write([], NOON + DAY + 1000)
+  expect(times()).toEqual([1, 2])
+  writer.write([], NOON + 2 * DAY)
+  expect(times()).toEqual([])
+})
+
+/** Each takes more than a hundred bytes. */
+function largeRows(count: number, fromSecond = 0): Row[] {
+  const device = 'a'.repeat(100)
+  return Array.from({ length: count }, (_, index) => ({
+    ...row(NOON + 1000 * (fromSecond + index), 1),
+    device,
+  }))
+}
+
+it('the oldest rows go when the room is used up, and the file stays within it', () => {
+  const maximumBytes = 2 ** 20
+  const writer = writerOf({ maximumBytes })
+  for (const second of [0, 6000, 12_000]) {
+    expect(writer.write(largeRows(6000, second), NOON)).toEqual({
+      taken: 6000,
+      stored: 6000,
+      isReplaced: false,
+    })
+  }
+  const kept = times()
+  expect(kept).toEqual(Array.from(kept, (_, index) => 18_000 - kept.length + index))
+  expect(kept.length).toBeGreaterThan(6000)
+  expect(statSync(file).size).toBeLessThanOrEqual(maximumBytes)
+})
+
+it('the file shrinks when there may be less of it', () => {
+  const larger = writerOf()
+  larger.write(largeRows(20_000), NOON)
+  larger.close()
+  expect(statSync(file).size).toBeGreaterThan(2 ** 21)
+  const smaller = writerOf({ maximumBytes: 2 ** 20 })
+  for (const second of [30_000, 30_001, 30_002]) smaller.write(largeRows(1, second), NOON)
+  smaller.close()
+  expect(statSync(file).size).toBeLessThanOrEqual(2 ** 20)
+})
+
+it('a database that is broken is set aside, and a new one takes the rows', () => {
+  writeFileSync(file, 'no database '.repeat(1000))
+  const writer = writerOf()
+  expect(writer.write([row(NOON, 1)], NOON)).toEqual({ taken: 1, stored: 1, isReplaced: true })
+  expect(writer.write([row(NOON, 2)], NOON)).toEqual({ taken: 1, stored: 1, isReplaced: false })
+  expect(stored('SELECT speed FROM readings')).toEqual([{ speed: 1 }, { speed: 2 }])
+  expect(existsSync(`${file}.broken`)).toBe(true)
+})
+
+it('rows that cannot be written are left, with the reason', () => {
+  const writer = writerOf({ file: join(folder, 'none', 'segments.sqlite') })
+  expect(writer.write([row(NOON, 1)], NOON)).toEqual({
+    taken: 0,
+    stored: 0,
+    isReplaced: false,
+    failure: { isFull: false, message: 'unable to open database file' },
+  })
+})

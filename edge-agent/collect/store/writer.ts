@@ -1,0 +1,55 @@
+// Writes the rows of one sensor, whatever state the disk and the database are in, and says what came of them.
+import { causeOf } from '../../train/causes.ts'
+import type { Row } from '../row.ts'
+import { type DatabaseSettings, SensorDatabase, isBroken, setAside } from './database.ts'
+import type { Written } from './messages.ts'
+
+/** SQLite's code when the disk is full. */
+const FULL = 13
+
+export class Writer {
+  readonly #settings: DatabaseSettings
+  #database: SensorDatabase | undefined
+
+  constructor(settings: DatabaseSettings) {
+    this.#settings = settings
+  }
+
+  write(rows: readonly Row[], nowMs: number): Written {
+    const written = { taken: 0, stored: 0, isReplaced: false }
+    for (;;) {
+      try {
+        this.#append(rows, nowMs, written)
+        return written
+      } catch (error) {
+        // The next attempt opens it anew.
+        this.close()
+        if (!isBroken(error) || written.isReplaced) return { ...written, failure: failureOf(error) }
+      }
+      setAside(this.#settings.file)
+      written.isReplaced = true
+    }
+  }
+
+  close(): void {
+    this.#database?.close()
+    this.#database = undefined
+  }
+
+  #append(rows: readonly Row[], nowMs: number, written: { taken: number; stored: number }): void {
+    this.#database ??= new SensorDatabase(this.#settings)
+    this.#database.deleteOld(nowMs)
+    const { mostAtOnce } = this.#database
+    while (written.taken < rows.length) {
+      const some = rows.slice(written.taken, written.taken + mostAtOnce)
+      written.stored += this.#database.append(some)
+      written.taken += some.length
+    }
+  }
+}
+
+/** SQLite's own words for its codes name no row. */
+function failureOf(error: unknown): Written['failure'] {
+  const { errcode, errstr } = error as { errcode?: number; errstr?: string }
+  return { isFull: errcode === FULL, message: errstr ?? causeOf(error) }
+}

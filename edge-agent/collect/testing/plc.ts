@@ -1,0 +1,83 @@
+// A PLC on 127.0.0.1 with two values, which goes away and comes back under the same port.
+import { join } from 'node:path'
+
+import { OPCUACertificateManager } from 'node-opcua-certificate-manager'
+import { DataType, MessageSecurityMode, SecurityPolicy, Variant, VariantArrayType } from 'node-opcua-client'
+import { OPCUAServer } from 'node-opcua-server'
+
+import { lastingPort } from '#federation/wire/testing/lasting-port.ts'
+
+type Space = NonNullable<OPCUAServer['engine']['addressSpace']>
+type Variable = ReturnType<ReturnType<Space['getOwnNamespace']>['addVariable']>
+
+export class Plc {
+  readonly address: string
+  readonly #port: number
+  readonly #folder: string
+  #server: OPCUAServer | undefined
+  #speed: Variable | undefined
+
+  private constructor(port: number, folder: string) {
+    this.#port = port
+    this.address = `opc.tcp://127.0.0.1:${port}/plc`
+    this.#folder = folder
+  }
+
+  /** @param folder for its certificate */
+  static async start(folder: string): Promise<Plc> {
+    const plc = new Plc(await lastingPort(), folder)
+    await plc.comeBack()
+    return plc
+  }
+
+  /** Of the server. It trusts every client, and wants a password. */
+  get certificateFile(): string {
+    return join(this.#folder, 'plc', 'certificate.pem')
+  }
+
+  async comeBack(): Promise<void> {
+    const certificates = new OPCUACertificateManager({
+      rootFolder: join(this.#folder, 'plc'),
+      automaticallyAcceptUnknownCertificate: true,
+      disableFileWatchers: true,
+    })
+    await certificates.initialize()
+    const server = new OPCUAServer({
+      host: '127.0.0.1',
+      port: this.#port,
+      resourcePath: '/plc',
+      serverCertificateManager: certificates,
+      // Its own would lie in the home of whoever runs the tests.
+      userCertificateManager: certificates,
+      certificateFile: this.certificateFile,
+      securityModes: [MessageSecurityMode.SignAndEncrypt],
+      securityPolicies: [SecurityPolicy.Basic256Sha256],
+      allowAnonymous: false,
+      userManager: {
+        isValidUser: (name: string, password: string) => name === 'edge' && password === 'good',
+      },
+    })
+    await server.initialize()
+    const { addressSpace } = server.engine
+    if (!addressSpace) throw new Error('the server has no address space')
+    const organizedBy = addressSpace.rootFolder.objects
+    const add = (name: string, dataType: DataType, value: unknown) => {
+      const scalar = new Variant({ dataType, arrayType: VariantArrayType.Scalar, value })
+      const variable = { browseName: name, nodeId: `s=${name}`, dataType, value: scalar }
+      return addressSpace.getOwnNamespace().addVariable({ organizedBy, ...variable })
+    }
+    this.#speed = add('Line.Speed', DataType.Double, 0)
+    add('Line.Valve', DataType.Int64, [0, 0])
+    await server.start()
+    this.#server = server
+  }
+
+  turn(speed: number): void {
+    this.#speed?.setValueFromSource({ dataType: DataType.Double, value: speed })
+  }
+
+  async goAway(): Promise<void> {
+    await this.#server?.shutdown(0)
+    this.#server = undefined
+  }
+}

@@ -1,0 +1,97 @@
+// A collector as a process of its own, between a real broker, with a device that counts, and a hub that takes reports.
+import { mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+
+import { type MqttClient, connectAsync } from 'mqtt'
+
+import { Mosquitto } from '#e2e/broker/mosquitto.ts'
+import type { CollectorReport } from '#federation/wire/generated/tributary.ts'
+import { TestHub } from '#federation/wire/testing/test-hub.ts'
+
+import { readingsOf, startCollector } from './collector.ts'
+import type { EdgeProcess } from './edge-process.ts'
+
+export const COUNTER = {
+  name: 'counter',
+  properties: [{ name: 'count' }],
+  retentionSeconds: 86_400,
+  maximumBytes: 2 ** 30,
+}
+
+export class CollectorStage {
+  readonly folder: string
+  readonly broker: Mosquitto
+  readonly device: MqttClient
+  readonly #hub: TestHub
+  readonly #reports: CollectorReport[]
+  #collector: EdgeProcess | undefined
+
+  private constructor(
+    folder: string,
+    broker: Mosquitto,
+    device: MqttClient,
+    hub: [TestHub, CollectorReport[]],
+  ) {
+    this.folder = folder
+    this.broker = broker
+    this.device = device
+    ;[this.#hub, this.#reports] = hub
+  }
+
+  static async set(): Promise<CollectorStage> {
+    const folder = await mkdtemp(join(tmpdir(), 'collector-'))
+    // By itself it drops what a client does not take at once, and tells nobody.
+    const broker = await Mosquitto.start({ settings: ['max_queued_messages 0'] })
+    const device = await connectAsync(`mqtt://127.0.0.1:${broker.port}`, { reconnectPeriod: 100 })
+    const reports: CollectorReport[] = []
+    const hub = await TestHub.start({
+      collection: {
+        report: (stream) => {
+          stream.on('data', (report: CollectorReport) => {
+            reports.push(report)
+            stream.write({})
+          })
+          stream.on('error', () => {})
+        },
+      },
+    })
+    return new CollectorStage(folder, broker, device, [hub, reports])
+  }
+
+  /** The newest one that the hub has. */
+  get report(): CollectorReport | undefined {
+    return this.#reports.at(-1)
+  }
+
+  /** @param more sensors, as the operator writes them, beside the one that hears the device */
+  async startCollector(...more: object[]): Promise<EdgeProcess> {
+    const mqtt = { address: `mqtt://127.0.0.1:${this.broker.port}`, topic: 'plant/{device}/count' }
+    const sensors = [{ ...COUNTER, mqtt }, ...more]
+    this.#collector = await startCollector(this.folder, { hub: this.#hub.endpoint, sensors })
+    return this.#collector
+  }
+
+  async send(payload: string): Promise<void> {
+    await this.device.publishAsync('plant/press/count', payload)
+  }
+
+  /** Messages that the collector has dealt with, as the hub knows it. */
+  get heard(): number {
+    const { rows = 0, refused = 0, late = 0, dropped = 0 } = this.report?.sensors[0] ?? {}
+    return rows + refused + late + dropped
+  }
+
+  /** What is on the disk. */
+  counts(): number[] {
+    return readingsOf(this.folder, COUNTER.name).map(({ count }) => Number(count))
+  }
+
+  async clear(): Promise<void> {
+    await this.#collector?.kill('SIGKILL')
+    await this.device.endAsync(true)
+    await this.broker.remove()
+    this.#hub.close()
+    await rm(this.folder, { recursive: true })
+  }
+}

@@ -1,0 +1,41 @@
+// A database as a collector keeps it: the rows of one sensor, in the order in which they came.
+import { DatabaseSync } from 'node:sqlite'
+
+export interface Reading {
+  readonly time: number
+  readonly device: string
+  /** Null is a missing value. */
+  readonly values: readonly (number | null)[]
+}
+
+export class Readings {
+  readonly #database: DatabaseSync
+  readonly #columns: number
+
+  constructor(path: string, columns: readonly string[]) {
+    this.#columns = columns.length
+    this.#database = new DatabaseSync(path)
+    const names = columns.map((column) => `, "${column}" REAL`).join('')
+    this.#database.exec(
+      `PRAGMA journal_mode = WAL; PRAGMA synchronous = OFF;
+       CREATE TABLE IF NOT EXISTS readings (time INTEGER NOT NULL, device TEXT NOT NULL${names})`,
+    )
+  }
+
+  add(...rows: readonly Reading[]): void {
+    const insert = this.#database.prepare(`INSERT INTO readings VALUES (?, ?${', ?'.repeat(this.#columns)})`)
+    this.#database.exec('BEGIN')
+    for (const { time, device, values } of rows) insert.run(time, device, ...values)
+    this.#database.exec('COMMIT')
+  }
+
+  /** As when they are too old. */
+  deleteOldest(count: number): void {
+    const first = 'SELECT min(rowid) FROM readings'
+    this.#database.prepare(`DELETE FROM readings WHERE rowid < (${first}) + ?`).run(count)
+  }
+
+  [Symbol.dispose](): void {
+    this.#database.close()
+  }
+}
