@@ -1,6 +1,7 @@
 // The program's commands and their flags. What each of them does is program.ts's to say.
 import { Command } from 'commander'
 
+import { OWNERS_COMMANDS, type OwnersCommand } from './agent/owners-commands.ts'
 import { TERMINATION_LOG } from './ending.ts'
 
 export interface CommonFlags {
@@ -14,6 +15,7 @@ export interface TrainFlags extends CommonFlags {
 }
 
 export interface PrepareFlags extends CommonFlags {
+  folder?: string
   campaignsFolder: string
   owner: string
   keepDays: string
@@ -37,6 +39,17 @@ export interface AggregateFlags extends CommonFlags {
   healthPort?: string
 }
 
+export interface CollectFlags extends CommonFlags {
+  tokenFile: string
+  readingsFolder: string
+  secretsFolder: string
+  certificatesFolder: string
+}
+
+export interface OwnerFlags {
+  stateFolder: string
+}
+
 export interface Actions {
   readonly train: (flags: TrainFlags) => Promise<void>
   readonly prepare: (flags: PrepareFlags) => Promise<void>
@@ -44,6 +57,8 @@ export interface Actions {
   readonly fetch: (flags: FetchFlags) => Promise<void>
   readonly agent: (flags: ServeFlags & FetchFlags) => Promise<void>
   readonly aggregate: (flags: AggregateFlags) => Promise<void>
+  readonly collect: (flags: CollectFlags) => Promise<void>
+  readonly own: (command: OwnersCommand, model: string, flags: OwnerFlags) => Promise<void>
 }
 
 const TOKEN_FILE = [
@@ -63,9 +78,11 @@ export function commands(version: string, actions: Actions): Command {
   const edge = new Command('tributary-edge').version(version)
   addCampaignCommands(edge, actions)
   addAgentCommands(edge, actions)
+  addCollectCommand(edge, actions)
   for (const command of edge.commands) {
     command.option('--termination-log <file>', 'takes the reason of a failure', TERMINATION_LOG)
   }
+  addOwnersCommands(edge, actions)
   return edge
 }
 
@@ -84,6 +101,7 @@ function addCampaignCommands(edge: Command, { train, prepare, aggregate }: Actio
   edge
     .command('prepare-folder')
     .description("make the campaign's folder on the node before training, as root, and remove unused ones")
+    .option('--folder <path>', 'prepare this folder, and nothing else')
     .option('--campaigns-folder <path>', 'folder that holds a folder for each campaign', '/campaigns')
     .requiredOption('--owner <number>', 'user and group that training runs as')
     .option('--keep-days <number>', 'folders of other campaigns that were not used for so long go', '30')
@@ -120,4 +138,32 @@ function addAgentCommands(edge: Command, { serve, fetch, agent }: Actions): void
     .option(...HOST)
     .option(...PORT)
     .action(agent)
+}
+
+function addCollectCommand(edge: Command, { collect }: Actions): void {
+  edge
+    .command('collect')
+    .description('hear the devices of a DeviceProfile and keep what they say, for training on this node')
+    .option(...TOKEN_FILE)
+    .option('--readings-folder <path>', 'folder that keeps a database for each sensor', '/readings')
+    .option('--secrets-folder <path>', 'folder that holds a folder for each Secret', '/secrets')
+    .option('--certificates-folder <path>', 'folder that keeps the key for OPC UA', '/certificates')
+    .action(collect)
+}
+
+/** People run them beside `serve`: how they end is no news of the pod. */
+function addOwnersCommands(edge: Command, { own }: Actions): void {
+  const descriptions: Record<OwnersCommand, string> = {
+    hold: 'keep the loaded version of a model on this node, whatever the hub wants',
+    release: 'let further versions take over again',
+    confirm: 'let the version take over that waits for it',
+  }
+  for (const command of OWNERS_COMMANDS) {
+    edge
+      .command(command)
+      .description(descriptions[command])
+      .argument('<namespace>/<name>', 'the model, by its EdgeModel')
+      .option(...MODELS_FOLDER)
+      .action(async (model: string, flags: OwnerFlags) => await own(command, model, flags))
+  }
 }

@@ -3,7 +3,14 @@ import { beforeAll, describe, expect, it } from 'vitest'
 
 import { testCertificate } from '#federation/wire/testing/certificate.ts'
 
-import { AgentSettings, TrainSettings, readProxy, readPublicKeys, readSettings } from './environment.ts'
+import {
+  AgentSettings,
+  CollectSettings,
+  TrainSettings,
+  readProxy,
+  readPublicKeys,
+  readSettings,
+} from './environment.ts'
 
 let environment: Record<string, string>
 beforeAll(async () => {
@@ -14,6 +21,10 @@ beforeAll(async () => {
     TRIBUTARY_NODE_NAME: 'edge-a',
     TRIBUTARY_DATASET: '{}',
     TRIBUTARY_SIGNING_PUBLIC_KEY: publicPem('ed25519'),
+    TRIBUTARY_PROFILE: 'f0000000-0000-4000-8000-00000000000b',
+    TRIBUTARY_NODE_ADDRESS: '192.0.2.7',
+    TRIBUTARY_AGENT_PORT: '8000',
+    TRIBUTARY_COLLECTION: '{}',
     PATH: '/bin',
   }
 })
@@ -30,6 +41,10 @@ describe('readSettings', () => {
       TRIBUTARY_NODE_NAME: 'edge-a',
     })
     expect(readSettings(AgentSettings, environment).TRIBUTARY_HUB_ADDRESS.port).toBe(30_843)
+    expect(readSettings(CollectSettings, environment)).toMatchObject({
+      TRIBUTARY_NODE_ADDRESS: '192.0.2.7',
+      TRIBUTARY_AGENT_PORT: 8000,
+    })
   })
 
   it('names everything that is missing, at once', () => {

@@ -69,6 +69,29 @@ export const TrainSettings = HubSettings.extend(CampaignSettings.shape)
   })
 export type TrainSettings = z.infer<typeof TrainSettings>
 
+const nodeAddress = z.string().refine((value) => isIP(value) !== 0, 'expected an IP address')
+
+/** 0: any free one. */
+const port = z
+  .string()
+  .regex(/^[0-9]{1,5}$/, 'expected a port from 0 to 65535')
+  .transform(Number)
+  .refine((value) => value <= 65_535, 'expected a port from 0 to 65535')
+
+export const CollectSettings = HubSettings.extend({
+  TRIBUTARY_PROFILE: z.string().regex(/^[A-Za-z0-9-]{1,64}$/, 'expected the UID of a DeviceProfile'),
+  TRIBUTARY_NODE_NAME: z.string().min(1).max(253),
+  /** Where the node's agent answers. */
+  TRIBUTARY_NODE_ADDRESS: nodeAddress,
+  TRIBUTARY_AGENT_PORT: port,
+  /** JSON: collect/configuration.ts. */
+  TRIBUTARY_COLLECTION: z
+    .string()
+    .min(1)
+    .max(1024 * 1024),
+})
+export type CollectSettings = z.infer<typeof CollectSettings>
+
 export const ServingSettings = z.object({
   /** Ed25519 public key in PEM, or several one after another while keys are being changed. */
   TRIBUTARY_SIGNING_PUBLIC_KEY: z
@@ -92,13 +115,8 @@ export const AggregateSettings = HubSettings.extend(CampaignSettings.shape)
         'expected the name of a zone: the value of a node label',
       ),
     /** Where the zone's training pods and agents reach the node. */
-    TRIBUTARY_NODE_ADDRESS: z.string().refine((value) => isIP(value) !== 0, 'expected an IP address'),
-    /** 0: any free one. */
-    TRIBUTARY_PORT: z
-      .string()
-      .regex(/^[0-9]{1,5}$/, 'expected a port from 0 to 65535')
-      .transform(Number)
-      .refine((port) => port <= 65_535, 'expected a port from 0 to 65535'),
+    TRIBUTARY_NODE_ADDRESS: nodeAddress,
+    TRIBUTARY_PORT: port,
   })
 export type AggregateSettings = z.infer<typeof AggregateSettings>
 

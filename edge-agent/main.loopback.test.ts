@@ -149,8 +149,8 @@ describe('train', () => {
   })
 
   it('makes the folder of its campaign before training, and says why it cannot', async () => {
-    const prepare = (owner: string) => {
-      const args = [PROGRAM, 'prepare-folder', '--campaigns-folder', folder, `--owner=${owner}`]
+    const prepare = (owner: string, ...more: string[]) => {
+      const args = [PROGRAM, 'prepare-folder', '--campaigns-folder', folder, `--owner=${owner}`, ...more]
       const environment = { TRIBUTARY_CAMPAIGN: CAMPAIGN, TRIBUTARY_DELETED_CAMPAIGNS: 'deleted-1,deleted-2' }
       return spawnSync(process.execPath, args, { env: environment, encoding: 'utf8' })
     }
@@ -158,6 +158,8 @@ describe('train', () => {
     expect(prepare(String(process.getuid?.() ?? 0))).toMatchObject({ status: 0 })
     expect(await readdir(folder)).not.toContain('deleted-2')
     expect(await readdir(join(folder, CAMPAIGN))).toEqual([])
+    prepare(String(process.getuid?.() ?? 0), '--folder', join(folder, 'readings'))
+    expect(await readdir(folder)).toContain('readings')
     expect(prepare('nobody')).toMatchObject({
       status: 2,
       stdout: expect.stringContaining('--owner nobody: expected a number from 0') as string,

@@ -2,17 +2,20 @@
 // process, `aggregate` in edge controllers. It ends the process. Each command loads what it alone needs.
 import { mkdir } from 'node:fs/promises'
 import { isIP } from 'node:net'
+import { join } from 'node:path'
 
 import { type Logger, pino } from 'pino'
 
 import { LOG_FORMAT } from '#federation/log.ts'
-import type { HubEndpoint } from '#federation/wire/endpoint.ts'
+import { type HubEndpoint, formatHubAddress } from '#federation/wire/endpoint.ts'
 import { PodToken } from '#federation/wire/token.ts'
 
 import packageDescription from '../package.json' with { type: 'json' }
 import type { ServingOptions } from './agent/serving.ts'
 import {
+  type Actions,
   type AggregateFlags,
+  type CollectFlags,
   type CommonFlags,
   type FetchFlags,
   type PrepareFlags,
@@ -24,6 +27,7 @@ import { TokenExpired, endWith } from './ending.ts'
 import {
   AggregateSettings,
   AgentSettings,
+  CollectSettings,
   HubSettings,
   PrepareSettings,
   ServingSettings,
@@ -71,6 +75,8 @@ export async function runEdgeProgram(args: readonly string[], surroundings: Surr
     fetch: ends(fetchModels),
     agent: ends(agent),
     aggregate: ends(aggregate),
+    collect: ends(collect),
+    own: async (...word) => await own(word, surroundings),
   })
   await program.parseAsync(args, { from: 'user' })
 }
@@ -125,10 +131,11 @@ async function train(flags: TrainFlags, context: Context): Promise<string> {
 }
 
 async function prepare(flags: PrepareFlags, { environment, log, now }: Context): Promise<string> {
+  const owner = readNumber('--owner', flags.owner, 0xffff_fffe)
+  const { giveFolder, prepareFolder } = await import('./folder/prepare.ts')
+  if (flags.folder !== undefined) return await giveFolder(flags.folder, owner)
   const settings = readSettings(PrepareSettings, environment)
   const { TRIBUTARY_CAMPAIGN: campaign, TRIBUTARY_DELETED_CAMPAIGNS: deleted = [] } = settings
-  const { prepareFolder } = await import('./folder/prepare.ts')
-  const owner = readNumber('--owner', flags.owner, 0xffff_fffe)
   const keepDays = readNumber('--keep-days', flags.keepDays, 36_500)
   const { campaignsFolder } = flags
   return await prepareFolder({ campaignsFolder, campaign, deleted, owner, keepDays, now: now(), log })
@@ -200,6 +207,43 @@ async function aggregate(flags: AggregateFlags, context: Context): Promise<strin
   await mkdir(flags.stateFolder, { recursive: true })
   const work = async () => await runAggregation(options)
   return await inOwnFolder(flags.stateFolder, { log, signal, now }, work)
+}
+
+async function collect(flags: CollectFlags, context: Context): Promise<never> {
+  const { entry, environment, log, random, now, ending } = context
+  const settings = readSettings(CollectSettings, environment)
+  const { readCollection } = await import('./collect/configuration.ts')
+  const { runCollection } = await import('./collect/collect.ts')
+  const { inOwnFolder } = await import('./folder/own.ts')
+  const { readingsFolder, secretsFolder, certificatesFolder, tokenFile } = flags
+  const { signal } = ending
+  const options = {
+    configuration: readCollection(settings.TRIBUTARY_COLLECTION),
+    profile: settings.TRIBUTARY_PROFILE,
+    node: settings.TRIBUTARY_NODE_NAME,
+    hub: hubEndpoint(settings, tokenFile, context),
+    agent: `http://${formatHubAddress({ host: settings.TRIBUTARY_NODE_ADDRESS, port: settings.TRIBUTARY_AGENT_PORT })}`,
+    ...{ readingsFolder, secretsFolder, certificatesFolder, threadEntry: entry, softwareVersion },
+    ...{ log, now, random, signal },
+  }
+  await mkdir(readingsFolder, { recursive: true })
+  return await inOwnFolder(readingsFolder, { log, signal, now }, async () => await runCollection(options))
+}
+
+/** Says what holds from now on, or what is wrong. */
+async function own(
+  [command, path, { stateFolder }]: Parameters<Actions['own']>,
+  { now }: Surroundings,
+): Promise<void> {
+  const { giveOwnersWord } = await import('./agent/owners-word.ts')
+  const { ModelStore } = await import('./agent/model-store.ts')
+  try {
+    const store = new ModelStore(join(stateFolder, 'models'))
+    process.stdout.write(`${await giveOwnersWord(store, { command, path, nowMs: now() })}\n`)
+  } catch (error) {
+    process.stderr.write(`${error instanceof Error ? error.message : String(error)}\n`)
+    process.exitCode = 1
+  }
 }
 
 function readNumber(flag: string, text: string, maximum: number): number {

@@ -6,4 +6,6 @@ export const EDGE_ROLES: Roles = {
   shard: async () => await import('#training/runtime/data-parallel/worker-thread.ts'),
   model: async () => await import('./agent/thread.ts'),
   trial: async () => await import('./agent/trial.ts'),
+  readings: async () => await import('./collect/store/thread.ts'),
+  rebuilding: async () => await import('./agent/rebuilding-process.ts'),
 }

@@ -2,11 +2,14 @@
 // nothing for those who ask this node for predictions.
 import type { HubEndpoint } from '#federation/wire/endpoint.ts'
 
-import { blobSource } from './blob-source.ts'
+import { type BlobSource, blobSource } from './blob-source.ts'
+import { installWhileFetching } from './fetching.ts'
 import { Follower, type NodeModels } from './follower.ts'
-import { type InstallerContext, installModels } from './installer.ts'
-import { downloadFolderOf } from './messages.ts'
+import { passOver } from './hand-over.ts'
+import type { InstallerContext } from './installation.ts'
+import { type Wish, downloadFolderOf } from './messages.ts'
 import { type ServingOptions, whileServing } from './serving.ts'
+import type { ServingContext } from './companions.ts'
 
 export interface AgentOptions extends ServingOptions {
   readonly hub: HubEndpoint
@@ -19,17 +22,24 @@ export async function runAgent(options: AgentOptions): Promise<never> {
   const source = blobSource(options, downloadFolderOf(options.stateFolder))
   try {
     return await whileServing(options, async (loading) => {
-      const download: InstallerContext['download'] = async (...blob) => await source.fetch(...blob)
-      return await new Follower({ ...options, node: ownModels({ ...loading, download }) }).run()
+      return await new Follower({ ...options, node: ownModels(loading, source) }).run()
     })
   } finally {
     source.destroy()
   }
 }
 
-function ownModels(context: InstallerContext): NodeModels {
+function ownModels(context: ServingContext, source: BlobSource): NodeModels {
+  const download: InstallerContext['download'] = async (...blob) => await source.fetch(...blob)
   return {
-    install: async (wanted, signal) => await installModels(context, wanted, signal),
-    report: async () => await Promise.resolve(context.catalogue.report()),
+    install: async (wanted, signal) => {
+      const pass = async (failures: Wish['failures']) =>
+        await passOver(context, { models: [...wanted()], failures }, signal)
+      return await installWhileFetching(pass, download, signal)
+    },
+    report: async (heardSecondsAgo) => {
+      if (heardSecondsAgo !== undefined) context.silence.heard(heardSecondsAgo)
+      return await Promise.resolve(context.catalogue.report())
+    },
   }
 }

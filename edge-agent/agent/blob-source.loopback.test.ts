@@ -38,8 +38,8 @@ beforeEach(async () => {
   source = startSource()
 })
 
-/** @param baseMs how long the edge controller is waited for */
-function startSource(baseMs = 60_000): BlobSource {
+/** @param baseMs how long the edge controller is waited for  @param hubMs how long the hub */
+function startSource(baseMs = 60_000, hubMs = 60_000): BlobSource {
   return new BlobSource({
     hub: hub.endpoint,
     connect: (endpoint) => new HubHttp(endpoint),
@@ -48,6 +48,7 @@ function startSource(baseMs = 60_000): BlobSource {
     random: () => 0,
     now: () => nowMs,
     patience: { baseMs, bytesPerSecond: 1e9, pauseMs: 60_000 },
+    hubPatience: { baseMs: hubMs, bytesPerSecond: 1e9 },
   })
 }
 
@@ -160,6 +161,18 @@ describe('a blob', () => {
     await rm(folder, { recursive: true })
     nowMs = 60_000
     expect((await fetched()).asked[0]).toBe(1)
+  })
+
+  it('is given up when the hub sends next to nothing, and goes on from there the next time', async () => {
+    source.destroy()
+    source = startSource(60_000, 500)
+    hub.faults = [{ silentAfter: 60_000 }]
+    await expect(source.fetch(blob, undefined, never)).rejects.toThrow(/slower than \d+ bytes a second/)
+    expect(await bytesOnDisk()).toBe(60_000)
+    source.destroy()
+    source = startSource()
+    await source.fetch(blob, undefined, never)
+    expect(hub.requests.map(({ range }) => range)).toEqual([undefined, 'bytes=60000-'])
   })
 
   it('ends with the signal, whichever is asked', async () => {

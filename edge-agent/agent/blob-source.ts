@@ -7,6 +7,7 @@ import { type BlobReference, DownloadRefused, downloadBlob } from '#federation/w
 import { type HubEndpoint, controllerEndpoint } from '#federation/wire/endpoint.ts'
 import type { Parent } from '#federation/wire/generated/tributary.ts'
 import { HubHttp } from '#federation/wire/http.ts'
+import { LEAST_BYTES_PER_SECOND } from '#federation/wire/pacer.ts'
 
 /** A pass over the models comes again: a single download need not be patient. */
 const FRUITLESS_ATTEMPTS = 3
@@ -19,6 +20,13 @@ export const MIRROR_PATIENCE: MirrorPatience = {
   bytesPerSecond: 16 * 1024,
   pauseMs: 120_000,
 }
+/**
+ * How long the hub may take. Whoever sends a few bytes now and then would hold a transfer for ever; what has arrived is kept, and the
+ * next pass goes on from there.
+ */
+const HUB_PATIENCE = { baseMs: 600_000, bytesPerSecond: LEAST_BYTES_PER_SECOND }
+/** Edge controllers whose connections are kept: those of several campaigns may have models for this node. */
+const MAXIMUM_MIRRORS = 8
 /** Attempts in a row that bring no byte, with pauses that add up to less than what `baseMs` leaves room for. */
 const MIRROR_ATTEMPTS = 6
 
@@ -40,6 +48,7 @@ export interface BlobSourceOptions {
   /** Milliseconds of a clock that does not jump. */
   readonly now: () => number
   readonly patience?: MirrorPatience
+  readonly hubPatience?: Omit<MirrorPatience, 'pauseMs'>
 }
 
 /** Of an agent. The caller destroys it. */
@@ -53,7 +62,6 @@ export function blobSource(
 }
 
 interface Mirror {
-  readonly name: string
   readonly http: HubHttp
   notBeforeMs: number
 }
@@ -62,40 +70,55 @@ interface Mirror {
 export class BlobSource {
   readonly #options: BlobSourceOptions
   readonly #hub: HubHttp
-  #mirror: Mirror | undefined
+  /** The one that was asked last comes last. */
+  readonly #mirrors = new Map<string, Mirror>()
 
   constructor(options: BlobSourceOptions) {
     this.#options = options
     this.#hub = options.connect(options.hub)
   }
 
-  /** One download at a time. @returns the path of the verified file */
+  /** One download of a blob at a time. @returns the path of the verified file */
   async fetch(blob: BlobReference, mirror: Parent | undefined, signal: AbortSignal): Promise<string> {
     const near = mirror && this.#connectTo(mirror)
     if (near && near.notBeforeMs <= this.#options.now()) {
       const path = await this.#fetchNear(blob, near, signal)
       if (path !== undefined) return path
     }
-    const { folder, random, log } = this.#options
-    return await downloadBlob(blob, folder, {
-      http: this.#hub,
-      signal,
-      random,
-      maximumFruitlessAttempts: FRUITLESS_ATTEMPTS,
-      onRetry: (error, waitMs) => log.warn({ error: error.message, waitMs }, 'fetching a blob: trying again'),
-    })
+    return await this.#fetchFromHub(blob, signal)
   }
 
   destroy(): void {
     this.#hub.destroy()
-    this.#mirror?.http.destroy()
+    for (const { http } of this.#mirrors.values()) http.destroy()
+  }
+
+  async #fetchFromHub(blob: BlobReference, signal: AbortSignal): Promise<string> {
+    const { folder, random, log, hubPatience = HUB_PATIENCE } = this.#options
+    const patient = patienceFor(blob, hubPatience)
+    try {
+      return await downloadBlob(blob, folder, {
+        http: this.#hub,
+        signal: AbortSignal.any([signal, patient]),
+        random,
+        maximumFruitlessAttempts: FRUITLESS_ATTEMPTS,
+        onRetry: (error, waitMs) =>
+          log.warn({ error: error.message, waitMs }, 'fetching a blob: trying again'),
+      })
+    } catch (error) {
+      signal.throwIfAborted()
+      if (!patient.aborted) throw error
+      const slow = `slower than ${hubPatience.bytesPerSecond} bytes a second`
+      throw new Error(`blob ${blob.digest} comes ${slow}; what has arrived is kept for the next try`, {
+        cause: error,
+      })
+    }
   }
 
   /** Undefined when the hub must be asked. */
   async #fetchNear(blob: BlobReference, near: Mirror, signal: AbortSignal): Promise<string | undefined> {
     const { folder, random, log, now, patience = MIRROR_PATIENCE } = this.#options
-    const { baseMs, bytesPerSecond, pauseMs } = patience
-    const patient = AbortSignal.timeout(Math.ceil(baseMs + (blob.size / bytesPerSecond) * 1000))
+    const patient = patienceFor(blob, patience)
     try {
       return await downloadBlob(blob, folder, {
         http: near.http,
@@ -106,7 +129,7 @@ export class BlobSource {
     } catch (error) {
       signal.throwIfAborted()
       if (error instanceof DownloadRefused && error.reason === 'DiskUnusable') throw error
-      near.notBeforeMs = now() + pauseMs
+      near.notBeforeMs = now() + patience.pauseMs
       const why = error instanceof Error ? error.message : String(error)
       log.warn(
         { digest: blob.digest, error: why },
@@ -120,12 +143,16 @@ export class BlobSource {
   #connectTo(parent: Parent): Mirror | undefined {
     const { hub, connect, log } = this.#options
     const name = JSON.stringify([parent.address, parent.certificate])
-    if (this.#mirror?.name === name) return this.#mirror
+    const known = this.#mirrors.get(name)
+    this.#mirrors.delete(name)
     try {
-      const http = connect(controllerEndpoint(parent, hub.readToken))
-      this.#mirror?.http.destroy()
-      this.#mirror = { name, http, notBeforeMs: 0 }
-      return this.#mirror
+      const mirror = known ?? {
+        http: connect(controllerEndpoint(parent, hub.readToken)),
+        notBeforeMs: 0,
+      }
+      this.#mirrors.set(name, mirror)
+      this.#forgetOldest()
+      return mirror
     } catch (error) {
       log.error(
         { tier: parent.tier, error: String(error) },
@@ -134,4 +161,19 @@ export class BlobSource {
       return undefined
     }
   }
+
+  #forgetOldest(): void {
+    const [oldest] = this.#mirrors
+    if (this.#mirrors.size <= MAXIMUM_MIRRORS || !oldest) return
+    const [name, { http }] = oldest
+    http.destroy()
+    this.#mirrors.delete(name)
+  }
+}
+
+function patienceFor(
+  { size }: BlobReference,
+  { baseMs, bytesPerSecond }: Omit<MirrorPatience, 'pauseMs'>,
+): AbortSignal {
+  return AbortSignal.timeout(Math.ceil(baseMs + (size / bytesPerSecond) * 1000))
 }

@@ -1,12 +1,14 @@
 // The models that this node serves, and why a wanted one is not served. Lookups see one version or the next, never a
 // state in between; the version that is replaced answers the requests that it has begun.
-import type { ServedModel } from '#federation/wire/generated/tributary.ts'
+import type { ServedDetails, ServedModel } from '#federation/wire/generated/tributary.ts'
 
 import type { ModelVersionManifest } from '#federation/artefact/manifest.ts'
 
+import { AnswerCounts } from './answer-counts.ts'
+import type { AnswerDrift } from './answer-drift.ts'
 import type { ModelThread } from './model-thread.ts'
 import type { ModelRefused } from './refusals.ts'
-import type { ModelIdentity, ModelName } from './verify.ts'
+import { type ModelIdentity, type ModelName, keyOf } from './verify.ts'
 
 export interface Serving {
   readonly manifest: ModelVersionManifest
@@ -27,8 +29,18 @@ export type Lookup =
   | { readonly kind: 'found'; readonly serving: Serving }
   | { readonly kind: 'missing'; readonly message: string }
 
+type Notes = Pick<ServedDetails, 'heldSinceUnixMs' | 'preparedVersion' | 'floorUnixMs'>
+const NOTHING: Notes = { heldSinceUnixMs: 0, preparedVersion: 0, floorUnixMs: 0 }
+
 export class Catalogue {
+  readonly counts = new AnswerCounts()
+  readonly #drift: Pick<AnswerDrift, 'of'> | undefined
   readonly #entries = new Map<string, Entry>()
+  readonly #notes = new Map<string, Notes>()
+
+  constructor(drift?: Pick<AnswerDrift, 'of'>) {
+    this.#drift = drift
+  }
 
   names(): ModelName[] {
     return this.#sorted().map(({ model }) => model)
@@ -53,6 +65,8 @@ export class Catalogue {
     const before = entry.serving
     entry.serving = serving
     delete entry.failure
+    this.counts.begin(serving.manifest)
+    this.note(serving.manifest, { preparedVersion: 0, floorUnixMs: Date.parse(serving.manifest.created) })
     return before
   }
 
@@ -61,14 +75,23 @@ export class Catalogue {
     this.#entry(model).failure = { version, refusal }
   }
 
-  /** The wanted version is the one that is loaded. */
-  settle(model: ModelName): void {
+  /** The wanted version is loaded. @param preparedVersion, or it was tried and waits until it may take over */
+  settle(model: ModelName, preparedVersion = 0): void {
     delete this.#entry(model).failure
+    this.note(model, { preparedVersion })
+  }
+
+  /** What the hub is told beside it. */
+  note(model: ModelName, news: Partial<Notes>): void {
+    const key = keyOf(model)
+    this.#notes.set(key, { ...(this.#notes.get(key) ?? NOTHING), ...news })
   }
 
   remove(model: ModelName): Serving | undefined {
     const entry = this.#entries.get(keyOf(model))
     this.#entries.delete(keyOf(model))
+    this.counts.forget(model)
+    this.#notes.delete(keyOf(model))
     return entry?.serving
   }
 
@@ -92,7 +115,16 @@ export class Catalogue {
 
   /** What the hub is told. */
   report(): ServedModel[] {
-    return this.#sorted().map(reportOf)
+    return this.#sorted().map((entry) => {
+      const notes = this.#notes.get(keyOf(entry.model)) ?? NOTHING
+      const drift = entry.serving && this.#drift?.of(entry.serving.manifest)
+      const details = {
+        counts: this.counts.report(entry.model),
+        ...notes,
+        ...(drift !== undefined && { drift }),
+      }
+      return { ...reportOf(entry), details }
+    })
   }
 
   #entry({ namespace, name }: ModelName): Entry {
@@ -105,11 +137,6 @@ export class Catalogue {
   #sorted(): Entry[] {
     return [...this.#entries.entries()].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, entry]) => entry)
   }
-}
-
-/** A slash is in neither part. */
-function keyOf({ namespace, name }: ModelName): string {
-  return `${namespace}/${name}`
 }
 
 function reportOf({ model, serving, failure }: Entry): ServedModel {

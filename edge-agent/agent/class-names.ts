@@ -24,16 +24,21 @@ export function withClassNames(
   return names.flatMap((name) => all.filter((output) => output.name === name))
 }
 
-/** Of the first output that has a number for each class, or the probability of the second of two. */
-function classNames(
+/** The first output that has a number for each class, or the probability of the second of two. */
+export function outputOfClasses(
   outputs: readonly TensorValue[],
   { classes = [], threshold }: DataDescription,
-): TensorValue {
-  const found = outputs.find(({ type, shape }) => {
+): TensorValue | undefined {
+  return outputs.find(({ type, shape }) => {
     const [, width = 1, ...others] = shape
     const isProbability = width === 1 && threshold !== undefined
     return type.startsWith('float') && others.length === 0 && (width === classes.length || isProbability)
   })
+}
+
+function classNames(outputs: readonly TensorValue[], data: DataDescription): TensorValue {
+  const { classes = [], threshold } = data
+  const found = outputOfClasses(outputs, data)
   if (!found) {
     const one = 'or one that ends in Sigmoid for two classes'
     throw new BadTensor(
@@ -42,11 +47,11 @@ function classNames(
   }
   const numbers = found.data as Float32Array
   const [samples = 0, width = 1] = found.shape
-  const data = Array.from({ length: samples }, (_, sample) => {
+  const names = Array.from({ length: samples }, (_, sample) => {
     const row = numbers.subarray(sample * width, (sample + 1) * width)
     if (row.some(Number.isNaN)) throw new Error(`output ${found.name} is not a number for sample ${sample}`)
     const best = width === 1 ? Number((row[0] ?? 0) > (threshold ?? 0)) : row.indexOf(Math.max(...row))
     return classes[best] ?? ''
   })
-  return { name: PREDICT, type: 'string', shape: [samples, 1], data }
+  return { name: PREDICT, type: 'string', shape: [samples, 1], data: names }
 }

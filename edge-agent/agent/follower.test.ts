@@ -16,11 +16,13 @@ const told = new Error('told to end')
 
 let sent: AgentReport[]
 let say: Stream['onMessage']
+let lose: Stream['onRetry']
 let ending: AbortController
 
 /** A stream that stays open, without a socket. */
-async function keepOpen({ onOpen, onMessage, signal }: Stream): Promise<never> {
+async function keepOpen({ onOpen, onMessage, onRetry, signal }: Stream): Promise<never> {
   say = onMessage
+  lose = onRetry
   onOpen((report) => sent.push(report))
   await once(signal, 'abort')
   throw signal.reason
@@ -69,7 +71,7 @@ it('goes on with a model that is being loaded when the hub says the same again, 
   }
   const running = follow({ install })
   const want = async (version: number) => {
-    say({ models: [{ ...MODEL, version, manifest: { digest: `sha256:${version}`, size: 1 } }] })
+    say({ models: [{ ...MODEL, version, manifest: { digest: `sha256:${version}`, size: 1 }, deltas: [] }] })
     await vi.advanceTimersByTimeAsync(1)
     return begun.map(({ aborted }) => aborted)
   }
@@ -78,4 +80,49 @@ it('goes on with a model that is being loaded when the hub says the same again, 
   expect(await want(2)).toEqual([true, false])
   ending.abort(told)
   await expect(running).rejects.toBe(told)
+})
+
+it('a window opens so many seconds after the hub has named it, and alone it does not disturb what is being loaded', async () => {
+  const begun: { window: unknown; signal: AbortSignal }[] = []
+  let finish = (): void => undefined
+  const install: NodeModels['install'] = async (wanted, signal) => {
+    begun.push({ window: wanted()[0]?.rules?.window, signal })
+    await new Promise<void>((resolve) => (finish = resolve))
+    return true
+  }
+  const running = follow({ install })
+  const want = async (version: number, opensInSeconds: number, waitMs: number) => {
+    const counting = { slowerThanSeconds: 0, comparedPercent: 0, shadowPercent: 0 }
+    const rules = { ...counting, window: { opensInSeconds, lastsSeconds: 60 }, confirm: false }
+    say({ models: [{ ...MODEL, version, manifest: { digest: 'sha256:1', size: 1 }, rules, deltas: [] }] })
+    await vi.advanceTimersByTimeAsync(waitMs)
+  }
+  await want(1, 100, 1_000)
+  await want(1, 99, 1_000)
+  expect(begun).toMatchObject([{ window: { opensInSeconds: 100 }, signal: { aborted: false } }])
+  await want(2, 40, 31_000)
+  finish()
+  await vi.advanceTimersByTimeAsync(1)
+  expect(begun[1]?.window).toEqual({ opensInSeconds: expect.closeTo(9, 0) as number, lastsSeconds: 60 })
+  ending.abort(told)
+  finish()
+  await expect(running).rejects.toBe(told)
+})
+
+it('tells how long ago the hub was heard, once it was', async () => {
+  const told: (number | undefined)[] = []
+  const report: NodeModels['report'] = async (heardSecondsAgo) => {
+    told.push(heardSecondsAgo)
+    return Promise.resolve([])
+  }
+  const running = follow({ report })
+  await vi.advanceTimersByTimeAsync(5_000)
+  say({ models: [] })
+  await vi.advanceTimersByTimeAsync(5_000)
+  lose(new Error('the link is cut'), 1)
+  await vi.advanceTimersByTimeAsync(10_000)
+  expect(told.slice(0, 2)).toEqual([undefined, undefined])
+  expect(told.slice(-3)).toEqual([0, 5, 10])
+  ending.abort(new Error('over'))
+  await expect(running).rejects.toThrow('over')
 })

@@ -1,5 +1,5 @@
 // Follows what the hub wants on this node: one stream for ever, the newest wish wins, a pass that fell short is tried
-// again with back-off, and what is loaded is reported as soon as it is seen to change, at the latest every 20 s.
+// again with back-off, and what is loaded is reported as soon as it is seen to change, at the latest every 2 min.
 import type { Logger } from 'pino'
 
 import { SerialQueue } from '#federation/serial-queue.ts'
@@ -15,10 +15,13 @@ import {
 } from '#federation/wire/generated/tributary.ts'
 import { keepStreamOpen } from '#federation/wire/stream.ts'
 
-import type { WantedModel } from './installer.ts'
+import type { WantedModel } from './installation.ts'
 import { isObjectName } from './model-store.ts'
+import { SteadyCounts } from './steady-counts.ts'
+import { windowAfter } from './switch-rules.ts'
 
-const REPORT_INTERVAL_MS = 20_000
+/** Seldom: the hub keeps what it was told for as long as the stream lasts. */
+const REPORT_INTERVAL_MS = 120_000
 const LOOK_INTERVAL_MS = 5_000
 /** A process that was started again may serve an older version than it did when everything was loaded. */
 const STEADY_INTERVAL_MS = 30_000
@@ -26,10 +29,13 @@ const RETRY_BACKOFF = { initialMs: 2_000, maximumMs: 300_000 }
 
 /** The models that this node serves, whichever process does it. */
 export interface NodeModels {
-  /** One pass; resolves with whether everything wanted is loaded, rejects with the signal's reason. */
-  readonly install: (wanted: readonly WantedModel[], signal: AbortSignal) => Promise<boolean>
-  /** What is loaded at this moment. */
-  readonly report: () => Promise<readonly ServedModel[]>
+  /**
+   * Resolves with whether everything wanted is loaded, or was tried and waits. Rejects with the signal's reason.
+   * @param wanted at the moment of the call
+   */
+  readonly install: (wanted: () => readonly WantedModel[], signal: AbortSignal) => Promise<boolean>
+  /** What is loaded at this moment. @param heardSecondsAgo when the hub was heard last; undefined before the first time */
+  readonly report: (heardSecondsAgo: number | undefined) => Promise<readonly ServedModel[]>
 }
 
 export interface FollowerOptions {
@@ -45,8 +51,11 @@ export interface FollowerOptions {
 }
 
 interface Wish {
+  /** What is wanted, without the times of windows: those are other ones each time that the hub says it. */
   readonly text: string
-  readonly wanted: readonly WantedModel[]
+  wanted: readonly WantedModel[]
+  /** When the hub said it, on a clock that does not jump. */
+  heardMs: number
   readonly ending: AbortController
   readonly backoff: Backoff
   isBeingInstalled: boolean
@@ -62,9 +71,14 @@ export class Follower {
   #seen = 0
   #current: Wish | undefined
   readonly #passes = new SerialQueue()
+  readonly #counts: SteadyCounts
+  /** A stream is open on which the hub has said something. */
+  #isHeard = false
+  #heardMs: number | undefined
 
   constructor(options: FollowerOptions) {
     this.#options = options
+    this.#counts = new SteadyCounts(options.random)
   }
 
   /** Rejects with the signal's reason, and never otherwise. */
@@ -83,9 +97,14 @@ export class Follower {
           this.#reported = ''
           this.#report()
         },
-        onMessage: ({ models }) => this.#want(models),
-        onRetry: (error, waitMs) =>
-          log.warn({ error: error.message, waitMs }, 'stream to the hub: trying again'),
+        onMessage: ({ models }) => {
+          this.#isHeard = true
+          this.#want(models)
+        },
+        onRetry: (error, waitMs) => {
+          this.#isHeard = false
+          log.warn({ error: error.message, waitMs }, 'stream to the hub: trying again')
+        },
         random,
         signal,
       })
@@ -107,10 +126,15 @@ export class Follower {
   async #look(): Promise<void> {
     const { softwareVersion, node } = this.#options
     const look = ++this.#looks
-    const models = [...(await node.report())]
-    const report = JSON.stringify(models)
+    // An open stream is one whose other end answers.
+    if (this.#isHeard) this.#heardMs = performance.now()
+    const served = await node.report(
+      this.#heardMs === undefined ? undefined : (performance.now() - this.#heardMs) / 1000,
+    )
     if (look < this.#seen) return
     this.#seen = look
+    const models = this.#counts.in(served)
+    const report = JSON.stringify(models)
     if (report === this.#reported) return
     this.#reported = report
     this.#send({ softwareVersion, models })
@@ -122,15 +146,18 @@ export class Follower {
    */
   #want(models: readonly DesiredModel[]): void {
     const { log, random, signal } = this.#options
-    const text = JSON.stringify(models)
+    const text = JSON.stringify(models, (key, value: unknown) => (key === 'window' ? undefined : value))
+    const wanted = models.flatMap((model) => asWanted(model, log))
+    const heardMs = performance.now()
     if (this.#current?.isBeingInstalled && this.#current.text === text) {
       this.#current.backoff.reset()
+      Object.assign(this.#current, { wanted, heardMs })
       return
     }
     this.#current?.ending.abort(new Error('the hub wants something newer'))
-    const wanted = models.flatMap((model) => asWanted(model, log))
     const backoff = new Backoff(random, RETRY_BACKOFF)
-    const wish: Wish = { text, wanted, ending: new AbortController(), backoff, isBeingInstalled: false }
+    const ending = new AbortController()
+    const wish: Wish = { text, wanted, heardMs, ending, backoff, isBeingInstalled: false }
     this.#current = wish
     log.info(
       { models: wanted.map(({ namespace, name, version }) => `${namespace}/${name} ${version}`) },
@@ -142,13 +169,15 @@ export class Follower {
   /** Resolves when the signal is aborted. */
   async #follow(wish: Wish, signal: AbortSignal): Promise<void> {
     const { node, log } = this.#options
-    const { wanted, backoff } = wish
+    const { backoff } = wish
     while (!signal.aborted) {
       wish.isBeingInstalled = true
-      const complete = await node.install(wanted, signal).catch((error: unknown) => {
-        if (!signal.aborted) log.error({ error: String(error) }, 'installing models failed')
-        return false
-      })
+      const complete = await node
+        .install(() => atThisMoment(wish), signal)
+        .catch((error: unknown) => {
+          if (!signal.aborted) log.error({ error: String(error) }, 'installing models failed')
+          return false
+        })
       wish.isBeingInstalled = false
       this.#report()
       if (complete) backoff.reset()
@@ -157,11 +186,19 @@ export class Follower {
   }
 }
 
+function atThisMoment({ wanted, heardMs }: Wish): WantedModel[] {
+  const seconds = (performance.now() - heardMs) / 1000
+  return wanted.map((model) => {
+    const { rules } = model
+    if (!rules?.window) return model
+    return { ...model, rules: { ...rules, window: windowAfter(rules.window, seconds) } }
+  })
+}
+
 /** A model whose name could not be a folder's is left out; one without a manifest is refused when it is fetched. */
-function asWanted({ namespace, name, version, manifest, mirror }: DesiredModel, log: Logger): WantedModel[] {
-  if (isObjectName(namespace) && isObjectName(name)) {
-    return [{ namespace, name, version, manifest: manifest ?? { digest: '', size: 0 }, mirror }]
-  }
+function asWanted(model: DesiredModel, log: Logger): WantedModel[] {
+  const { namespace, name, manifest = { digest: '', size: 0 } } = model
+  if (isObjectName(namespace) && isObjectName(name)) return [{ ...model, manifest }]
   log.error({ namespace, name }, 'the hub wants a model whose name is not a Kubernetes object name')
   return []
 }

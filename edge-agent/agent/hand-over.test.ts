@@ -6,8 +6,8 @@ import { pino } from 'pino'
 import { expect, it } from 'vitest'
 
 import { takeWishes } from './hand-over.ts'
-import type { LoadingContext } from './installer.ts'
 import { socketOf } from './messages.ts'
+import type { ServingContext } from './companions.ts'
 
 it('a folder that takes no socket does not end the process that serves', async () => {
   const stateFolder = await mkdtemp(join(tmpdir(), 'hand-over-'))
@@ -15,7 +15,7 @@ it('a folder that takes no socket does not end the process that serves', async (
   const ending = new AbortController()
   const told = new Error('told to end')
   const log = pino({}, { write: () => ending.abort(told) })
-  const taking = takeWishes({ log } as unknown as LoadingContext, { stateFolder, signal: ending.signal })
+  const taking = takeWishes({ log } as unknown as ServingContext, { stateFolder, signal: ending.signal })
   await expect(taking).rejects.toBe(told)
   await rm(stateFolder, { recursive: true })
 })

@@ -11,8 +11,9 @@ import { SerialQueue } from '#federation/serial-queue.ts'
 import { sleep } from '#federation/wire/backoff.ts'
 import { DownloadRefused, blobFile, isWhole } from '#federation/wire/download.ts'
 
-import { type InstallerContext, type LoadingContext, NotFetched, installModels } from './installer.ts'
-import { MAXIMUM_MESSAGE_BYTES, PATHS, type PassOutcome, Wish, socketOf } from './messages.ts'
+import { type InstallerContext, NotFetched } from './installation.ts'
+import { HEARD, MAXIMUM_MESSAGE_BYTES, PATHS, type PassOutcome, Wish, socketOf } from './messages.ts'
+import { type ServingContext, installAndCompare } from './companions.ts'
 
 const RETRY_MS = 10_000
 
@@ -21,7 +22,7 @@ const RETRY_MS = 10_000
  * again: the models that are installed serve without. Rejects with the signal's reason.
  */
 export async function takeWishes(
-  context: LoadingContext,
+  context: ServingContext,
   { stateFolder, signal }: { stateFolder: string; signal: AbortSignal },
 ): Promise<() => void> {
   for (;;) {
@@ -34,7 +35,7 @@ export async function takeWishes(
   }
 }
 
-async function listen(context: LoadingContext, socket: string): Promise<() => void> {
+async function listen(context: ServingContext, socket: string): Promise<() => void> {
   const server = createAdaptorServer({ fetch: handOverApp(context).fetch })
   // A process that was killed leaves its socket behind, on which nobody answers.
   await rm(socket, { force: true })
@@ -45,10 +46,14 @@ async function listen(context: LoadingContext, socket: string): Promise<() => vo
   return () => server.close()
 }
 
-function handOverApp(context: LoadingContext): Hono {
+function handOverApp(context: ServingContext): Hono {
   const queue = new SerialQueue()
   const app = new Hono()
-  app.get(PATHS.report, (c) => c.json({ models: context.catalogue.report() }))
+  app.get(PATHS.report, (c) => {
+    const heard = c.req.query(HEARD)
+    if (heard !== undefined) context.silence.heard(Number(heard))
+    return c.json({ models: context.catalogue.report() })
+  })
   app.post(PATHS.wish, bodyLimit({ maxSize: MAXIMUM_MESSAGE_BYTES }), async (c) => {
     const wish = Wish.parse(await c.req.json())
     // The one who asked ends a pass by hanging up; the next one waits until it has ended.
@@ -58,7 +63,12 @@ function handOverApp(context: LoadingContext): Hono {
   return app
 }
 
-async function passOver(context: LoadingContext, wish: Wish, signal: AbortSignal): Promise<PassOutcome> {
+/** Installs what lies in the download folder, and says what is missing there. */
+export async function passOver(
+  context: ServingContext,
+  wish: Wish,
+  signal: AbortSignal,
+): Promise<PassOutcome> {
   const missing: PassOutcome['missing'] = []
   const download: InstallerContext['download'] = async (blob, mirror) => {
     const failure = wish.failures.find(({ digest }) => digest === blob.digest)
@@ -68,6 +78,6 @@ async function passOver(context: LoadingContext, wish: Wish, signal: AbortSignal
     missing.push({ digest: blob.digest, size: blob.size, mirror })
     throw new NotFetched()
   }
-  const complete = await installModels({ ...context, download }, wish.models, signal)
+  const complete = await installAndCompare({ ...context, download }, wish.models, signal)
   return { complete, missing }
 }

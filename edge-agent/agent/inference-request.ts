@@ -1,5 +1,6 @@
 // What an inference request says: JSON, with tensors in it or in binary behind it, as the protocol's extension
 // "binary_tensor_data" has them, and packed or not. What is not understood is refused with the field and a remedy.
+import { randomUUID } from 'node:crypto'
 import { promisify } from 'node:util'
 import { gunzip, inflate } from 'node:zlib'
 
@@ -35,7 +36,6 @@ const InferRequest = z.object({
     .max(64)
     .nullish(),
 })
-type InferRequest = z.infer<typeof InferRequest>
 
 export interface GivenTensor {
   readonly name: string
@@ -46,7 +46,8 @@ export interface GivenTensor {
 }
 
 export interface InferenceRequest {
-  readonly id: string | undefined
+  /** The client's, or one that is made here. */
+  readonly id: string
   readonly inputs: readonly GivenTensor[]
   /** The outputs that are asked for, and whether in binary; none means all. */
   readonly outputs: ReadonlyMap<string, boolean>
@@ -75,7 +76,8 @@ export async function readInferenceRequest(
   const body = await unpackedBody(c, maximumBytes)
   const length = jsonLength(c, body.byteLength)
   if (length === 0 && body.byteLength > 0) return rawRequest(body, model)
-  const request = parse(c, new TextDecoder().decode(body.subarray(0, length)))
+  const text = new TextDecoder().decode(body.subarray(0, length))
+  const request = parse(c, text, InferRequest)
   const binary = isTrue(request.parameters, 'binary_data_output')
   const outputs = (request.outputs ?? []).map(({ name, parameters }, index) => {
     for (const unsupported of ['classification', 'shared_memory_region'])
@@ -83,8 +85,17 @@ export async function readInferenceRequest(
         throw new Refusal(400, `outputs.${index}.parameters.${unsupported} is not supported`)
     return [name, isTrue(parameters, 'binary_data', binary)] as const
   })
-  const inputs = withBinaryData(request.inputs, body.subarray(length))
-  return { id: request.id ?? undefined, inputs, outputs: new Map(outputs), binary }
+  const inputs = withBinaryData(withLongIntegers(request.inputs, text), body.subarray(length))
+  return { id: request.id ?? randomUUID(), inputs, outputs: new Map(outputs), binary }
+}
+
+/** A body that is JSON alone. */
+export async function readJson<Schema extends z.ZodType>(
+  c: Context,
+  schema: Schema,
+  maximumBytes: number,
+): Promise<z.output<Schema>> {
+  return parse(c, new TextDecoder().decode(await unpackedBody(c, maximumBytes)), schema)
 }
 
 /** A body that is nothing but the bytes of the model's one input, whose shape follows from their number. */
@@ -101,7 +112,7 @@ function rawRequest(data: Uint8Array, [input, ...others]: readonly TensorDescrip
   )
   const sizes = shape.map((size) => (size === -1 ? Math.floor(data.byteLength / bytes) : size))
   const inputs = [{ name, shape: sizes, datatype: DATATYPES[type], data }]
-  return { id: undefined, inputs, outputs: new Map(), binary: true }
+  return { id: randomUUID(), inputs, outputs: new Map(), binary: true }
 }
 
 const UNPACK = { gzip: promisify(gunzip), deflate: promisify(inflate) }
@@ -139,13 +150,11 @@ function jsonLength(c: Context, bodyBytes: number): number {
   )
 }
 
-function parse(c: Context, text: string): InferRequest {
-  const result = InferRequest.safeParse(parseJson(c, text))
-  if (!result.success) {
-    const issue = result.error.issues[0]
-    throw new Refusal(400, `${issue?.path.join('.') ?? ''}: ${issue?.message ?? 'malformed'}`)
-  }
-  return { ...result.data, inputs: withLongIntegers(result.data.inputs, text) }
+function parse<Schema extends z.ZodType>(c: Context, text: string, schema: Schema): z.output<Schema> {
+  const result = schema.safeParse(parseJson(c, text))
+  if (result.success) return result.data
+  const issue = result.error.issues[0]
+  throw new Refusal(400, `${issue?.path.join('.') ?? ''}: ${issue?.message ?? 'malformed'}`)
 }
 
 /** Types that clients put on JSON, curl's among them. */

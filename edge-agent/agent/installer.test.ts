@@ -7,13 +7,26 @@ import { join } from 'node:path'
 import { pino } from 'pino'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 
-import { digestHex } from '#federation/wire/digest.ts'
+import { encodeModelDelta } from '#federation/artefact/model-delta.ts'
+import { digestHex, digestOf } from '#federation/wire/digest.ts'
 
-import { KEYS, type PublishOptions, type Published, publish, scalingModel } from '../testing/published.ts'
+import {
+  KEYS,
+  type PublishOptions,
+  type Published,
+  largeModel,
+  publish,
+  scalingModel,
+} from '../testing/published.ts'
 import { Catalogue } from './catalogue.ts'
-import { type InstallerContext, installModels, restoreModels, reviveModels } from './installer.ts'
+import { FirstMinutes } from './first-minutes.ts'
+import type { InstallerContext } from './installation.ts'
+import { installModels } from './installer.ts'
 import { ModelStore } from './model-store.ts'
 import { ModelThread } from './model-thread.ts'
+import { applyDifference } from './rebuilding-process.ts'
+import { restoreModels, reviveModels } from './restoring.ts'
+import { UnseenTrials } from './unseen-trials.ts'
 
 const ENTRY = new URL('./thread.ts', import.meta.url)
 const TRAFFIC = { namespace: 'city', name: 'traffic' }
@@ -23,11 +36,14 @@ let folder: string
 let blobs: Map<string, Uint8Array>
 let context: InstallerContext
 let contexts: InstallerContext[]
+/** What the agent did since the last look: digests that were fetched, and models that were tried or loaded. */
+let work: { fetched: string[]; tried: number; loaded: number }
 
 beforeEach(async () => {
   folder = await mkdtemp(join(tmpdir(), 'installer-'))
   blobs = new Map()
   contexts = []
+  work = { fetched: [], tried: 0, loaded: 0 }
   context = await start()
 })
 
@@ -43,14 +59,19 @@ async function stopThreads(catalogue: Catalogue): Promise<void> {
 /** The agent after a start, with what its disk holds. */
 async function start(keys = [KEYS.publicKey]): Promise<InstallerContext> {
   const downloadFolder = join(folder, 'downloads')
+  const store = new ModelStore(join(folder, 'models'))
+  const catalogue = new Catalogue()
   const started: InstallerContext = {
-    store: new ModelStore(join(folder, 'models')),
-    catalogue: new Catalogue(),
+    store,
+    firstMinutes: new FirstMinutes({ store, circumstances: 'test' }),
+    catalogue,
+    trials: new UnseenTrials({ store, circumstances: 'test', counts: catalogue.counts }),
     keys,
     downloadFolder,
     download: async ({ digest }) => {
       const bytes = blobs.get(digest)
       if (!bytes) throw new Error(`the hub has no ${digest}`)
+      work.fetched.push(digest)
       await mkdir(downloadFolder, { recursive: true })
       const path = join(downloadFolder, digestHex(digest))
       await writeFile(path, bytes)
@@ -58,8 +79,15 @@ async function start(keys = [KEYS.publicKey]): Promise<InstallerContext> {
     },
     loader: {
       guarded: async (_digest, work) => await work(),
-      tryOut: async () => await Promise.resolve(),
-      load: async (bytes) => await ModelThread.load(ENTRY, bytes),
+      tryOut: async () => {
+        work.tried += 1
+        await Promise.resolve()
+      },
+      rebuild: applyDifference,
+      load: async (bytes) => {
+        work.loaded += 1
+        return await ModelThread.load(ENTRY, bytes)
+      },
     },
     log: pino({ level: process.env['EDGE_TEST_LOG'] ?? 'silent' }),
   }
@@ -92,7 +120,7 @@ async function answer(from: InstallerContext = context, model = TRAFFIC): Promis
 }
 
 const versionFolders = async () =>
-  (await readdir(join(folder, 'models/city/traffic'))).filter((name) => name !== 'current').sort()
+  (await readdir(join(folder, 'models/city/traffic'))).filter((name) => /^\d/.test(name)).sort()
 
 describe('a wanted model', () => {
   it('answers, and is reported with the digest that is loaded', async () => {
@@ -107,6 +135,12 @@ describe('a wanted model', () => {
         failureReason: '',
         failureMessage: '',
         failedVersion: 0,
+        details: {
+          counts: [],
+          heldSinceUnixMs: 0,
+          preparedVersion: 0,
+          floorUnixMs: Date.parse(published.manifest.created),
+        },
       },
     ])
     expect(await readdir(join(folder, 'downloads'))).toEqual([])
@@ -130,6 +164,21 @@ describe('a wanted model', () => {
     answers.push(await answer())
     expect(new Set(answers)).toEqual(new Set([1, 2]))
     expect(answers).toEqual([...answers].sort())
+  })
+
+  it('goes back and forth while many ask, and no request fails', async () => {
+    await install(offer())
+    let isOver = false
+    const answers: (number | undefined)[] = []
+    const ask = async (): Promise<void> => {
+      while (!isOver || answers.length < 400) answers.push(await answer())
+    }
+    const switching = async (): Promise<void> => {
+      for (const [hour, version] of [2, 1, 2, 1].entries())
+        await install(offer({ version, signed: { created: `2026-02-01T0${hour}:00:00.000Z` } }))
+    }
+    await Promise.all([switching().finally(() => (isOver = true)), ask(), ask(), ask(), ask()])
+    expect(new Set(answers)).toEqual(new Set([1, 2]))
   })
 
   it('leaves the version before it on disk, and no older one', async () => {
@@ -196,6 +245,30 @@ const swapped = (envelope: Uint8Array, from: string, to: string): Uint8Array => 
   const changedPayload = Buffer.from(payload, 'base64').toString().replace(from, to)
   return Buffer.from(JSON.stringify({ ...rest, payload: Buffer.from(changedPayload).toString('base64') }))
 }
+
+describe('a version that the hub offers a difference to', async () => {
+  const [base, next] = [largeModel(1), largeModel(2)]
+  const [from, delta] = [digestOf(base), (await encodeModelDelta(base, next))!]
+  const damaged = delta.with(-9, delta.at(-9)! ^ 1)
+
+  it.each([
+    ['is made from the one before', { from, delta, wants: 'delta' }],
+    ['is fetched as a whole where the difference is damaged', { from, delta: damaged, wants: 'delta model' }],
+    ['is fetched as a whole where the hub has no difference', { from, delta: undefined, wants: 'model' }],
+    ['is fetched as a whole where it is to another one', { from: digestOf(next), delta, wants: 'model' }],
+  ])('%s', async (_, offered) => {
+    await install(offer({ model: base }))
+    const { wanted, manifest, ...published } = offer({ version: 2, model: next })
+    const blob = { digest: digestOf(offered.delta ?? Buffer.from('gone')), size: delta.length }
+    if (offered.delta) blobs.set(blob.digest, offered.delta)
+    work.fetched = []
+    const deltas = [{ baseDigest: offered.from, blob }]
+    expect(await install({ ...published, manifest, wanted: { ...wanted, deltas } })).toBe(true)
+    expect(await answer()).toBe(2)
+    const names = { [blob.digest]: 'delta', [manifest.model.digest]: 'model' }
+    expect(work.fetched.flatMap((digest) => names[digest] ?? []).join(' ')).toBe(offered.wants)
+  })
+})
 
 describe('a version that is refused', () => {
   const cases: { name: string; give: () => Published; reason: string; message: RegExp }[] = [
@@ -325,6 +398,116 @@ describe('a version that is refused', () => {
     await install(offer({ version: 2, model: Buffer.from('not a model') }))
     await install(offer({ version: 3 }))
     expect(context.catalogue.report()).toMatchObject([{ version: 3, failureReason: '', failedVersion: 0 }])
+  })
+})
+
+const LATER = '2026-02-01T00:00:00.000Z'
+
+describe('a version before', () => {
+  it('comes back from the disk: only its new manifest is fetched, and it is not tried again', async () => {
+    for (const version of [1, 2]) await install(offer({ version }))
+    work = { fetched: [], tried: 0, loaded: 0 }
+    const back = offer({ version: 1, signed: { created: LATER } })
+    expect(await install(back)).toBe(true)
+    expect(await answer()).toBe(1)
+    expect(work).toEqual({ fetched: [back.wanted.manifest.digest], tried: 0, loaded: 1 })
+    // And forward again, with the manifest that is there.
+    expect(await install(offer({ version: 2 }))).toBe(true)
+    expect(await answer()).toBe(2)
+    expect(work).toEqual({ fetched: [back.wanted.manifest.digest], tried: 0, loaded: 2 })
+  })
+
+  it('is not even loaded again when it answers already, and its later manifest counts', async () => {
+    await install(offer({ version: 2 }))
+    const { thread } = context.catalogue.serving(TRAFFIC) ?? {}
+    const renewed = offer({ version: 2, signed: { created: LATER } })
+    expect(await install(renewed)).toBe(true)
+    expect(context.catalogue.serving(TRAFFIC)?.thread).toBe(thread)
+    expect(context.catalogue.report()).toMatchObject([
+      { version: 2, details: { floorUnixMs: Date.parse(LATER) } },
+    ])
+    context = await start()
+    work.fetched = []
+    expect(await install(renewed)).toBe(true)
+    expect(work.fetched).toEqual([])
+  })
+
+  it('is fetched again when the disk has spoilt it', async () => {
+    for (const version of [1, 2]) await install(offer({ version }))
+    const name = (await versionFolders()).find((folderName) => folderName.startsWith('1-')) ?? ''
+    const same = Buffer.alloc(scalingModel(1).byteLength)
+    await writeFile(join(folder, 'models/city/traffic', name, 'model.onnx'), same)
+    const back = offer({ version: 1, signed: { created: LATER } })
+    expect(await install(back)).toBe(false)
+    expect(await answer()).toBe(2)
+    expect(await install(back)).toBe(true)
+    expect(await answer()).toBe(1)
+  })
+})
+
+describe('a version that may not take over yet', () => {
+  const wait = { slowerThanSeconds: 0, comparedPercent: 0, shadowPercent: 0, confirm: true }
+  const withRules = ({ wanted }: Published, rules: typeof wait) =>
+    installModels(context, [{ ...wanted, rules }], never)
+
+  it('is fetched and tried, and answers once it may, with no hub in reach', async () => {
+    await install(offer())
+    const next = offer({ version: 2 })
+    expect(await withRules(next, wait)).toBe(true)
+    expect(context.catalogue.report()).toMatchObject([
+      { version: 1, failureReason: '', details: { preparedVersion: 2 } },
+    ])
+    blobs.clear()
+    context = await start()
+    expect(await answer()).toBe(1)
+    expect(work.tried).toBe(2)
+    expect(await withRules(next, { ...wait, confirm: false })).toBe(true)
+    expect(await answer()).toBe(2)
+    expect(work.tried).toBe(2)
+    expect(context.catalogue.report()).toMatchObject([{ version: 2, details: { preparedVersion: 0 } }])
+  })
+
+  it('leaves the disk when the hub wants it no more', async () => {
+    const first = offer()
+    await install(first)
+    await withRules(offer({ version: 2 }), wait)
+    await install(first)
+    expect(context.catalogue.report()).toMatchObject([{ version: 1, details: { preparedVersion: 0 } }])
+    expect(await context.store.prepared(TRAFFIC)).toBeUndefined()
+  })
+
+  it('answers at once where nothing does', async () => {
+    expect(await withRules(offer({ version: 2 }), wait)).toBe(true)
+    expect(await answer()).toBe(2)
+  })
+})
+
+describe('an old version', () => {
+  it('is refused also after the model was gone for a while', async () => {
+    await install(offer({ version: 2 }))
+    expect(await install()).toBe(true)
+    context = await start()
+    expect(await install(offer({ version: 1 }))).toBe(false)
+    expect(context.catalogue.report()).toMatchObject([
+      {
+        version: 0,
+        failureReason: 'VersionRollback',
+        details: { floorUnixMs: Date.parse('2026-01-01T00:00:00.000Z') },
+      },
+    ])
+    expect(await install(offer({ version: 2 }))).toBe(true)
+  })
+
+  it('of an EdgeModel that is gone does not follow one that was made anew, however high its number', async () => {
+    const gone = { uid: 'gone' }
+    await install(offer({ version: 5, signed: gone }))
+    const anew = { uid: 'anew', created: LATER }
+    expect(await install(offer({ version: 1, signed: anew }))).toBe(true)
+    expect(await install(offer({ version: 6, signed: gone }))).toBe(false)
+    expect(context.catalogue.report()).toMatchObject([{ version: 1, failureReason: 'VersionRollback' }])
+    // The release signed no UID.
+    expect(await install(offer({ version: 7 }))).toBe(false)
+    expect(await answer()).toBe(1)
   })
 })
 

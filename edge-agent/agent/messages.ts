@@ -13,6 +13,8 @@ export function downloadFolderOf(stateFolder: string): string {
 }
 
 export const PATHS = { report: '/report', wish: '/wish' } as const
+/** Parameter of a look at the report: how many seconds ago the hub was heard. */
+export const HEARD = 'hubHeardSecondsAgo'
 export const MAXIMUM_MESSAGE_BYTES = 4 * 1024 * 1024
 
 const Blob = z.object({ digest: z.string(), size: z.int().min(0) })
@@ -21,6 +23,15 @@ const Mirror = z.object({
   epoch: z.number(),
   address: z.string(),
   certificate: z.string(),
+})
+
+/** How a version takes over; SwitchRules of the wire. */
+const Rules = z.object({
+  slowerThanSeconds: z.number(),
+  comparedPercent: z.number(),
+  shadowPercent: z.number(),
+  window: z.object({ opensInSeconds: z.number(), lastsSeconds: z.number() }).optional(),
+  confirm: z.boolean(),
 })
 
 /** All that the hub wants on this node, and what could not be fetched of it. */
@@ -32,6 +43,9 @@ export const Wish = z.object({
       version: z.number(),
       manifest: Blob,
       mirror: Mirror.optional(),
+      rules: Rules.optional(),
+      /** ModelDelta of the wire. */
+      deltas: z.array(z.object({ baseDigest: z.string(), blob: Blob.optional() })).optional(),
     }),
   ),
   failures: z.array(z.object({ digest: z.string(), reason: z.string(), message: z.string() })),
@@ -46,6 +60,15 @@ export const PassOutcome = z.object({
 })
 export type PassOutcome = z.infer<typeof PassOutcome>
 
+/** ServedDetails of the wire. */
+const Details = z.object({
+  counts: z.array(z.object({ version: z.number(), metric: z.string(), bad: z.number(), total: z.number() })),
+  heldSinceUnixMs: z.number(),
+  preparedVersion: z.number(),
+  floorUnixMs: z.number(),
+  drift: z.number().optional(),
+})
+
 /** What is loaded and answers. */
 export const Report = z.object({
   models: z.array(
@@ -57,6 +80,7 @@ export const Report = z.object({
       failureReason: z.string(),
       failureMessage: z.string(),
       failedVersion: z.number(),
+      details: Details.optional(),
     }),
   ),
 })

@@ -2,6 +2,7 @@
 import { Counter, Gauge, Histogram, Registry, collectDefaultMetrics } from 'prom-client'
 
 import type { Catalogue } from './catalogue.ts'
+import { HubSilence } from './hub-silence.ts'
 import type { ModelName } from './verify.ts'
 
 export class AgentMetrics {
@@ -9,7 +10,7 @@ export class AgentMetrics {
   readonly #requests: Counter<'namespace' | 'name' | 'status'>
   readonly #seconds: Histogram<'namespace' | 'name'>
 
-  constructor(catalogue: Catalogue) {
+  constructor(catalogue: Catalogue, silence = new HubSilence()) {
     const registers = [this.#registry]
     collectDefaultMetrics({ register: this.#registry })
     this.#requests = new Counter({
@@ -24,6 +25,14 @@ export class AgentMetrics {
       labelNames: ['namespace', 'name'],
       buckets: [0.001, 0.003, 0.01, 0.03, 0.1, 0.3, 1, 3, 10],
       registers,
+    })
+    const silent = new Gauge({
+      name: 'tributary_agent_hub_silence_seconds',
+      help: 'Seconds since this node last heard the hub, or since the agent started.',
+      registers,
+      collect: () => {
+        silent.set(silence.seconds)
+      },
     })
     const version = new Gauge({
       name: 'tributary_agent_model_version',

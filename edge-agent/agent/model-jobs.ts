@@ -88,6 +88,13 @@ export interface Trial {
   readonly size: number
 }
 
+/** What a process is asked that makes the file of a version from an older one: to apply `delta` to `base`. */
+export interface Rebuilding {
+  readonly base: string
+  readonly delta: string
+  readonly next: Trial
+}
+
 /** Given to the thread when it starts. */
 export interface ModelThreadSettings {
   readonly role: 'model'

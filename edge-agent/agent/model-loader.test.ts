@@ -14,9 +14,13 @@ import { digestHex } from '#federation/wire/digest.ts'
 
 import { KEYS, type Published, publish } from '../testing/published.ts'
 import { Catalogue } from './catalogue.ts'
-import { type InstallerContext, installModels, restoreModels } from './installer.ts'
+import { FirstMinutes } from './first-minutes.ts'
+import type { InstallerContext } from './installation.ts'
+import { installModels } from './installer.ts'
 import { CarefulLoader } from './model-loader.ts'
 import { ModelStore } from './model-store.ts'
+import { restoreModels } from './restoring.ts'
+import { UnseenTrials } from './unseen-trials.ts'
 
 const MIB = 1024 * 1024
 const TRAFFIC = { namespace: 'city', name: 'traffic' }
@@ -48,9 +52,13 @@ async function newLoader(): Promise<CarefulLoader> {
 
 /** The agent after a start, with what its disk holds. */
 async function start(): Promise<InstallerContext> {
+  const store = new ModelStore(join(folder, 'models'))
+  const catalogue = new Catalogue()
   const context: InstallerContext = {
-    store: new ModelStore(join(folder, 'models')),
-    catalogue: new Catalogue(),
+    store,
+    firstMinutes: new FirstMinutes({ store, circumstances: 'test' }),
+    catalogue,
+    trials: new UnseenTrials({ store, circumstances: 'test', counts: catalogue.counts }),
     keys: [KEYS.publicKey],
     downloadFolder: join(folder, 'downloads'),
     download: async ({ digest }) => {

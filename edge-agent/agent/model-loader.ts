@@ -1,10 +1,10 @@
 // Loads models so that one that takes too much harms no other. A version that is new to the node is first tried in a process of its
 // own, with the memory that is left. A version that has ended the serving process twice is not loaded again.
-import { ChildEnded, inChild } from '#federation/process/child.ts'
+import { ChildEnded, type ChildOptions, inChild } from '#federation/process/child.ts'
 import { type Journal, SetAside } from '#federation/process/journal.ts'
 import type { BlobReference } from '#federation/wire/download.ts'
 
-import type { Trial } from './model-jobs.ts'
+import type { Rebuilding, Trial } from './model-jobs.ts'
 import { DEFAULT_LIMITS, ModelThread } from './model-thread.ts'
 import { ModelRefused } from './refusals.ts'
 
@@ -13,6 +13,8 @@ export interface ModelLoader {
   readonly guarded: <Outcome>(digest: string, work: () => Promise<Outcome>) => Promise<Outcome>
   /** Loads the file and tries it on zeros, in a process that may fail. */
   readonly tryOut: (path: string, model: BlobReference, signal: AbortSignal) => Promise<void>
+  /** Makes the file of a version from an older one, in a process that may fail. */
+  readonly rebuild: (work: Rebuilding, signal: AbortSignal) => Promise<void>
   /** Loads exactly these bytes, which are the thread's from then on. */
   readonly load: (bytes: Uint8Array) => Promise<ModelThread>
 }
@@ -67,15 +69,16 @@ export class CarefulLoader implements ModelLoader {
   }
 
   async tryOut(path: string, { digest, size }: BlobReference, signal: AbortSignal): Promise<void> {
-    const memoryBytes = Math.max(0, this.#options.memoryBytes - process.memoryUsage.rss())
-    const { entry, now = () => performance.now(), trialMs: timeoutMs = DEFAULT_LIMITS.loadMs } = this.#options
+    const limits = this.#childLimits()
+    const { memoryBytes } = limits
+    const { now = () => performance.now() } = this.#options
     const last = this.#failures.get(digest)
     const before = last && now() - last.failedMs < COUNTED_MS ? last : undefined
     if (before && before.times >= TRIES && memoryBytes < before.memoryBytes * MORE_MEMORY)
       throw before.refusal
     try {
       const trial: Trial = { path, digest, size }
-      await inChild(trial, { entry, role: 'trial', memoryBytes, timeoutMs, signal })
+      await inChild(trial, { ...limits, role: 'trial', signal })
       this.#failures.delete(digest)
     } catch (error) {
       if (!(error instanceof ChildEnded)) throw error
@@ -87,7 +90,17 @@ export class CarefulLoader implements ModelLoader {
     }
   }
 
+  async rebuild(work: Rebuilding, signal: AbortSignal): Promise<void> {
+    await inChild(work, { ...this.#childLimits(), role: 'rebuilding', signal })
+  }
+
   async load(bytes: Uint8Array): Promise<ModelThread> {
     return await ModelThread.load(this.#options.entry, bytes)
+  }
+
+  /** The memory that this process leaves. */
+  #childLimits(): Pick<ChildOptions, 'entry' | 'memoryBytes' | 'timeoutMs'> {
+    const { entry, memoryBytes, trialMs: timeoutMs = DEFAULT_LIMITS.loadMs } = this.#options
+    return { entry, memoryBytes: Math.max(0, memoryBytes - process.memoryUsage.rss()), timeoutMs }
   }
 }

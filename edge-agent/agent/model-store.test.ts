@@ -25,7 +25,9 @@ afterEach(async () => {
 async function installed(root: string, { manifest, envelope, model }: Published): Promise<void> {
   const file = join(folder, 'downloaded')
   await writeFile(file, model)
-  await new ModelStore(root).install(manifest, envelope, file)
+  const store = new ModelStore(root)
+  await store.prepare(manifest, envelope, file)
+  await store.takeOver(manifest, envelope)
 }
 
 /** The version that would serve after a start: the first that verifies. */
@@ -97,7 +99,7 @@ describe('names', () => {
   it('outside of Kubernetes never reach the disk', async () => {
     const root = join(folder, 'models')
     const { manifest, envelope } = publish({ namespace: '..' })
-    await expect(new ModelStore(root).install(manifest, envelope, 'model')).rejects.toThrow(
+    await expect(new ModelStore(root).prepare(manifest, envelope, 'model')).rejects.toThrow(
       'not a Kubernetes object name',
     )
     await expect(new ModelStore(root).remove({ namespace: '..', name: 'x' })).rejects.toThrow(

@@ -43,6 +43,7 @@ export class ModelThread {
   readonly #worker: Worker
   readonly #limits: ModelThreadLimits
   readonly #pending = new Map<number, Pending>()
+  readonly #uses = new Set<Promise<unknown>>()
   #description: ModelDescription = { inputs: [], outputs: [] }
   #lastId = 0
   #ended: Error | undefined
@@ -88,6 +89,11 @@ export class ModelThread {
     return this.#ended === undefined
   }
 
+  /** Whether a request is under way or waits. */
+  get isBusy(): boolean {
+    return this.#pending.size > 0
+  }
+
   async run(inputs: readonly TensorValue[], outputs: readonly string[]): Promise<readonly TensorValue[]> {
     if (this.#pending.size >= this.#limits.maximumPending) {
       throw new InferenceError('busy', `${this.#pending.size} requests are waiting already`)
@@ -97,8 +103,20 @@ export class ModelThread {
     throw new InferenceError('failed', messageOf(reply))
   }
 
+  /** The thread does not retire before this has ended: a request may still arrive when the next version takes over. */
+  async inUse<Outcome>(work: () => Promise<Outcome>): Promise<Outcome> {
+    const use = work()
+    this.#uses.add(use)
+    try {
+      return await use
+    } finally {
+      this.#uses.delete(use)
+    }
+  }
+
   /** Ends the thread once the requests under way are answered; each of them has its own time-out. */
   async retire(): Promise<void> {
+    await Promise.allSettled(this.#uses)
     await Promise.allSettled([...this.#pending.values()].map(async ({ promise }) => await promise))
     await this.terminate()
   }

@@ -269,6 +269,25 @@ describe('inference', () => {
   })
 })
 
+it('counts answers and failures of the model for the hub, and not what a client got wrong', async () => {
+  const model = { namespace: 'city', name: 'traffic' }
+  catalogue.counts.follow(model, { slowerThanSeconds: 60, comparedPercent: 0, shadowPercent: 0 })
+  const counted = () =>
+    new Map(catalogue.counts.report(model).map(({ metric, bad, total }) => [metric, [bad, total]]))
+  const [bad = 0, total = 0] = counted().get('errorRate') ?? []
+  const statuses = [[1], [3e38], []].map(async ([element]) => {
+    const inputs = [tensor({ data: [element, 1, 1] })]
+    return (await post('/v2/models/traffic/infer', { inputs })).status
+  })
+  expect(await Promise.all(statuses)).toEqual([200, 500, 400])
+  expect(counted()).toEqual(
+    new Map([
+      ['errorRate', [bad + 1, total + 2]],
+      ['latencyP95Seconds', [0, 2]],
+    ]),
+  )
+})
+
 describe('bodies that are not plain JSON', () => {
   async function send(body: Uint8Array, headers: Record<string, string>): Promise<Response> {
     return await app.request('/v2/models/traffic/infer', { method: 'POST', body: Buffer.from(body), headers })
@@ -294,6 +313,7 @@ describe('bodies that are not plain JSON', () => {
     expect(JSON.parse(answer.subarray(0, length).toString())).toEqual({
       model_name: 'traffic',
       model_version: '2',
+      id: expect.stringMatching(/^[0-9a-f-]{36}$/) as string,
       outputs: [{ name: 'y', datatype: 'FP32', shape: [1, 3], parameters: { binary_data_size: 12 } }],
     })
     const values = new Float32Array(new Uint8Array(answer.subarray(length)).buffer)

@@ -7,10 +7,19 @@ import { bodyLimit } from 'hono/body-limit'
 import { fromBinary, toBinary } from './binary-tensors.ts'
 import { hasClassNames, PREDICT, withClassNames } from './class-names.ts'
 import type { Catalogue, Serving } from './catalogue.ts'
-import { type InferenceRequest, JSON_LENGTH, readInferenceRequest, Refusal } from './inference-request.ts'
+import { Feedback, judge } from './feedback.ts'
+import {
+  type InferenceRequest,
+  JSON_LENGTH,
+  readInferenceRequest,
+  readJson,
+  Refusal,
+} from './inference-request.ts'
 import type { AgentMetrics } from './metrics.ts'
 import type { ModelDescription, TensorDescription, TensorValue } from './model-jobs.ts'
 import { InferenceError } from './model-thread.ts'
+import type { Answered } from './shadow.ts'
+import { rememberedAnswer, RememberedAnswers } from './remembered-answers.ts'
 import { checkCategories, fromTable, tableInputs } from './table-request.ts'
 import { BadTensor, DATATYPES, fromJson, toJson } from './tensors.ts'
 
@@ -21,10 +30,17 @@ export interface OpenInferenceOptions {
   /** True once the models on disk have been loaded or refused. */
   readonly started: () => boolean
   readonly maximumBodyBytes: number
+  /** Called before the client has it. */
+  readonly onAnswer?: (answered: Answered) => void
+}
+
+interface InferenceContext extends OpenInferenceOptions {
+  readonly remembered: RememberedAnswers
 }
 
 export function openInference(options: OpenInferenceOptions): Hono {
   const { catalogue, softwareVersion, started } = options
+  const context = { ...options, remembered: new RememberedAnswers() }
   const app = new Hono()
   const ready = () => started() && catalogue.complete
   const get = (path: string, handler: Handler) => app.get(path, handler).all(path, onlyBy('GET, HEAD'))
@@ -38,9 +54,16 @@ export function openInference(options: OpenInferenceOptions): Hono {
       const { manifest, thread } = found(c, catalogue)
       return c.json({ name: manifest.name, ready: thread.alive }, thread.alive ? 200 : 503)
     })
-    app.post(`${path}/infer`, limited(options.maximumBodyBytes), async (c) => await infer(c, options))
+    app.post(`${path}/infer`, limited(options.maximumBodyBytes), async (c) => {
+      const serving = found(c, catalogue)
+      return await serving.thread.inUse(async () => await infer(c, context, serving))
+    })
     app.all(`${path}/infer`, onlyBy('POST'))
   }
+  // Of whichever version answered.
+  const feedback = '/v2/models/:name/feedback'
+  app.post(feedback, limited(options.maximumBodyBytes), async (c) => await takeFeedback(c, context))
+  app.all(feedback, onlyBy('POST'))
   // A route, because the application that this one is part of would answer what it does not find.
   app.all('*', (c) => {
     throw new Refusal(404, `${c.req.method} ${c.req.path} is not part of this API`)
@@ -93,24 +116,54 @@ function tensorMetadata({ name, type, shape, columns, window }: TensorDescriptio
   return { name, datatype: DATATYPES[type], shape, ...(columns && { parameters: { columns, window } }) }
 }
 
-async function infer(c: Context, options: OpenInferenceOptions): Promise<Response> {
-  const { manifest, thread } = found(c, options.catalogue)
-  const finish = options.metrics.startInference(manifest)
+async function infer(
+  c: Context,
+  options: InferenceContext,
+  { manifest, thread }: Serving,
+): Promise<Response> {
+  const { counts } = options.catalogue
+  const stop = options.metrics.startInference(manifest)
+  const finish = (status: number) => {
+    stop(status)
+    // What the client got wrong says nothing of the model.
+    if (status === 200 || status >= 500)
+      counts.add(manifest, 'errorRate', { bad: Number(status !== 200), total: 1 })
+  }
   try {
     const { description } = thread
     const request = await readInferenceRequest(c, description.inputs, options.maximumBodyBytes)
     const inputs = inputTensors(request, description.inputs)
     const names = outputNames(request, description)
     const isNamed = names.includes(PREDICT) && hasClassNames(description)
-    const made = await thread.run(inputs, isNamed ? [] : names)
+    const asked = isNamed ? [] : names
+    const made = await counts.timed(manifest, async () => await thread.run(inputs, asked))
     const outputs = isNamed ? withClassNames(made, names, description) : made
     const answer = answerTo(c, request, { manifest, outputs })
+    const said = rememberedAnswer(manifest, made, description)
+    options.remembered.add(request.id, said)
+    options.onAnswer?.({ ...said, thread, inputs, names: asked })
     finish(200)
     return answer
   } catch (error) {
     finish(statusOf(error))
     throw error
   }
+}
+
+async function takeFeedback(c: Context, context: InferenceContext): Promise<Response> {
+  const { catalogue, remembered, maximumBodyBytes } = context
+  const model = found(c, catalogue).manifest
+  const feedback = await readJson(c, Feedback, maximumBodyBytes)
+  const answer = remembered.find(model, feedback.id)
+  if (!answer) {
+    const kept = 'answers are kept for a day, until their feedback comes or the agent restarts'
+    throw new Refusal(404, `id: no answer to a request ${JSON.stringify(feedback.id)} is known; ${kept}`)
+  }
+  const share = judge(answer, feedback)
+  remembered.forget(model, feedback.id)
+  catalogue.counts.add(answer.manifest, 'accuracy', share)
+  const { name, version } = answer.manifest
+  return c.json({ model_name: name, model_version: String(version), id: feedback.id, ...share })
 }
 
 interface Answer extends Pick<Serving, 'manifest'> {

@@ -7,13 +7,14 @@ import type { Logger } from 'pino'
 import type { z } from 'zod'
 
 import { sleep } from '#federation/wire/backoff.ts'
-import { DownloadRefused } from '#federation/wire/download.ts'
 import type { ServedModel } from '#federation/wire/generated/tributary.ts'
 
+import { installWhileFetching } from './fetching.ts'
 import type { NodeModels } from './follower.ts'
-import type { InstallerContext, WantedModel } from './installer.ts'
-import { MAXIMUM_MESSAGE_BYTES, PATHS, PassOutcome, Report, type Wish, socketOf } from './messages.ts'
+import type { InstallerContext, WantedModel } from './installation.ts'
+import { HEARD, MAXIMUM_MESSAGE_BYTES, PATHS, PassOutcome, Report, type Wish, socketOf } from './messages.ts'
 import type { RefusalReason } from './refusals.ts'
+import { keyOf } from './verify.ts'
 
 const ANSWER_MS = 5_000
 const LOOK_MS = 1_000
@@ -48,30 +49,24 @@ export class ServingLink implements NodeModels {
     }
   }
 
-  async report(): Promise<readonly ServedModel[]> {
+  async report(heardSecondsAgo?: number): Promise<readonly ServedModel[]> {
     try {
-      this.#known = (await this.#ask(PATHS.report, Report)).models
+      const heard = heardSecondsAgo === undefined ? '' : `?${HEARD}=${heardSecondsAgo}`
+      this.#known = (await this.#ask(PATHS.report + heard, Report)).models
       return this.#known
     } catch (error) {
       return this.#silent(String(error))
     }
   }
 
-  async install(wanted: readonly WantedModel[], signal: AbortSignal): Promise<boolean> {
-    this.#wanted = wanted
+  async install(wanted: () => readonly WantedModel[], signal: AbortSignal): Promise<boolean> {
+    this.#wanted = wanted()
     await this.ready(signal)
-    const failures: Wish['failures'] = []
-    const fetched = new Set<string>()
-    for (;;) {
-      const wish: Wish = { models: [...wanted], failures }
-      const { complete, missing } = await this.#ask(PATHS.wish, PassOutcome, { wish, signal })
-      if (missing.length === 0) return complete
-      for (const blob of missing) {
-        const failure = fetched.has(blob.digest) ? lost() : await this.#fetch(blob, signal)
-        if (failure) failures.push({ digest: blob.digest, ...failure })
-        fetched.add(blob.digest)
-      }
+    const pass = async (failures: Wish['failures']) => {
+      const wish: Wish = { models: [...wanted()], failures }
+      return await this.#ask(PATHS.wish, PassOutcome, { wish, signal })
     }
+    return await installWhileFetching(pass, this.#options.download, signal)
   }
 
   /** Every model is named, so that the hub does not take the node for one that has none. */
@@ -90,21 +85,6 @@ export class ServingLink implements NodeModels {
         failedVersion: version,
       }
     })
-  }
-
-  /** Undefined when the blob lies in the download folder. */
-  async #fetch(
-    { mirror, ...blob }: PassOutcome['missing'][number],
-    signal: AbortSignal,
-  ): Promise<Omit<Wish['failures'][number], 'digest'> | undefined> {
-    try {
-      await this.#options.download(blob, mirror, signal)
-      return undefined
-    } catch (error) {
-      signal.throwIfAborted()
-      const reason = error instanceof DownloadRefused ? error.reason : 'DownloadFailed'
-      return { reason, message: error instanceof Error ? error.message : String(error) }
-    }
   }
 
   /** Without a wish the answer must come at once; a pass may have large models to load. */
@@ -131,13 +111,6 @@ export class ServingLink implements NodeModels {
   }
 }
 
-/** Fetched, and still missing: asking again would not end. */
-function lost(): Omit<Wish['failures'][number], 'digest'> {
-  const message =
-    'it was fetched, and the process that serves does not find it: do both have the same folder?'
-  return { reason: 'DownloadFailed', message }
-}
-
 async function textOf(response: IncomingMessage): Promise<string> {
   const parts: Buffer[] = []
   let size = 0
@@ -147,9 +120,4 @@ async function textOf(response: IncomingMessage): Promise<string> {
     parts.push(part)
   }
   return Buffer.concat(parts).toString('utf8')
-}
-
-/** A slash is in neither part. */
-function keyOf({ namespace, name }: { namespace: string; name: string }): string {
-  return `${namespace}/${name}`
 }

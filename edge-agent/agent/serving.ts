@@ -11,13 +11,19 @@ import type { Logger } from 'pino'
 import { Journal } from '#federation/process/journal.ts'
 import { memoryLimit } from '#federation/process/memory.ts'
 
+import { AnswerDrift } from './answer-drift.ts'
 import { Catalogue } from './catalogue.ts'
-import { type LoadingContext, restoreModels, reviveModels } from './installer.ts'
+import { FirstMinutes } from './first-minutes.ts'
+import { HubSilence } from './hub-silence.ts'
 import { downloadFolderOf } from './messages.ts'
 import { CarefulLoader } from './model-loader.ts'
 import { AgentMetrics } from './metrics.ts'
 import { ModelStore } from './model-store.ts'
 import { openInference } from './open-inference.ts'
+import { restoreModels, reviveModels } from './restoring.ts'
+import { type Answered, Shadow } from './shadow.ts'
+import type { ServingContext } from './companions.ts'
+import { UnseenTrials } from './unseen-trials.ts'
 
 export interface ServingOptions {
   readonly keys: readonly KeyObject[]
@@ -41,6 +47,8 @@ const MAXIMUM_BODY_BYTES = 16 * 1024 * 1024
 const REVIVE_INTERVAL_MS = 10_000
 /** What an installed model was refused for may pass, such as a lack of memory while all pods of a node start. */
 const RESTORE_INTERVAL_MS = 3_600_000
+/** A crash loses what was counted since. */
+const SAVE_DRIFT_INTERVAL_MS = 3_600_000
 
 /**
  * Serves for as long as the work takes, which starts once the installed models answer.
@@ -48,24 +56,29 @@ const RESTORE_INTERVAL_MS = 3_600_000
  */
 export async function whileServing<Outcome>(
   options: ServingOptions,
-  work: (context: LoadingContext) => Promise<Outcome>,
+  work: (context: ServingContext) => Promise<Outcome>,
 ): Promise<Outcome> {
   const { stateFolder, log, signal } = options
   const journal = await Journal.open(join(stateFolder, 'journal'), Date.now)
-  // A model that is being loaded when the process is told to end did not end it.
+  const drift = new AnswerDrift({ file: join(stateFolder, 'answer-drift.json') })
+  await drift.load()
+  const context = loadingContext(options, journal, drift)
+  // What is loaded, or being loaded, when the process is told to end did not end it.
   const close = () => {
-    journal
-      .close()
-      .catch((error: unknown) => log.error({ error: String(error) }, 'closing the journal failed'))
+    Promise.all([journal.close(), context.firstMinutes.close(), context.trials.close()]).catch(
+      (error: unknown) => log.error({ error: String(error) }, 'closing the journal failed'),
+    )
   }
   signal.addEventListener('abort', close, { once: true })
-  const context = loadingContext(options, journal)
-  const { catalogue } = context
+  const { catalogue, store } = context
   const revive = repeatedly(async () => await reviveModels(context), REVIVE_INTERVAL_MS, options)
   const restore = repeatedly(async () => await restoreModels(context), RESTORE_INTERVAL_MS, options)
+  // Also of installed models that cannot be loaded for now: they may be later.
+  const saveDrift = async () => await drift.save(await store.models())
+  const saving = repeatedly(saveDrift, SAVE_DRIFT_INTERVAL_MS, options)
   let started = false
   const server = await listen(
-    servingApp(options, catalogue, () => started),
+    servingApp(options, { ...context, drift }, () => started),
     options,
   )
   try {
@@ -73,35 +86,64 @@ export async function whileServing<Outcome>(
     started = true
     revive.start()
     restore.start()
+    saving.start()
     return await work(context)
   } finally {
     signal.removeEventListener('abort', close)
-    await journal.close()
+    await Promise.all([journal.close(), context.firstMinutes.close(), context.trials.close()])
     revive.stop()
     restore.stop()
+    saving.stop()
     server.close()
+    await saveDrift().catch((error: unknown) =>
+      log.warn({ error: String(error) }, 'counts of answers are lost'),
+    )
+    await context.shadow.close()
     await Promise.all(catalogue.all().map(async ({ thread }) => await thread.terminate()))
   }
 }
 
-function loadingContext(options: ServingOptions, journal: Journal): LoadingContext {
+function loadingContext(options: ServingOptions, journal: Journal, drift: AnswerDrift): ServingContext {
   const { stateFolder, keys, threadEntry: entry, softwareVersion, pod, log } = options
+  const memoryBytes = memoryLimit()
+  const store = new ModelStore(join(stateFolder, 'models'))
+  const catalogue = new Catalogue(drift)
+  const circumstances = `${memoryBytes} ${softwareVersion} ${pod}`
   return {
-    store: new ModelStore(join(stateFolder, 'models')),
-    catalogue: new Catalogue(),
+    store,
+    catalogue,
+    silence: new HubSilence(),
+    shadow: new Shadow({ counts: catalogue.counts, log }),
     keys,
     downloadFolder: downloadFolderOf(stateFolder),
-    loader: new CarefulLoader({ entry, journal, softwareVersion, pod, memoryBytes: memoryLimit() }),
+    loader: new CarefulLoader({ entry, journal, softwareVersion, pod, memoryBytes }),
+    firstMinutes: new FirstMinutes({ store, circumstances }),
+    trials: new UnseenTrials({ store, circumstances, counts: catalogue.counts }),
     log,
   }
 }
 
-function servingApp({ softwareVersion }: ServingOptions, catalogue: Catalogue, started: () => boolean): Hono {
-  const metrics = new AgentMetrics(catalogue)
+function servingApp(
+  { softwareVersion }: ServingOptions,
+  { catalogue, shadow, silence, drift }: ServingContext & { drift: AnswerDrift },
+  started: () => boolean,
+): Hono {
+  const metrics = new AgentMetrics(catalogue, silence)
   const app = new Hono()
   app.get('/healthz', (c) => c.text('ok'))
   app.get('/metrics', async (c) => c.body(await metrics.text(), 200, { 'content-type': metrics.contentType }))
-  const inference = { catalogue, metrics, softwareVersion, started, maximumBodyBytes: MAXIMUM_BODY_BYTES }
+  const onAnswer = (answered: Answered) => {
+    shadow.offer(answered)
+    drift.add(answered)
+  }
+  const inference = {
+    catalogue,
+    metrics,
+    onAnswer,
+    softwareVersion,
+    started,
+    maximumBodyBytes: MAXIMUM_BODY_BYTES,
+  }
   app.route('/', openInference(inference))
   return app
 }

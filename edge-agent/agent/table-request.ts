@@ -91,7 +91,7 @@ function byName(
 /** As many as a message can have. */
 const MOST_SHOWN = 20
 
-function listed(names: readonly string[]): string {
+export function listed(names: readonly string[]): string {
   const more = names.length > MOST_SHOWN ? ` and ${names.length - MOST_SHOWN} more` : ''
   return `${names.slice(0, MOST_SHOWN).join(', ')}${more}`
 }

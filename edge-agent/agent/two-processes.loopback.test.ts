@@ -7,10 +7,12 @@ import { status } from '@grpc/grpc-js'
 import { UnsecuredJWT } from 'jose'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 
+import { encodeModelDelta } from '#federation/artefact/model-delta.ts'
+import { digestOf } from '#federation/wire/digest.ts'
 import { lastingPort } from '#federation/wire/testing/lasting-port.ts'
 
 import { type EdgeProcess, startEdgeProcess, startServing } from '../testing/edge-process.ts'
-import { SIGNING, publish } from '../testing/published.ts'
+import { SIGNING, largeModel, publish } from '../testing/published.ts'
 import { ScriptedDistribution, versionAnswering } from '../testing/scripted-distribution.ts'
 
 let folder: string
@@ -111,6 +113,25 @@ describe('an agent of two processes', () => {
     }
   })
 
+  it('has the version before answer when a new one ends the process three times, with no hub in reach', async () => {
+    distribution.want({ version: 1 })
+    const fetching = await fetchModels()
+    let serving = serve()
+    await expect.poll(reported).toBe(1)
+    distribution.want({ version: 2 })
+    await expect.poll(reported).toBe(2)
+    await fetching.kill('SIGKILL')
+    for (const version of [2, 2, 1]) {
+      await serving.kill('SIGKILL')
+      serving = serve()
+      await expect.poll(answering).toBe(version)
+    }
+    await fetchModels()
+    await expect
+      .poll(() => distribution.reported)
+      .toMatchObject({ version: 1, failureReason: 'ModelSetAside', failedVersion: 2 })
+  })
+
   it('says why a version cannot be had, and goes on with the one before', async () => {
     distribution.want({ version: 1 })
     await fetchModels()
@@ -121,6 +142,40 @@ describe('an agent of two processes', () => {
       .poll(() => distribution.reported)
       .toMatchObject({ version: 1, failureReason: 'DownloadFailed', failedVersion: 2 })
     expect(await answering()).toBe(1)
+  })
+
+  it('makes a version from the one before where the hub offers the difference', async () => {
+    const [base, next] = [largeModel(1), largeModel(2)]
+    distribution.want({ version: 1, model: base })
+    await fetchModels()
+    serve()
+    await expect.poll(reported).toBe(1)
+    const { wanted, envelope } = publish({ version: 2, model: next })
+    const delta = (await encodeModelDelta(base, next))!
+    // The hub has no whole file.
+    for (const blob of [envelope, delta]) distribution.hub.addBlob(blob)
+    const blob = { digest: digestOf(delta), size: delta.length }
+    distribution.desire([{ ...wanted, deltas: [{ baseDigest: digestOf(base), blob }] }])
+    await expect.poll(reported).toBe(2)
+    expect(await answering()).toBe(2)
+  })
+
+  it('reports how the version before has answered as soon as another is loaded', async () => {
+    distribution.want({ version: 1 })
+    await fetchModels()
+    serve()
+    await expect.poll(reported).toBe(1)
+    const before = performance.now()
+    expect(await answering()).toBe(1)
+    const rules = { slowerThanSeconds: 0, comparedPercent: 0, shadowPercent: 0 }
+    distribution.want({ version: 2 }, { ...rules, confirm: false })
+    await expect.poll(reported).toBe(2)
+    const counts = [{ version: 1, metric: 'errorRate', bad: 0, total: 1 }]
+    expect(distribution.reported).toMatchObject({ details: { counts } })
+    const metrics = await (await fetch(`http://127.0.0.1:${port}/metrics`)).text()
+    const silence = /^tributary_agent_hub_silence_seconds (.+)$/m.exec(metrics)?.[1]
+    // The hub was heard since version 1 answered, which `fetch` alone knows.
+    expect(Number(silence)).toBeLessThan((performance.now() - before) / 1000)
   })
 
   it('takes over the folder of an agent of one process, and gives it back', async () => {

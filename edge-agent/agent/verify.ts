@@ -13,6 +13,11 @@ export interface ModelName {
   readonly name: string
 }
 
+/** A slash is in neither part. */
+export function keyOf({ namespace, name }: ModelName): string {
+  return `${namespace}/${name}`
+}
+
 export interface ModelIdentity extends ModelName {
   readonly version: number
 }

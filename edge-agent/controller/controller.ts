@@ -12,6 +12,7 @@ import { noteUnfetched } from '#federation/coordinator/campaign/room-for-updates
 import { httpListener, type Routes } from '#federation/coordinator/server/http.ts'
 import { Identities, type ReviewedIdentity } from '#federation/coordinator/server/identity.ts'
 import { type HubMetrics, hubMetrics } from '#federation/coordinator/server/metrics.ts'
+import { watchedLimits } from '#federation/coordinator/server/limits.ts'
 import { type MuxServer, startMuxServer } from '#federation/coordinator/server/server.ts'
 import { reviewByKeys } from '#federation/coordinator/server/token-keys.ts'
 import { BlobStore } from '#federation/coordinator/store/blobs.ts'
@@ -119,7 +120,7 @@ export class Controller {
   }
 
   async listen(port: number): Promise<MuxServer> {
-    const { log } = this.#parts
+    const { log, clock } = this.#parts
     return await startMuxServer({
       key: this.#tls.key,
       certificate: this.#tls.certificate,
@@ -130,6 +131,8 @@ export class Controller {
       services: this.#services(),
       onRequest: httpListener(this.#routes(), log, this.#name),
       onConnectionError: (error) => log.debug({ err: error }, 'connection failed'),
+      limits: watchedLimits({ logger: log, clock, metrics: this.#metrics }),
+      self: this.#name,
     })
   }
 

@@ -8,7 +8,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 
 import { FolderLock } from './lock.ts'
 import { inOwnFolder } from './own.ts'
-import { type PrepareOptions, prepareFolder, problemWith } from './prepare.ts'
+import { type PrepareOptions, giveFolder, prepareFolder, problemWith } from './prepare.ts'
 
 const log = pino({ level: 'silent' })
 const USER = process.getuid?.() ?? 0
@@ -83,6 +83,13 @@ describe("a campaign's folder", () => {
     await expect(prepare({ owner: 65_532 })).rejects.toThrow(
       `${join(campaignsFolder, CAMPAIGN)} belongs to user 12345; expected user 65532`,
     )
+  })
+
+  it('alone is prepared where there is no campaign: others stay as they are', async () => {
+    const long = new Date(0)
+    await utimes(await folderOf('old'), long, long)
+    expect(await giveFolder(join(campaignsFolder, 'city_gateway'), USER)).toMatch(/city_gateway$/)
+    expect((await readdir(campaignsFolder)).sort()).toEqual(['city_gateway', 'old'])
   })
 
   it('that is a link is refused, wherever that leads', async () => {
@@ -161,7 +168,7 @@ describe('work in a folder', () => {
   it('is alone there', async () => {
     await inOwnFolder(campaignsFolder, options, async () => {
       await expect(inOwnFolder(campaignsFolder, options, async () => 'second')).rejects.toThrow(
-        `${campaignsFolder} is in use by another pod of this campaign on this node`,
+        `${campaignsFolder} is in use by another pod on this node`,
       )
     })
     expect(await inOwnFolder(campaignsFolder, options, async () => 'third')).toBe('third')

@@ -1,5 +1,5 @@
-// A training pod has its campaign's folder on the node for itself. Another one that still ends (a node that came back, a pod that
-// was deleted by force) is waited for a while; then the pod ends with a sentence about it, and starts again.
+// A training pod has its campaign's folder on the node for itself, and a collector that of its DeviceProfile. Another one that still ends
+// (a node that came back, a pod that was deleted by force) is waited for a while; then the pod ends with a sentence about it, and starts again.
 import { readdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 
@@ -40,12 +40,9 @@ async function take(folder: string, { log, signal, now, waitMs = WAIT_MS }: OwnO
   for (let waited = 0; ; waited += LOOK_MS) {
     const lock = FolderLock.tryTake(folder, now)
     if (lock) return lock
-    if (waited === 0)
-      log.warn({ folder, waitMs }, 'the folder is in use by another pod of this campaign: waiting')
+    if (waited === 0) log.warn({ folder, waitMs }, 'the folder is in use by another pod: waiting')
     if (waited >= waitMs) {
-      throw new Error(
-        `${folder} is in use by another pod of this campaign on this node, for more than ${waitMs / 1000} s`,
-      )
+      throw new Error(`${folder} is in use by another pod on this node, for more than ${waitMs / 1000} s`)
     }
     await sleep(LOOK_MS, signal)
   }

@@ -37,19 +37,24 @@ const CAMPAIGN = /^[A-Za-z0-9-]{1,64}$/
 
 /** Resolves with the folder's path. */
 export async function prepareFolder(options: PrepareOptions): Promise<string> {
-  const folder = join(options.campaignsFolder, options.campaign)
-  await mkdir(folder, { recursive: true, mode: MODE })
-  const facts = await lstat(folder)
-  const problem = problemWith(facts, facts.isDirectory() ? await readdir(folder) : [], options.owner)
-  if (problem !== undefined) throw new FolderRefused(`${folder} ${problem}`)
-  if (facts.uid !== options.owner) {
-    await chmod(folder, MODE)
-    await chown(folder, options.owner, options.owner)
-  }
+  const folder = await giveFolder(join(options.campaignsFolder, options.campaign), options.owner)
   await sweep(options.campaignsFolder, options)
   // What an edge controller has not used for long may be updates that it still owes the hub.
   for (const zone of await zonesIn(options.campaignsFolder))
     await sweep(zone, { ...options, keepDays: Infinity })
+  return folder
+}
+
+/** Makes the folder if it is not there, and gives a new one to the user. Resolves with its path. */
+export async function giveFolder(folder: string, owner: number): Promise<string> {
+  await mkdir(folder, { recursive: true, mode: MODE })
+  const facts = await lstat(folder)
+  const problem = problemWith(facts, facts.isDirectory() ? await readdir(folder) : [], owner)
+  if (problem !== undefined) throw new FolderRefused(`${folder} ${problem}`)
+  if (facts.uid !== owner) {
+    await chmod(folder, MODE)
+    await chown(folder, owner, owner)
+  }
   return folder
 }
 

@@ -15,6 +15,7 @@ export const ENTRY = startable(new URL('../main.ts', import.meta.url))
 export const PROGRAM = fileURLToPath(ENTRY)
 
 export interface EdgeProcess {
+  readonly pid: number | undefined
   /** What it has logged so far, a JSON object a line. */
   readonly log: () => string
   readonly kill: (signal: NodeJS.Signals) => Promise<number | NodeJS.Signals | null>
@@ -63,7 +64,7 @@ function start(args: readonly string[], env: Record<string, string>): EdgeProces
     child.kill(signal)
     return await exited
   }
-  return { log: () => log, kill, exited, silent }
+  return { pid: child.pid, log: () => log, kill, exited, silent }
 }
 
 async function exitOf(child: ChildProcess): Promise<number | NodeJS.Signals | null> {

@@ -21,5 +21,8 @@ for (const name of ['mkdir', 'open', 'rename', 'rm'] as const) {
 syncBuiltinESMExports()
 
 const { ModelStore } = await import('../agent/model-store.ts')
-await new ModelStore(root).install(JSON.parse(manifest) as ModelVersionManifest, envelope, modelFile)
+const store = new ModelStore(root)
+const version = JSON.parse(manifest) as ModelVersionManifest
+await store.prepare(version, envelope, modelFile)
+await store.takeOver(version, envelope)
 process.stdout.write(`installed in ${step} steps`)

@@ -4,10 +4,11 @@ import { type KeyObject, generateKeyPairSync } from 'node:crypto'
 
 import { type ModelVersionManifest, signManifest } from '#federation/artefact/manifest.ts'
 import { floatTensor } from '#training/model/graph.ts'
-import { modelBytes, node, x } from '#training/testdata/models.ts'
+import { modelBytes, node, someNumbers, x } from '#training/testdata/models.ts'
 import { digestOf } from '#federation/wire/digest.ts'
+import type { DesiredModel } from '#federation/wire/generated/tributary.ts'
 
-import type { WantedModel } from '../agent/installer.ts'
+import type { WantedModel } from '../agent/installation.ts'
 
 export const KEYS = generateKeyPairSync('ed25519')
 
@@ -25,8 +26,21 @@ export function scalingModel(factor: number): Uint8Array {
   })
 }
 
+/** Its first output is factor · the first input. Nearly all of it are weights that differ little from version to version. */
+export function largeModel(factor: number): Uint8Array {
+  const shape = [3, 1000]
+  const changes = someNumbers(3000, factor + 1)
+  const weights = someNumbers(3000).map((value, index) => value + (changes[index] ?? 0) / 1000)
+  for (const row of [0, 1, 2]) weights[row * 1000] = row === 0 ? factor : 0
+  return modelBytes({
+    nodes: [node('MatMul', ['x', 'w'], 'y')],
+    initializers: { w: floatTensor(weights, shape) },
+    inputs: [x('batch', 3)],
+  })
+}
+
 export interface Published {
-  readonly wanted: WantedModel
+  readonly wanted: Omit<WantedModel, 'rules'> & Pick<DesiredModel, 'deltas'>
   readonly manifest: ModelVersionManifest
   readonly envelope: Uint8Array
   readonly model: Uint8Array
@@ -63,6 +77,7 @@ export function publish(options: PublishOptions = {}): Published {
     name,
     version,
     manifest: { digest: digestOf(envelope), size: envelope.byteLength },
+    deltas: [],
   }
   return { wanted, manifest, envelope, model }
 }

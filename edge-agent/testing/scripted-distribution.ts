@@ -1,7 +1,12 @@
 // A hub that says what agents should serve, for tests, and keeps what they report.
 import type { ServerDuplexStream, ServiceError } from '@grpc/grpc-js'
 
-import type { AgentReport, DesiredModel, DesiredModels } from '#federation/wire/generated/tributary.ts'
+import type {
+  AgentReport,
+  DesiredModel,
+  DesiredModels,
+  SwitchRules,
+} from '#federation/wire/generated/tributary.ts'
 import { TestHub } from '#federation/wire/testing/test-hub.ts'
 
 import { type PublishOptions, publish } from './published.ts'
@@ -39,10 +44,10 @@ export class ScriptedDistribution {
   }
 
   /** Publishes this version of the model and has it served. */
-  want(options: PublishOptions): void {
+  want(options: PublishOptions, rules?: SwitchRules): void {
     const { wanted, envelope, model } = publish(options)
     for (const blob of [envelope, model]) this.hub.addBlob(blob)
-    this.desire([wanted])
+    this.desire([{ ...wanted, rules }])
   }
 
   /** Says this now, and first on every stream from now on. */

@@ -28,9 +28,9 @@ export class ServedModels {
     this.#catalogue.serve({ manifest, manifestDigest: '', thread })
   }
 
-  async ask(name: string, request: object): Promise<Answer> {
+  async ask(name: string, request: object, path: 'infer' | 'feedback' = 'infer'): Promise<Answer> {
     const body = JSON.stringify(request)
-    const response = await this.app.request(`/v2/models/${name}/infer`, { method: 'POST', body })
+    const response = await this.app.request(`/v2/models/${name}/${path}`, { method: 'POST', body })
     return { status: response.status, body: await response.json() }
   }
 

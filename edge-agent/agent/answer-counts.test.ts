@@ -1,0 +1,94 @@
+import { describe, expect, it } from 'vitest'
+
+import { AnswerCounts, type CountingRules } from './answer-counts.ts'
+
+const RULES: CountingRules = { slowerThanSeconds: 0.05, comparedPercent: 0, shadowPercent: 0 }
+const MODEL = { namespace: 'city', name: 'traffic' }
+const version = (number: number, digest = `sha256:${number}`) => ({
+  ...MODEL,
+  version: number,
+  model: { digest, size: 1 },
+})
+const one = { bad: 1, total: 1 }
+
+function counting(now?: () => number): AnswerCounts {
+  const counts = new AnswerCounts(now)
+  counts.follow(MODEL, RULES)
+  counts.begin(version(1))
+  return counts
+}
+
+describe('what the hub hears of the answers', () => {
+  it('adds up by version and metric, the version that was loaded last first', () => {
+    const counts = counting()
+    counts.add(version(1), 'errorRate', { bad: 0, total: 1 })
+    counts.begin(version(2))
+    counts.add(version(1), 'errorRate', one)
+    counts.add(version(2), 'accuracy', { bad: 3, total: 10 })
+    expect(counts.report(MODEL)).toEqual([
+      { version: 2, metric: 'accuracy', bad: 3, total: 10 },
+      { version: 1, metric: 'errorRate', bad: 1, total: 2 },
+    ])
+  })
+
+  it('goes on where a version is loaded again, and begins anew with other bytes', () => {
+    const counts = counting()
+    counts.add(version(1), 'errorRate', one)
+    counts.begin(version(1))
+    expect(counts.report(MODEL)).toEqual([{ version: 1, metric: 'errorRate', ...one }])
+    counts.begin(version(1, 'sha256:other'))
+    counts.add(version(1), 'errorRate', one)
+    expect(counts.report(MODEL)).toEqual([])
+  })
+
+  it('has at most eight pairs of version and metric', () => {
+    const counts = counting()
+    for (const number of [1, 2, 3]) {
+      counts.begin(version(number))
+      for (const metric of ['errorRate', 'latencyP95Seconds', 'agreement', 'accuracy'] as const)
+        counts.add(version(number), metric, one)
+    }
+    expect(counts.report(MODEL).map(({ version }) => version)).toEqual([3, 3, 3, 3, 2, 2, 2, 2])
+  })
+
+  it('is nothing where the hub has no rules, and nothing of a model that went', () => {
+    const counts = counting()
+    counts.add(version(1), 'errorRate', one)
+    counts.follow(MODEL, undefined)
+    expect(counts.report(MODEL)).toEqual([])
+    counts.follow(MODEL, RULES)
+    expect(counts.report(MODEL)).toHaveLength(1)
+    counts.forget(MODEL)
+    counts.add(version(1), 'errorRate', one)
+    expect(counts.report(MODEL)).toEqual([])
+  })
+})
+
+describe('slow answers', () => {
+  const failed = async (): Promise<never> => Promise.reject(new Error('failed'))
+  const answered = async () => Promise.resolve()
+
+  it.each([
+    { name: 'an answer in time', infer: answered, ms: 50, want: [{ bad: 0, total: 1 }] },
+    { name: 'a slow answer', infer: answered, ms: 51, want: [{ bad: 1, total: 1 }] },
+    { name: 'a slow failure', infer: failed, ms: 51, want: [{ bad: 1, total: 1 }] },
+    { name: 'a failure at once, which was not fast', infer: failed, ms: 1, want: [] },
+  ])('$name', async ({ infer, ms, want }) => {
+    const times = [0, ms]
+    const counts = counting(() => times.shift() ?? NaN)
+    await counts.timed(version(1), infer).catch(() => {})
+    expect(counts.report(MODEL)).toEqual(
+      want.map((share) => ({ version: 1, metric: 'latencyP95Seconds', ...share })),
+    )
+  })
+
+  it('are counted anew for another limit, and not at all without one', async () => {
+    const counts = counting()
+    counts.add(version(1), 'latencyP95Seconds', one)
+    counts.follow(MODEL, RULES)
+    expect(counts.report(MODEL)).toHaveLength(1)
+    counts.follow(MODEL, { ...RULES, slowerThanSeconds: 0 })
+    await counts.timed(version(1), answered)
+    expect(counts.report(MODEL)).toEqual([])
+  })
+})

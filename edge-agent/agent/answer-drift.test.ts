@@ -1,0 +1,132 @@
+import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+
+import { afterEach, beforeEach, expect, it } from 'vitest'
+
+import type { ModelVersionManifest } from '#federation/artefact/manifest.ts'
+
+import { AnswerDrift } from './answer-drift.ts'
+import { Catalogue } from './catalogue.ts'
+import { Report } from './messages.ts'
+import type { ModelThread } from './model-thread.ts'
+import type { Prediction } from './predictions.ts'
+
+const DAY = 86_400_000
+
+let folder: string
+let nowMs: number
+let drift: AnswerDrift
+const open = async (): Promise<AnswerDrift> => {
+  const opened = new AnswerDrift({ file: join(folder, 'drift.json'), now: () => nowMs, random: () => 0.5 })
+  await opened.load()
+  return opened
+}
+beforeEach(async () => {
+  folder = await mkdtemp(join(tmpdir(), 'tributary-drift-'))
+  nowMs = Date.UTC(2026, 0, 1)
+  drift = await open()
+})
+afterEach(async () => rm(folder, { recursive: true }))
+
+const version = (number: number): ModelVersionManifest => ({
+  ...{ namespace: 'city', name: 'traffic', uid: 'uid', version: number, created: '2026-01-01T00:00:00Z' },
+  ...{ model: { digest: `sha256:${number}`, size: 1 }, metrics: {}, participants: 0, samples: 0 },
+})
+const V1 = version(1)
+
+const output = (kind: Prediction['kind'], values: number[], name = 'y'): Prediction => ({
+  ...{ name, kind, width: 1, values: Float64Array.from(values) },
+})
+
+/** Answers of the classes 0 and 1, the first so many of ten. */
+function classes(count: number, zeros: number): Prediction {
+  return output(
+    'class',
+    Array.from({ length: count }, (_, index) => Number(index % 10 >= zeros)),
+  )
+}
+
+/** One that ends a day, as it comes after it. */
+function answerForADay(said: Prediction, manifest = V1): void {
+  drift.add({ manifest, predictions: [said], classOutput: undefined })
+  nowMs += DAY
+  drift.add({ manifest, predictions: [{ ...said, values: said.values.slice(0, 1) }], classOutput: undefined })
+}
+
+it('says how much the classes of a day differ from those of the first one', () => {
+  answerForADay(classes(1000, 5))
+  expect(drift.of(V1)).toBeUndefined()
+  answerForADay(classes(1000, 7))
+  expect(drift.of(V1)).toBeCloseTo(0.17, 2)
+  answerForADay(classes(1000, 5))
+  expect(drift.of(V1)).toBeCloseTo(0, 2)
+})
+
+it('compares numbers by the tenths of the first day', () => {
+  const numbers = Array.from({ length: 1000 }, (_, index) => index / 10)
+  answerForADay(output('number', numbers))
+  answerForADay(output('number', numbers))
+  expect(drift.of(V1)).toBeCloseTo(0, 2)
+  answerForADay(output('number', [NaN, ...numbers.map((number) => number + 50)]))
+  expect(drift.of(V1)).toBeGreaterThan(1)
+})
+
+it('waits for 1,000 answers, however many days that takes', () => {
+  for (let day = 0; day < 3; day += 1) answerForADay(classes(400, 5))
+  for (let day = 0; day < 2; day += 1) answerForADay(classes(400, 0))
+  expect(drift.of(V1)).toBeUndefined()
+  answerForADay(classes(400, 0))
+  expect(drift.of(V1)).toBeGreaterThan(0.2)
+})
+
+it('judges nothing before a day is over, however many answers there are', () => {
+  for (let hour = 0; hour < 23; hour += 1) {
+    drift.add({ manifest: V1, predictions: [classes(2000, hour % 10)], classOutput: undefined })
+    nowMs += DAY / 24
+  }
+  expect(drift.of(V1)).toBeUndefined()
+})
+
+it('goes on after a restart, and begins anew with another version', async () => {
+  answerForADay(classes(1000, 5))
+  await drift.save([V1])
+  drift = await open()
+  answerForADay(classes(1000, 0))
+  expect(drift.of(V1)).toBeGreaterThan(0.2)
+  answerForADay(classes(1000, 0), version(2))
+  expect(drift.of(version(2))).toBeUndefined()
+  expect(drift.of(V1)).toBeUndefined()
+})
+
+it('keeps nothing of models that went, and does without a damaged file', async () => {
+  answerForADay(classes(1000, 5))
+  await drift.save([])
+  expect(await readFile(join(folder, 'drift.json'), 'utf8')).toBe('{}\n')
+  await writeFile(join(folder, 'drift.json'), '{"city/traffic":')
+  drift = await open()
+  answerForADay(classes(1000, 5))
+  expect(drift.of(V1)).toBeUndefined()
+})
+
+it('looks at one output: that of the classes, where there is one', () => {
+  const said = (zeros: number) => [output('number', [1, 2]), { ...classes(1000, zeros), name: 'label' }]
+  for (const zeros of [5, 5, 0, 0]) {
+    drift.add({ manifest: V1, predictions: said(zeros), classOutput: 'label' })
+    // A client may have asked for the other one alone.
+    drift.add({ manifest: V1, predictions: said(zeros).slice(0, 1), classOutput: undefined })
+    nowMs += DAY
+  }
+  expect(drift.of(V1)).toBeGreaterThan(0.2)
+})
+
+it('is one number in what the hub is told, once it is known', () => {
+  const indexes: number[] = []
+  const catalogue = new Catalogue({ of: () => indexes[0] })
+  const thread = { alive: true } as Partial<ModelThread> as ModelThread
+  catalogue.serve({ manifest: V1, manifestDigest: 'sha256:m', thread })
+  const told = () => Report.parse({ models: catalogue.report() }).models[0]?.details
+  expect(told()).not.toHaveProperty('drift')
+  indexes.push(0.25)
+  expect(told()).toHaveProperty('drift', 0.25)
+})

@@ -1,0 +1,119 @@
+import { afterAll, beforeAll, expect, it } from 'vitest'
+
+import { describedModel } from '#training/data/described-model.ts'
+import { modelBytes, node, x } from '#training/testdata/models.ts'
+
+import { scalingModel } from '../testing/published.ts'
+import { ServedModels } from '../testing/served.ts'
+
+const models = new ServedModels()
+
+beforeAll(async () => {
+  const classes = ['free', 'slow', 'jammed']
+  await models.add('traffic', describedModel(scalingModel(2), JSON.stringify({ classes })))
+  const sigmoid = modelBytes({ nodes: [node('Sigmoid', ['x'], 'y')], inputs: [x('batch', 1)] })
+  await models.add('alarm', describedModel(sigmoid, JSON.stringify({ classes: ['quiet', 'loud'] })))
+  await models.add('level', modelBytes({ nodes: [node('Neg', ['x'], 'y')], inputs: [x('batch', 1)] }))
+})
+afterAll(async () => await models.close())
+
+/** Two samples: the last class is the best of the first, the first class that of the second. */
+const TRAFFIC = { name: 'x', shape: [2, 3], datatype: 'FP32', data: [0, 1, 2, 2, 1, 0] }
+const ONE = { name: 'x', shape: [1, 1], datatype: 'FP32', data: [10] }
+const label = (datatype: string, shape: number[], data: unknown[], name = 'y') => ({
+  name,
+  datatype,
+  shape,
+  data,
+})
+
+async function answered(model: string, outputs?: string[]): Promise<string> {
+  const inputs = [model === 'traffic' ? TRAFFIC : ONE]
+  const { body } = await models.ask(model, { inputs, outputs: outputs?.map((name) => ({ name })) })
+  return (body as { id: string }).id
+}
+
+it.each([
+  { truth: 'names', model: 'traffic', given: label('BYTES', [2, 1], ['jammed', 'slow'], 'predict'), bad: 1 },
+  { truth: 'indices', model: 'traffic', given: label('INT64', [2], [2, 0]), bad: 0 },
+  {
+    truth: 'outputs',
+    model: 'traffic',
+    given: label(
+      'FP32',
+      [2, 3],
+      [
+        [0, 0, 1],
+        [0, 0, 1],
+      ],
+    ),
+    bad: 1,
+  },
+  {
+    truth: 'the name of one of two',
+    model: 'alarm',
+    given: label('BYTES', [1], ['loud'], 'predict'),
+    bad: 0,
+  },
+  { truth: 'one of two as a number', model: 'alarm', given: label('FP32', [1, 1], [0]), bad: 1 },
+  { truth: 'a number that is near', model: 'level', given: label('FP64', [1, 1], [-10.4]), bad: 0 },
+  { truth: 'a number that is far', model: 'level', given: label('FP64', [1, 1], [10]), bad: 1 },
+])('$truth tell how many samples of $model were wrong: $bad', async ({ model, given, bad }) => {
+  const id = await answered(model)
+  const total = given.shape[0]
+  expect(await models.ask(model, { id, outputs: [given] }, 'feedback')).toEqual({
+    status: 200,
+    body: { model_name: model, model_version: '1', id, bad, total },
+  })
+})
+
+it('a label counts once, and for the model that answered', async () => {
+  const id = await answered('traffic', ['predict'])
+  const outputs = [label('BYTES', [2], ['jammed', 'free'], 'predict')]
+  const statuses = ['alarm', 'traffic', 'traffic'].map(
+    async (model) => (await models.ask(model, { id, outputs }, 'feedback')).status,
+  )
+  expect(await Promise.all(statuses)).toEqual([404, 200, 404])
+})
+
+it.each([
+  { name: 'no label', outputs: [], want: 'outputs: ' },
+  {
+    name: 'another output',
+    outputs: [label('FP32', [1], [1], 'z')],
+    want: 'is z; the answer had y, predict',
+  },
+  {
+    name: 'an unknown class',
+    outputs: [label('BYTES', [2], ['free', 'closed'], 'predict')],
+    want: 'outputs.0.data: element 1 is no class; expected one of free, slow, jammed',
+  },
+  {
+    name: 'a shape that is not that of the data',
+    outputs: [label('INT64', [3], [1, 2])],
+    want: 'outputs.0.data has 2 elements, 3 expected for shape [3]',
+  },
+  {
+    name: 'too few labels',
+    outputs: [label('INT64', [1], [1])],
+    want: 'has 1 elements; expected for output y: 2, one a sample, or 6',
+  },
+  { name: 'text for numbers', outputs: [label('BYTES', [2], ['1', '2'])], want: 'output y has numbers' },
+  { name: 'numbers as text', outputs: [label('INT64', [2], ['1', '2'])], want: 'element 0 is no number' },
+  { name: 'an unknown datatype', outputs: [label('FLOAT', [2], [1, 2])], want: 'outputs.0.datatype: ' },
+])('$name is refused, and the answer stays known', async ({ outputs, want }) => {
+  const id = await answered('traffic')
+  expect(await models.ask('traffic', { id, outputs }, 'feedback')).toEqual({
+    status: 400,
+    body: { error: expect.stringContaining(want) as string },
+  })
+  const right = [label('INT64', [2], [2, 0])]
+  expect((await models.ask('traffic', { id, outputs: right }, 'feedback')).status).toBe(200)
+})
+
+it('an unknown identifier is told with what is kept', async () => {
+  const outputs = [label('INT64', [2], [2, 0])]
+  const { status, body } = await models.ask('traffic', { id: 'x-1', outputs }, 'feedback')
+  expect(status).toBe(404)
+  expect(body).toEqual({ error: expect.stringContaining('no answer to a request "x-1" is known') as string })
+})

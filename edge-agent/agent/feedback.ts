@@ -1,0 +1,95 @@
+// Labels that come later: which of a remembered answer's samples were wrong. A label is the true class's name where the EdgeModel
+// declares classes, or what the output should have been. What does not fit is refused with the field and a remedy.
+import { z } from 'zod'
+
+import { PREDICT } from './class-names.ts'
+import { Refusal } from './inference-request.ts'
+import { type Prediction, type Share, differences, predictionOf } from './predictions.ts'
+import type { RememberedAnswer } from './remembered-answers.ts'
+import { listed } from './table-request.ts'
+import { DATATYPES } from './tensors.ts'
+
+const Label = z.object({
+  name: z.string(),
+  shape: z.array(z.int().min(0)).max(16),
+  datatype: z.enum(Object.values(DATATYPES)),
+  data: z.array(z.unknown()),
+})
+type Label = z.infer<typeof Label>
+
+export const Feedback = z.object({
+  id: z.string().max(1024),
+  outputs: z.array(Label).min(1).max(64),
+})
+export type Feedback = z.infer<typeof Feedback>
+
+/** @throws Refusal */
+export function judge(answer: RememberedAnswer, { outputs }: Feedback): Share {
+  const labels = outputs.map((label, index) => {
+    const field = `outputs.${index}`
+    const data = elementsOf(label, field)
+    if (label.name === PREDICT && answer.classes) return classesOf(data, answer, field)
+    const prediction = answer.predictions.find(({ name }) => name === label.name)
+    if (prediction) return truthOf(data, prediction, field)
+    const known = [...answer.predictions.map(({ name }) => name), ...(answer.classes ? [PREDICT] : [])]
+    throw new Refusal(400, `${field}.name is ${label.name}; the answer had ${known.join(', ')}`)
+  })
+  const named = labels.map(({ name }) => name)
+  return differences(
+    labels,
+    answer.predictions.filter(({ name }) => named.includes(name)),
+  )
+}
+
+type Element = string | number
+
+/** Flat, whether or not they came so. */
+function elementsOf({ shape, datatype, data }: Label, field: string): Element[] {
+  const elements: unknown[] = data.flat(16)
+  const count = shape.reduce((product, size) => product * size, 1)
+  if (elements.length !== count)
+    throw new Refusal(
+      400,
+      `${field}.data has ${elements.length} elements, ${count} expected for shape [${shape.join(', ')}]`,
+    )
+  const wanted = datatype === DATATYPES.string ? 'string' : datatype === DATATYPES.bool ? 'boolean' : 'number'
+  const wrong = elements.findIndex((element) => typeof element !== wanted)
+  if (wrong >= 0)
+    throw new Refusal(400, `${field}.data: element ${wrong} is no ${wanted}, as ${datatype} has`)
+  return elements.map((element) => (typeof element === 'string' ? element : Number(element)))
+}
+
+/** From the names of the true classes. */
+function classesOf(names: readonly Element[], answer: RememberedAnswer, field: string): Prediction {
+  const { classes = [], classOutput, predictions } = answer
+  const prediction = predictions.find(({ name }) => name === classOutput)
+  if (!prediction)
+    throw new Refusal(400, `${field}.name is ${PREDICT}, but the answer had no number for each class`)
+  const indices = names.map((name) => classes.indexOf(String(name)))
+  const unknown = indices.indexOf(-1)
+  if (unknown < 0) return truthOf(indices, prediction, field)
+  throw new Refusal(400, `${field}.data: element ${unknown} is no class; expected one of ${listed(classes)}`)
+}
+
+/** From one value a sample, or from as many as the output has. */
+function truthOf(data: readonly Element[], prediction: Prediction, field: string): Prediction {
+  const { name, kind, width, values } = prediction
+  const samples = values.length
+  const isText = kind === 'text'
+  if (data.some((element) => (typeof element === 'string') !== isText))
+    throw new Refusal(400, `${field}.datatype: output ${name} has ${isText ? 'texts' : 'numbers'}`)
+  const elements = isText ? data.map(String) : Float64Array.from(data, Number)
+  if (data.length === samples) return { ...prediction, values: elements }
+  if (data.length === samples * width) {
+    const type = isText ? 'string' : 'float64'
+    return {
+      ...prediction,
+      values: predictionOf({ name, type, shape: [samples, width], data: elements }).values,
+    }
+  }
+  const expected = width === 1 ? samples : `${samples}, one a sample, or ${samples * width}`
+  throw new Refusal(
+    400,
+    `${field}.data has ${data.length} elements; expected for output ${name}: ${expected}`,
+  )
+}

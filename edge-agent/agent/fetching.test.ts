@@ -1,0 +1,82 @@
+import { expect, it } from 'vitest'
+
+import { DownloadRefused } from '#federation/wire/download.ts'
+
+import { installWhileFetching } from './fetching.ts'
+import type { PassOutcome } from './messages.ts'
+
+const never = new AbortController().signal
+
+/** A node that wants these blobs, with transfers that end when the test says so. */
+class Node {
+  readonly there = new Set<string>()
+  readonly transfers = new Map<string, PromiseWithResolvers<string>>()
+  readonly refused: string[] = []
+  /** Whether transfers of these bring a file that is not found afterwards. */
+  isBlind = false
+
+  install(wanted: readonly string[], signal = never): Promise<boolean> {
+    const pass = async (failures: readonly { digest: string; message: string }[]): Promise<PassOutcome> => {
+      this.refused.splice(0, Infinity, ...failures.map(({ digest, message }) => `${digest}: ${message}`))
+      const known = [...this.there, ...failures.map(({ digest }) => digest)]
+      const missing = wanted
+        .filter((digest) => !known.includes(digest))
+        .map((digest) => ({ digest, size: 1 }))
+      return await Promise.resolve({ complete: this.there.size === wanted.length, missing })
+    }
+    const download = async ({ digest }: { digest: string }, _: unknown, ending: AbortSignal) => {
+      const transfer = Promise.withResolvers<string>()
+      ending.addEventListener('abort', () => transfer.reject(new Error('ended')))
+      this.transfers.set(digest, transfer)
+      return await transfer.promise.finally(() => this.transfers.delete(digest))
+    }
+    return installWhileFetching(pass, download, signal)
+  }
+
+  bring(digest: string): void {
+    if (!this.isBlind) this.there.add(digest)
+    this.transfers.get(digest)?.resolve(digest)
+  }
+
+  underWay = () => [...this.transfers.keys()]
+}
+
+it('a transfer that never ends holds up no other model', async () => {
+  const node = new Node()
+  const stop = new AbortController()
+  const installing = node.install(['slow', 'a', 'b', 'c', 'd'], stop.signal)
+  await expect.poll(node.underWay).toEqual(['slow', 'a', 'b'])
+  node.bring('a')
+  await expect.poll(node.underWay).toEqual(['slow', 'b', 'c'])
+  for (const digest of ['b', 'c']) node.bring(digest)
+  await expect.poll(node.underWay).toEqual(['slow', 'd'])
+  node.bring('d')
+  await expect.poll(node.underWay).toEqual(['slow'])
+  stop.abort(new Error('something newer is wanted'))
+  await expect(installing).rejects.toThrow('something newer is wanted')
+  expect(node.underWay()).toEqual([])
+})
+
+it('everything that can be had is installed, and what cannot be had has its reason', async () => {
+  const node = new Node()
+  const installing = node.install(['a', 'b'])
+  await expect.poll(node.underWay).toEqual(['a', 'b'])
+  node.transfers.get('a')?.reject(new DownloadRefused('BlobUnknown', 'the hub has no a'))
+  node.bring('b')
+  expect(await installing).toBe(false)
+  expect(node.refused).toEqual(['a: the hub has no a'])
+  const again = node.install(['a', 'b'])
+  await expect.poll(node.underWay).toEqual(['a'])
+  node.bring('a')
+  expect(await again).toBe(true)
+})
+
+it('a blob that is not found once it was fetched is not fetched for ever', async () => {
+  const node = new Node()
+  node.isBlind = true
+  const installing = node.install(['a'])
+  await expect.poll(node.underWay).toEqual(['a'])
+  node.bring('a')
+  expect(await installing).toBe(false)
+  expect(node.refused).toEqual([expect.stringContaining('do both have the same folder?')])
+})

@@ -1,0 +1,16 @@
+import { expect, it } from 'vitest'
+
+import { Catalogue } from './catalogue.ts'
+import { HubSilence } from './hub-silence.ts'
+import { AgentMetrics } from './metrics.ts'
+
+it('the silence of the hub grows from the start, and from when it was last heard', async () => {
+  let now = 5_000
+  const silence = new HubSilence(() => now)
+  const metrics = new AgentMetrics(new Catalogue(), silence)
+  now = 65_000
+  expect(await metrics.text()).toContain('\ntributary_agent_hub_silence_seconds 60\n')
+  silence.heard(2)
+  now = 68_000
+  expect(await metrics.text()).toContain('\ntributary_agent_hub_silence_seconds 5\n')
+})

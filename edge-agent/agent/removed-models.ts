@@ -1,0 +1,48 @@
+// The last version that this node had of each model that it gave up. Otherwise a wish for nothing, and then for an old version, would
+// take the node back to that.
+import { z } from 'zod'
+
+import { readRecord, writeRecord } from '#federation/coordinator/store/files.ts'
+
+import type { SignedVersion } from './succession.ts'
+import type { ModelName } from './verify.ts'
+
+/** Those that went first are forgotten first. */
+const MAXIMUM_MODELS = 1000
+
+const Removed = z.object({
+  namespace: z.string(),
+  name: z.string(),
+  uid: z.string().optional(),
+  version: z.number(),
+  created: z.string(),
+  model: z.object({ digest: z.string(), size: z.number() }),
+})
+type Removed = z.infer<typeof Removed>
+
+export class RemovedModels {
+  readonly #file: string
+
+  constructor(file: string) {
+    this.#file = file
+  }
+
+  async lastOf(model: ModelName): Promise<SignedVersion | undefined> {
+    return (await this.#read()).find((removed) => isSame(removed, model))
+  }
+
+  async remember({ namespace, name, uid, version, created, model }: Removed): Promise<void> {
+    const others = (await this.#read()).filter((removed) => !isSame(removed, { namespace, name }))
+    const last = { namespace, name, uid, version, created, model }
+    await writeRecord(this.#file, [...others, last].slice(-MAXIMUM_MODELS))
+  }
+
+  /** A damaged file is no reason to install nothing any more. */
+  async #read(): Promise<Removed[]> {
+    return (await readRecord(this.#file, z.array(Removed)).catch(() => undefined)) ?? []
+  }
+}
+
+function isSame(one: ModelName, other: ModelName): boolean {
+  return one.namespace === other.namespace && one.name === other.name
+}

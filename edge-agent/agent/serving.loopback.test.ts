@@ -1,0 +1,39 @@
+import { mkdir, mkdtemp, readFile, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+
+import { pino } from 'pino'
+import { expect, it } from 'vitest'
+
+import type { ModelVersionManifest } from '#federation/artefact/manifest.ts'
+
+import { AnswerDrift } from './answer-drift.ts'
+import { whileServing } from './serving.ts'
+
+it('keeps what was counted of a model that cannot be loaded for now', async () => {
+  const stateFolder = await mkdtemp(join(tmpdir(), 'tributary-serving-'))
+  await mkdir(join(stateFolder, 'models', 'city', 'traffic'), { recursive: true })
+  const file = join(stateFolder, 'answer-drift.json')
+  const drift = new AnswerDrift({ file })
+  const manifest: ModelVersionManifest = {
+    ...{ namespace: 'city', name: 'traffic', uid: 'uid', version: 1, created: '2026-01-01T00:00:00Z' },
+    ...{ model: { digest: 'sha256:1', size: 1 }, metrics: {}, participants: 0, samples: 0 },
+  }
+  const said = { name: 'y', kind: 'class' as const, width: 1, values: Float64Array.of(1) }
+  drift.add({ manifest, predictions: [said], classOutput: undefined })
+  await drift.save([manifest])
+  const counted = await readFile(file, 'utf8')
+  const options = {
+    ...{
+      stateFolder,
+      host: '127.0.0.1',
+      port: 0,
+      keys: [],
+      threadEntry: new URL('thread.ts', import.meta.url),
+    },
+    ...{ softwareVersion: 'test', log: pino({ level: 'silent' }), signal: new AbortController().signal },
+  }
+  await whileServing(options, async () => Promise.resolve())
+  expect(await readFile(file, 'utf8')).toBe(counted)
+  await rm(stateFolder, { recursive: true })
+})

@@ -1,0 +1,149 @@
+// Another version answers some of the requests as well, unseen, to see how often both agree: the one before, or the next one before it
+// takes over. Clients have their answers first, and none waits for it: while either version has other work, or where memory is short,
+// nothing is compared.
+import type { Logger } from 'pino'
+
+import { memoryLimit } from '#federation/process/memory.ts'
+
+import type { AnswerCounts } from './answer-counts.ts'
+import type { Serving } from './catalogue.ts'
+import type { TensorValue } from './model-jobs.ts'
+import { differences, predictionsOf } from './predictions.ts'
+import type { RememberedAnswer } from './remembered-answers.ts'
+import { keyOf } from './verify.ts'
+
+/** An answer that a client has. */
+export interface Answered extends RememberedAnswer {
+  readonly thread: Serving['thread']
+  readonly inputs: readonly TensorValue[]
+  /** Of the outputs; none means all. */
+  readonly names: readonly string[]
+}
+
+/** A version on the node's disk that should answer as well. */
+export interface Companion {
+  readonly manifest: Serving['manifest']
+  /** Of the requests. */
+  readonly percent: number
+  /** It takes over afterwards. */
+  readonly isNext: boolean
+  readonly load: () => Promise<Serving['thread']>
+}
+
+interface Loaded extends Companion {
+  /** Undefined where it could not be loaded: it is not tried again. */
+  readonly thread: Serving['thread'] | undefined
+}
+
+interface Answering extends Companion {
+  readonly thread: Serving['thread']
+}
+
+export interface ShadowOptions {
+  readonly counts: AnswerCounts
+  readonly log: Logger
+  /** Uniform in [0, 1). */
+  readonly random?: () => number
+  /** Bytes that this process may still use. */
+  readonly memoryLeft?: () => number
+}
+
+/** Loading takes about three times the file (docs/edge.md). */
+const MEMORY_OF_FILE = 3
+
+export class Shadow {
+  readonly #options: Required<ShadowOptions>
+  readonly #loaded = new Map<string, Loaded>()
+
+  constructor(options: ShadowOptions) {
+    const memoryLeft = () => memoryLimit() - process.memoryUsage.rss()
+    this.#options = { random: Math.random, memoryLeft, ...options }
+  }
+
+  /**
+   * From now on this version answers as well. One that cannot be loaded is not compared, and the log says why.
+   * @returns whether it answers
+   */
+  async accompany(companion: Companion): Promise<boolean> {
+    const key = keyOf(companion.manifest)
+    const loaded = this.#loaded.get(key)
+    const isKept = loaded && isSame(loaded, companion) && loaded.thread?.alive !== false
+    const thread = isKept ? loaded.thread : await this.#load(companion)
+    this.#loaded.set(key, { ...companion, thread })
+    return thread !== undefined
+  }
+
+  /** Frees the memory of all versions but these. */
+  async keep(companions: readonly Companion[]): Promise<void> {
+    for (const [key, loaded] of this.#loaded) {
+      if (companions.some((companion) => isSame(companion, loaded))) continue
+      this.#loaded.delete(key)
+      await loaded.thread?.retire()
+    }
+  }
+
+  /** To be called with every answer. */
+  offer(answered: Answered): void {
+    const { random, log } = this.#options
+    const loaded = this.#loaded.get(keyOf(answered.manifest))
+    const thread = loaded?.thread
+    if (!thread || random() * 100 >= loaded.percent) return
+    setImmediate(() => {
+      const isGone = this.#loaded.get(keyOf(answered.manifest))?.thread !== thread
+      if (isGone || answered.thread.isBusy || thread.isBusy) return
+      this.#compare({ ...loaded, thread }, answered).catch((error: unknown) => {
+        log.debug({ error: String(error) }, 'an answer was not compared')
+      })
+    })
+  }
+
+  async close(): Promise<void> {
+    for (const { thread } of this.#loaded.values()) await thread?.terminate()
+  }
+
+  async #load({ manifest, load }: Companion): Promise<Serving['thread'] | undefined> {
+    const { log, memoryLeft } = this.#options
+    const { namespace, name, version } = manifest
+    const needed = manifest.model.size * MEMORY_OF_FILE
+    const left = memoryLeft()
+    try {
+      if (needed <= left) return await load()
+      const sizes = `it needs ${mebibytes(needed)} of memory, and ${mebibytes(left)} are left`
+      throw new Error(`${sizes}; give agents more (agent.resources.limits.memory)`)
+    } catch (error) {
+      const detail = error instanceof Error ? error.message : String(error)
+      log.warn({ namespace, name, version, detail }, 'agreement with this version is not counted')
+      return undefined
+    }
+  }
+
+  async #compare({ manifest, isNext, thread }: Answering, answered: Answered): Promise<void> {
+    const { inputs, names, predictions } = answered
+    const infer = async () => await thread.run(inputs, names)
+    const outputs = isNext ? await this.#counted(manifest, infer) : await infer()
+    const others = predictionsOf(outputs, thread.description.data)
+    const judged = isNext ? manifest : answered.manifest
+    this.#options.counts.add(judged, 'agreement', differences(predictions, others))
+  }
+
+  /** What the next version does unseen counts as if a client had seen it. */
+  async #counted<Outcome>(next: Serving['manifest'], infer: () => Promise<Outcome>): Promise<Outcome> {
+    const { counts } = this.#options
+    let bad = 1
+    try {
+      const outcome = await counts.timed(next, infer)
+      bad = 0
+      return outcome
+    } finally {
+      counts.add(next, 'errorRate', { bad, total: 1 })
+    }
+  }
+}
+
+function isSame(one: Companion, other: Companion): boolean {
+  return one.isNext === other.isNext && one.manifest.model.digest === other.manifest.model.digest
+}
+
+function mebibytes(bytes: number): string {
+  return `${Math.ceil(bytes / 2 ** 20)} MiB`
+}

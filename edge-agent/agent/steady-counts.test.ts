@@ -1,0 +1,45 @@
+import { expect, it } from 'vitest'
+
+import type { ServedModel } from '#federation/wire/generated/tributary.ts'
+
+import { SteadyCounts } from './steady-counts.ts'
+
+const served = (version: number, total: number): ServedModel => ({
+  namespace: 'city',
+  name: 'traffic',
+  version,
+  digest: `sha256:${version}`,
+  failureReason: '',
+  failureMessage: '',
+  failedVersion: 0,
+  details: {
+    counts: [{ version, metric: 'errorRate', bad: 0, total }],
+    heldSinceUnixMs: 0,
+    preparedVersion: 0,
+    floorUnixMs: total,
+  },
+})
+
+it('tells new counts once a minute and at once when a version changes, and everything else at once', () => {
+  let now = 0
+  const counts = new SteadyCounts(
+    () => 0.5,
+    () => now,
+  )
+  const told = (model: ServedModel) => counts.in([model]).map(({ details }) => details)
+  const details = (total: number, at: number, version = 1) => [
+    { ...served(version, total).details, floorUnixMs: at },
+  ]
+  expect(told(served(1, 10))).toEqual(details(10, 10))
+  now = 59_999
+  expect(told(served(1, 20))).toEqual(details(10, 20))
+  now = 60_000
+  expect(told(served(1, 30))).toEqual(details(30, 30))
+  expect(told(served(2, 1))).toEqual(details(1, 1, 2))
+  expect(told(served(2, 2))).toEqual(details(1, 2, 2))
+})
+
+it('passes on a model of which a serving process of an older release says nothing more', () => {
+  const { details: _, ...older } = served(1, 0)
+  expect(new SteadyCounts(() => 0).in([older])).toEqual([older])
+})
