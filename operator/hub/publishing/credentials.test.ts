@@ -1,0 +1,70 @@
+import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { mountedCredentials } from './credentials.ts'
+
+let folder: string
+beforeEach(async () => {
+  folder = await mkdtemp(join(tmpdir(), 'credentials-'))
+  await Promise.all(['registries', 's3'].map((name) => mkdir(join(folder, name))))
+})
+afterEach(async () => rm(folder, { recursive: true }))
+
+const name = async (auths: unknown): Promise<void> =>
+  writeFile(join(folder, 'registries', '.dockerconfigjson'), JSON.stringify({ auths }))
+
+describe('the registries of a mounted Secret', () => {
+  it.each([
+    { address: 'registry.example', origin: 'https://registry.example' },
+    { address: 'https://registry.example/v2/', origin: 'https://registry.example' },
+    { address: 'http://registry.example', origin: 'http://registry.example' },
+    { address: 'registry.example/models', origin: 'https://registry.example' },
+  ])('are found by $address', async ({ address, origin }) => {
+    await name({ [address]: { username: 'hub', password: 'secret' } })
+    const found = await mountedCredentials(folder).registry('registry.example', 'models/city/digits')
+    expect(found).toMatchObject({ origin, login: Buffer.from('hub:secret').toString('base64') })
+    expect(found.isNamed(`${origin}/v2/`)).toBe(true)
+    expect(found.isNamed('https://elsewhere.example/')).toBe(false)
+  })
+
+  it('have the entry that says most of the repository', async () => {
+    await name({ 'registry.example': { auth: 'all' }, 'registry.example/models': { auth: 'models' } })
+    const credentials = mountedCredentials(folder)
+    expect((await credentials.registry('registry.example', 'models/city/digits')).login).toBe('models')
+    expect((await credentials.registry('registry.example', 'models-of-others/city/digits')).login).toBe('all')
+  })
+
+  it('are read anew each time', async () => {
+    const credentials = mountedCredentials(folder)
+    await expect(credentials.registry('registry.example', 'a')).rejects.toThrow(
+      'hub.publish.registrySecret names has no entry for registry.example: add',
+    )
+    await name({ 'registry.example': {} })
+    expect((await credentials.registry('registry.example', 'a')).login).toBeUndefined()
+  })
+
+  it('are not quoted when they cannot be read', async () => {
+    await writeFile(join(folder, 'registries', '.dockerconfigjson'), 'password')
+    const found = mountedCredentials(folder).registry('registry.example', 'a')
+    await expect(found).rejects.toThrow(/is not of type dockerconfigjson: kubectl create secret/)
+    await expect(found).rejects.not.toThrow(/password/)
+  })
+})
+
+describe('the keys of buckets', () => {
+  it('are those of the mounted Secret', async () => {
+    const credentials = mountedCredentials(folder)
+    await expect(credentials.bucket()).rejects.toMatchObject({ reason: 'CredentialsMissing' })
+    await writeFile(join(folder, 's3', 'AWS_ACCESS_KEY_ID'), 'key\n')
+    await writeFile(join(folder, 's3', 'AWS_SECRET_ACCESS_KEY'), 'secret')
+    const aws = { endpoint: 'https://s3.us-east-1.amazonaws.com', region: 'us-east-1' }
+    expect(await credentials.bucket()).toMatchObject({
+      ...aws,
+      accessKeyId: 'key',
+      secretAccessKey: 'secret',
+    })
+    await writeFile(join(folder, 's3', 'AWS_ENDPOINT_URL'), 'http://s3.example:7070')
+    expect(await credentials.bucket()).toMatchObject({ endpoint: 'http://s3.example:7070' })
+  })
+})

@@ -1,0 +1,77 @@
+// A version as an artefact of a registry, as the CNCF ModelPack specification has it: `oras pull` and its peers write the .onnx file. The
+// signed manifest refers to it, so that whoever copies the artefact finds it.
+import { MANIFEST_PAYLOAD_TYPE } from '#federation/artefact/manifest.ts'
+import type { BlobReference } from '#federation/coordinator/store/blobs.ts'
+import { bytesContent, type Content, type CopiedVersion } from './copied.ts'
+import { IMAGE_MANIFEST } from './repository.ts'
+
+export const MODEL_FILE = 'model.onnx'
+export const SIGNED_MANIFEST_FILE = 'manifest.dsse.json'
+
+const MODEL = 'application/vnd.cncf.model.manifest.v1+json'
+const CONFIG = 'application/vnd.cncf.model.config.v1+json'
+const WEIGHTS = 'application/vnd.cncf.model.weight.v1.raw'
+const ENVELOPE = 'application/vnd.dsse.envelope.v1+json'
+const NOTHING = 'application/vnd.oci.empty.v1+json'
+
+const TITLE = 'org.opencontainers.image.title'
+
+export interface Artefact {
+  readonly manifest: Content
+  /** What the manifest names: to be pushed before it. */
+  readonly blobs: readonly Content[]
+}
+
+export interface Descriptor extends BlobReference {
+  readonly mediaType: string
+  readonly artifactType?: string
+  readonly annotations?: Readonly<Record<string, string>>
+}
+
+export function modelArtefact({ name, version, createdMs, model }: CopiedVersion): Artefact {
+  const created = new Date(createdMs).toISOString()
+  const config = json({
+    descriptor: { createdAt: created, name, version: `v${version}` },
+    config: { format: 'onnx' },
+    modelfs: { type: 'layers', diffIds: [model.digest] },
+  })
+  const names = { [TITLE]: MODEL_FILE, 'org.cncf.model.filepath': MODEL_FILE }
+  const manifest = json({
+    schemaVersion: 2,
+    mediaType: IMAGE_MANIFEST,
+    artifactType: MODEL,
+    config: described(config, CONFIG),
+    layers: [{ ...described(model, WEIGHTS), annotations: names }],
+    annotations: {
+      'org.opencontainers.image.created': created,
+      'org.opencontainers.image.version': `v${version}`,
+    },
+  })
+  return { manifest, blobs: [model, config] }
+}
+
+export function signatureArtefact({ manifest: signed }: CopiedVersion, subject: BlobReference): Artefact {
+  const config = json({})
+  const manifest = json({
+    schemaVersion: 2,
+    mediaType: IMAGE_MANIFEST,
+    artifactType: MANIFEST_PAYLOAD_TYPE,
+    config: described(config, NOTHING),
+    layers: [{ ...described(signed, ENVELOPE), annotations: { [TITLE]: SIGNED_MANIFEST_FILE } }],
+    subject: described(subject, IMAGE_MANIFEST),
+  })
+  return { manifest, blobs: [signed, config] }
+}
+
+/** The signature as an index of referrers names it. */
+export function signatureDescriptor({ manifest }: Artefact): Descriptor {
+  return { ...described(manifest, IMAGE_MANIFEST), artifactType: MANIFEST_PAYLOAD_TYPE }
+}
+
+function described({ digest, size }: BlobReference, mediaType: string): Descriptor {
+  return { mediaType, digest, size }
+}
+
+export function json(value: unknown): Content {
+  return bytesContent(Buffer.from(JSON.stringify(value)))
+}

@@ -1,0 +1,190 @@
+import { mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { pino } from 'pino'
+import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import type { CheckedModelPlan } from '#federation/coordinator/plan/plans.ts'
+import { BlobStore } from '#federation/coordinator/store/blobs.ts'
+import type { VersionRecord } from '#federation/coordinator/store/records.ts'
+import { PublishError, type Publisher } from './copied.ts'
+import { Publishing, type PublishedModel } from './publishing.ts'
+
+const blob = (name: string) => ({ digest: `sha256:${name.padEnd(64, '0')}`, size: 1 })
+
+const aVersion = (version: number, signed = 'a'): VersionRecord => ({
+  ...{ version, ...blob(`${version}`), parentDigest: '', createdMs: 0, manifest: blob(signed) },
+  ...{ campaign: '', round: 0, metrics: {}, participants: 0, samples: 0 },
+})
+
+const REGISTRY = 'oci://registry.example/models'
+const BUCKET = 's3://models'
+
+let directory: string
+beforeEach(async () => {
+  directory = await mkdtemp(join(tmpdir(), 'publishing-'))
+})
+afterEach(async () => rm(directory, { recursive: true }))
+
+type Model = { -readonly [Field in keyof PublishedModel]: PublishedModel[Field] }
+
+const planned = (rolledOut: number, ...storageUris: string[]): CheckedModelPlan => ({
+  ...{
+    uid: 'uid',
+    namespace: 'city',
+    name: 'digits',
+    storageUri: 'x',
+    digest: '',
+    servingNodes: [],
+    data: '',
+  },
+  publishing: { storageUris, rolledOut },
+})
+
+function aModel(plan: CheckedModelPlan): Model {
+  return { directory, plan, versions: [aVersion(1), aVersion(2)], deleted: new AbortController() }
+}
+
+/** A hub's life: what it copied, with places that are away for now. */
+async function begin(model: PublishedModel, publisher?: Publisher) {
+  const copied: string[] = []
+  const away = new Set<string>()
+  let changed = Promise.withResolvers<undefined>()
+  const pauses: (() => void)[] = []
+  const copy: Publisher = async (uri, { version }) => {
+    if (away.has(uri)) throw new PublishError('PublishFailed', 'away')
+    copied.push(`${version} ${uri}`)
+    return Promise.resolve(`${uri}:v${version}`)
+  }
+  const publishing = await Publishing.load(model, {
+    blobs: new BlobStore(directory),
+    publisher: publisher ?? copy,
+    clock: {
+      now: () => 0,
+      after: (_ms, wake) => {
+        pauses.push(wake)
+        changed.resolve(undefined)
+        return () => undefined
+      },
+    },
+    logger: pino({ level: 'silent' }),
+    onChange: () => changed.resolve(undefined),
+  })
+  const until = async (isSo: () => boolean): Promise<void> => {
+    while (!isSo()) {
+      await changed.promise
+      changed = Promise.withResolvers()
+    }
+  }
+  const end = async (): Promise<void> => {
+    model.deleted.abort()
+    await publishing.stop()
+  }
+  return { publishing, copied, away, pauses, until, end }
+}
+
+describe('publishing', () => {
+  it('copies a version to each place once it is rolled out', async () => {
+    const model = aModel(planned(0, REGISTRY, BUCKET))
+    const hub = await begin(model)
+    hub.publishing.poke()
+    expect(hub.publishing.states).toMatchObject([
+      { version: 0, next: 0 },
+      { version: 0, next: 0 },
+    ])
+    model.plan = planned(2, REGISTRY, BUCKET)
+    hub.publishing.poke()
+    expect(hub.publishing.states).toMatchObject([{ next: 2 }, { next: 2 }])
+    await hub.until(() => hub.publishing.states.every(({ version }) => version === 2))
+    expect(hub.copied).toEqual([`2 ${REGISTRY}`, `2 ${BUCKET}`])
+    await hub.end()
+  })
+
+  it('forgets none when the hub starts anew, and copies none twice', async () => {
+    const model = aModel(planned(1, REGISTRY, BUCKET))
+    const first = await begin(model)
+    first.away.add(REGISTRY)
+    first.publishing.poke()
+    await first.until(() => first.pauses.length > 0)
+    expect(first.publishing.states).toMatchObject([
+      { storageUri: REGISTRY, next: 1, reason: 'PublishFailed', message: 'away' },
+      { storageUri: BUCKET, version: 1, next: 0, reason: '', address: `${BUCKET}:v1` },
+    ])
+    await first.end()
+
+    const second = await begin(aModel(planned(2, REGISTRY, BUCKET)))
+    second.publishing.poke()
+    await second.until(() => second.publishing.states.every(({ version }) => version === 2))
+    expect(second.copied).toEqual([`1 ${REGISTRY}`, `2 ${REGISTRY}`, `2 ${BUCKET}`])
+    await second.end()
+  })
+
+  it('tries again after a pause', async () => {
+    const hub = await begin(aModel(planned(1, REGISTRY)))
+    hub.away.add(REGISTRY)
+    hub.publishing.poke()
+    await hub.until(() => hub.pauses.length === 1)
+    hub.pauses[0]?.()
+    await hub.until(() => hub.pauses.length === 2)
+    hub.away.clear()
+    hub.pauses[1]?.()
+    await hub.until(() => hub.copied.length === 1)
+    await hub.end()
+  })
+
+  it('names the newest version again when an older one comes late', async () => {
+    const model = aModel(planned(1, REGISTRY))
+    let isTaken = true
+    const copied: number[] = []
+    const hub = await begin(model, async (_uri, { version }) => {
+      if (version === 1 && isTaken) throw new PublishError('VersionTaken', 'taken')
+      copied.push(version)
+      return Promise.resolve(`v${version}`)
+    })
+    hub.publishing.poke()
+    await hub.until(() => hub.pauses.length === 1)
+    model.plan = planned(2, REGISTRY)
+    hub.publishing.poke()
+    await hub.until(() => hub.pauses.length === 2)
+    expect(hub.publishing.states).toMatchObject([{ version: 2, next: 1, reason: 'VersionTaken' }])
+    isTaken = false
+    hub.pauses[1]?.()
+    await hub.until(() => copied.length === 3)
+    expect(copied).toEqual([2, 1, 2])
+    await hub.until(() => hub.publishing.states[0]?.version === 2)
+    expect(hub.publishing.states).toMatchObject([{ version: 2, next: 0, reason: '', address: 'v2' }])
+    await hub.end()
+  })
+
+  it('tries at once when the manifest names another place', async () => {
+    const model = aModel(planned(1, REGISTRY))
+    const hub = await begin(model)
+    hub.away.add(REGISTRY)
+    hub.publishing.poke()
+    await hub.until(() => hub.pauses.length === 1)
+    model.plan = planned(1, BUCKET)
+    hub.publishing.poke()
+    await hub.until(() => hub.copied.length === 1)
+    expect(hub.publishing.states).toMatchObject([{ storageUri: BUCKET }])
+    await hub.end()
+  })
+
+  it('copies the manifest that another key has signed', async () => {
+    const model = aModel(planned(1, REGISTRY))
+    const hub = await begin(model)
+    hub.publishing.poke()
+    await hub.until(() => hub.copied.length === 1)
+    model.versions = [aVersion(1, 'b')]
+    hub.publishing.poke()
+    await hub.until(() => hub.copied.length === 2)
+    await hub.end()
+  })
+
+  it('ends at once with its model', async () => {
+    const waits: Publisher = async (_uri, _version, signal) =>
+      new Promise((_resolve, reject) => signal.addEventListener('abort', () => reject(new Error('ended'))))
+    const hub = await begin(aModel(planned(1, REGISTRY)), waits)
+    hub.publishing.poke()
+    await hub.end()
+    expect(hub.publishing.states).toMatchObject([{ next: 1, reason: '' }])
+  })
+})

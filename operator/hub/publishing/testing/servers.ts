@@ -1,0 +1,101 @@
+// Stand-ins for a registry and for a server of buckets, in memory, as far as the hub speaks with them. What they do was seen of real ones:
+// Distribution 2.8 (no list of referrers), go-containerregistry 0.22 (with one) and versitygw.
+import { PassThrough } from 'node:stream'
+import { buffer } from 'node:stream/consumers'
+import { digestOf } from '#federation/wire/digest.ts'
+import type { Answer, Outgoing, Send } from '../../outbound.ts'
+
+/** What was asked, without query and answer. */
+type Asked = string
+
+export interface StandIn {
+  readonly send: Send
+  readonly asked: Asked[]
+  /** Everything that it keeps, by its address. */
+  readonly kept: Map<string, Buffer>
+}
+
+type Handler = (url: URL, request: Outgoing, body: Buffer) => Partial<Answer> | number
+
+function standIn(handle: Handler, kept: Map<string, Buffer>): StandIn {
+  const asked: Asked[] = []
+  const send: Send = async (address, request) => {
+    const url = new URL(address)
+    asked.push(`${request.method} ${url.pathname}`)
+    const outgoing = new PassThrough()
+    const received = buffer(outgoing)
+    await request.body?.(outgoing)
+    outgoing.end()
+    const answer = handle(url, request, await received)
+    const given = typeof answer === 'number' ? { status: answer } : answer
+    return { status: 200, headers: {}, body: Buffer.alloc(0), ...given }
+  }
+  return { send, asked, kept }
+}
+
+export interface RegistryOptions {
+  readonly hasReferrers?: boolean
+  /** What it answers to whoever has not logged in, and the log-in that it takes. */
+  readonly challenge?: string
+  readonly authorization?: string
+  /** Where uploads go. */
+  readonly uploads?: string
+}
+
+export function registryStandIn(options: RegistryOptions = {}): StandIn {
+  const { hasReferrers = false, challenge, authorization, uploads = '' } = options
+  const kept = new Map<string, Buffer>()
+  const handle: Handler = (url, { method, headers }, body) => {
+    const { pathname } = url
+    if (pathname === '/token') {
+      const said = `${headers?.['authorization'] ?? 'nobody'} ${url.searchParams.get('scope') ?? ''}`
+      return { body: Buffer.from(JSON.stringify({ token: Buffer.from(said).toString('base64') })) }
+    }
+    if (challenge !== undefined && headers?.['authorization'] !== authorization)
+      return { status: 401, headers: { 'www-authenticate': challenge } }
+    if (method === 'POST') return { status: 202, headers: { location: `${uploads}${pathname}one?_state=x` } }
+    if (method === 'PUT') return keep(kept, url, body)
+    if (!pathname.includes('/referrers/')) return found(kept.get(pathname))
+    return hasReferrers ? { body: referrersOf(kept, pathname) } : 404
+  }
+  return standIn(handle, kept)
+}
+
+function keep(kept: StandIn['kept'], { pathname, searchParams }: URL, body: Buffer): number {
+  const digest = digestOf(body)
+  if (pathname.endsWith('/uploads/one')) {
+    if (searchParams.get('digest') !== digest) return 400
+    kept.set(pathname.replace('uploads/one', digest), body)
+  } else for (const name of [pathname, pathname.replace(/[^/]+$/, digest)]) kept.set(name, body)
+  return 201
+}
+
+function referrersOf(kept: StandIn['kept'], pathname: string): Buffer {
+  const subject = pathname.replace(/.*\//, '')
+  const manifests = [...kept].flatMap(([path, bytes]) => {
+    if (!path.includes('/manifests/sha256:')) return []
+    const manifest = JSON.parse(bytes.toString()) as { subject?: { digest: string } }
+    return manifest.subject?.digest === subject ? [{ digest: digestOf(bytes) }] : []
+  })
+  return Buffer.from(JSON.stringify({ schemaVersion: 2, manifests }))
+}
+
+const found = (body: Buffer | undefined): Partial<Answer> | number => (body ? { body } : 404)
+
+export function bucketStandIn(): StandIn {
+  const kept = new Map<string, Buffer>()
+  const digests = new Map<string, string>()
+  const handle: Handler = ({ pathname }, { method, headers = {} }, body) => {
+    if (!headers['authorization']?.startsWith('AWS4-HMAC-SHA256 Credential=key/20231114/eu-1/s3/'))
+      return { status: 403, body: Buffer.from('<Error><Code>AccessDenied</Code></Error>') }
+    if (method === 'HEAD') {
+      const digest = digests.get(pathname)
+      return kept.has(pathname) ? { headers: digest ? { 'x-amz-meta-sha256': digest } : {} } : 404
+    }
+    if (`sha256:${headers['x-amz-content-sha256'] ?? ''}` !== digestOf(body)) return 400
+    kept.set(pathname, body)
+    digests.set(pathname, headers['x-amz-meta-sha256'] ?? '')
+    return 200
+  }
+  return standIn(handle, kept)
+}

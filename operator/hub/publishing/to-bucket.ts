@@ -1,0 +1,89 @@
+// Copies a version into a folder of its own: NAMESPACE/NAME/N/model.onnx, as Triton and OpenVINO Model Server read models. The model comes
+// last: who finds it finds the signed manifest, too. Another model that is there already is left alone.
+import { AwsV4Signer } from 'aws4fetch'
+import { digestHex } from '#federation/wire/digest.ts'
+import type { Answer, Send } from '../outbound.ts'
+import { type Content, type CopiedVersion, PublishError } from './copied.ts'
+import type { Bucket } from './credentials.ts'
+import { MODEL_FILE, SIGNED_MANIFEST_FILE } from './model-artefact.ts'
+
+export interface BucketContext {
+  readonly bucket: Bucket
+  readonly send: Send
+  readonly signal: AbortSignal
+  readonly now: () => number
+}
+
+/** By which the hub knows an object again: not every server names the digest of what it keeps. */
+const DIGEST_HEADER = 'x-amz-meta-sha256'
+const NOTHING = 'e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855'
+
+/** @param folder bucket and path */
+export async function copyToBucket(
+  context: BucketContext,
+  folder: string,
+  { model, manifest }: CopiedVersion,
+): Promise<void> {
+  const there = await digestAt(context, `${folder}/${MODEL_FILE}`)
+  if (there !== undefined && there !== digestHex(model.digest)) {
+    const remedy = 'delete it there, or change the storageUri'
+    throw new PublishError('VersionTaken', `${MODEL_FILE} is something else there already: ${remedy}`)
+  }
+  const signed = `${folder}/${SIGNED_MANIFEST_FILE}`
+  if ((await digestAt(context, signed)) !== digestHex(manifest.digest))
+    await put(context, signed, manifest, 'application/json')
+  if (there === undefined) await put(context, `${folder}/${MODEL_FILE}`, model, 'application/octet-stream')
+}
+
+/** Undefined when nothing is there; empty when somebody else has put it there. */
+async function digestAt(context: BucketContext, path: string): Promise<string | undefined> {
+  const answer = await request(context, { method: 'HEAD', path })
+  if (answer.status === 404) return undefined
+  if (answer.status !== 200) throw refusal('HEAD', answer)
+  return String(answer.headers[DIGEST_HEADER] ?? '')
+}
+
+async function put(context: BucketContext, path: string, content: Content, type: string): Promise<void> {
+  const headers = {
+    'content-type': type,
+    'content-length': String(content.size),
+    'x-amz-content-sha256': digestHex(content.digest),
+    [DIGEST_HEADER]: digestHex(content.digest),
+  }
+  const answer = await request(context, { method: 'PUT', path, headers, body: content.write })
+  if (answer.status !== 200) throw refusal('PUT', answer)
+}
+
+interface Request {
+  readonly method: 'HEAD' | 'PUT'
+  readonly path: string
+  readonly headers?: Record<string, string>
+  readonly body?: Content['write']
+}
+
+async function request(
+  { bucket, send, signal, now }: BucketContext,
+  { method, path, headers, body }: Request,
+): Promise<Answer> {
+  const { endpoint, sessionToken, ...account } = bucket
+  const signer = new AwsV4Signer({
+    ...account,
+    ...(sessionToken !== undefined && { sessionToken }),
+    service: 's3',
+    method,
+    url: `${endpoint.replace(/\/$/, '')}/${path}`,
+    headers: { 'x-amz-content-sha256': NOTHING, ...headers },
+    datetime: new Date(now()).toISOString().replace(/[:-]|\.\d{3}/g, ''),
+  })
+  const signed = await signer.sign()
+  return send(signed.url.href, { method, headers: Object.fromEntries(signed.headers), body, signal })
+}
+
+function refusal(method: string, { status, body }: Answer): PublishError {
+  const [, code = ''] = /<Code>([A-Za-z]{1,64})<\/Code>/.exec(body.toString()) ?? []
+  const said = `the bucket's server answered ${method} with ${status} ${code}`.trimEnd()
+  if (status !== 401 && status !== 403) return new PublishError('PublishFailed', said)
+  const rights = 's3:GetObject, s3:PutObject and s3:ListBucket'
+  const remedy = `check the keys in hub.publish.s3Secret, which need ${rights} there`
+  return new PublishError('PublishDenied', `${said}: ${remedy}`)
+}
