@@ -1,20 +1,22 @@
-// The operator's client of the hub's Control service. Each call has a deadline. The client opens the change stream again for ever; the
-// stream only says what changed.
-import { Metadata, status as Code } from '@grpc/grpc-js'
-import type { ClientUnaryCall, ServiceError } from '@grpc/grpc-js'
+// The operator's client of the hub's Control service. The client opens the change stream again for ever; the stream only says what changed.
 import { Backoff } from '#federation/wire/backoff.ts'
 import { createHubClient } from '#federation/wire/channel.ts'
 import type { HubEndpoint } from '#federation/wire/endpoint.ts'
-import { ControlClient } from '#federation/wire/generated/tributary.ts'
+import { digestOf } from '#federation/wire/digest.ts'
+import { ControlClient, Plan } from '#federation/wire/generated/tributary.ts'
 import type {
   CampaignPlan,
   CampaignState,
   Change,
+  CollectionRequest,
+  CollectionState,
   ModelPlan,
   ModelState,
   ModelVersion,
   PublishRequest,
 } from '#federation/wire/generated/tributary.ts'
+import { Calls, type CallOptions } from './calls.ts'
+import { States } from './states.ts'
 
 /** What the hub's change stream says. */
 export interface HubNews {
@@ -24,38 +26,30 @@ export interface HubNews {
 }
 
 export interface HubClient {
-  applyModel(plan: ModelPlan): Promise<ModelState>
+  /** Does nothing when the hub has this plan already. */
+  applyModel(plan: ModelPlan): Promise<void>
   getModel(uid: string): Promise<ModelState>
   deleteModel(uid: string): Promise<void>
-  applyCampaign(plan: CampaignPlan): Promise<CampaignState>
+  /** Does nothing when the hub has this plan already. */
+  applyCampaign(plan: CampaignPlan): Promise<void>
   getCampaign(uid: string): Promise<CampaignState>
   deleteCampaign(uid: string): Promise<void>
   publishVersion(request: PublishRequest): Promise<ModelVersion>
+  /** What the collectors of a DeviceProfile say; undefined: the hub is of an older release that does not hear them. */
+  readCollection(request: CollectionRequest): Promise<CollectionState | undefined>
   /** Reports news until the signal aborts; a broken stream is opened again with back-off. */
   watch(news: HubNews, signal: AbortSignal): Promise<void>
   close(): void
 }
 
-export interface HubClientOptions {
+export interface HubClientOptions extends CallOptions {
   endpoint: HubEndpoint
   /** Uniform in [0, 1). */
   random: () => number
   onTrouble: (message: string) => void
-  /** What is known of the hub when it does not answer, for people. */
-  whyAway?: () => string | undefined
-  /** For one call. Default 10 s. */
-  timeoutMs?: number
   /** For the hub's first word on a change stream. Default 10 s. */
   firstWordMs?: number
 }
-
-type Callback<Response> = (error: ServiceError | null, response: Response) => void
-
-type Send<Response> = (
-  metadata: Metadata,
-  options: { deadline: number },
-  callback: Callback<Response>,
-) => ClientUnaryCall
 
 export function createControlClient(options: HubClientOptions, now: () => number): HubClient {
   let client = createHubClient(ControlClient, options.endpoint)
@@ -65,50 +59,33 @@ export function createControlClient(options: HubClientOptions, now: () => number
     client = createHubClient(ControlClient, options.endpoint)
     return client
   }
-  const timeoutMs = options.timeoutMs ?? 10_000
-  const call = <Response>(send: Send<Response>): Promise<Response> =>
-    new Promise((resolve, reject) => {
-      send(new Metadata(), { deadline: now() + timeoutMs }, (error, response) => {
-        if (error) reject(new HubError(error, options.whyAway))
-        else resolve(response)
-      })
-    })
+  const calls = new Calls(() => client, now, options)
+  const states = new States((request) => calls.readState(request))
+  const apply = async (uid: string, kind: NonNullable<Plan['kind']>): Promise<void> => {
+    const bytes = Plan.encode({ kind }).finish()
+    if (states.planOf(uid) === digestOf(bytes)) return
+    states.forgetPlan(uid)
+    await calls.sendPlan(kind, bytes)
+  }
   return {
-    applyModel: (plan) => call((...rest) => client.applyModel(plan, ...rest)),
-    getModel: (uid) => call((...rest) => client.getModel({ uid }, ...rest)),
+    applyModel: (plan) => apply(plan.uid, { $case: 'model', value: plan }),
+    getModel: (uid) => states.model(uid),
     deleteModel: async (uid) => {
-      await call((...rest) => client.deleteModel({ uid }, ...rest))
+      await calls.call((hub, ...rest) => hub.deleteModel({ uid }, ...rest))
+      states.forget(uid)
     },
-    applyCampaign: (plan) => call((...rest) => client.applyCampaign(plan, ...rest)),
-    getCampaign: (uid) => call((...rest) => client.getCampaign({ uid }, ...rest)),
+    applyCampaign: (plan) => apply(plan.uid, { $case: 'campaign', value: plan }),
+    getCampaign: (uid) => states.campaign(uid),
     deleteCampaign: async (uid) => {
-      await call((...rest) => client.deleteCampaign({ uid }, ...rest))
+      await calls.call((hub, ...rest) => hub.deleteCampaign({ uid }, ...rest))
+      states.forget(uid)
     },
-    publishVersion: (request) => call((...rest) => client.publishVersion(request, ...rest)),
+    publishVersion: (request) => calls.call((hub, ...rest) => hub.publishVersion(request, ...rest)),
+    readCollection: (request) => calls.readCollection(request),
     watch: (news, signal) => watchForEver(connectAnew, { news, signal, options }),
     close: () => {
       client.close()
     },
-  }
-}
-
-const TIME_OF_ATTEMPT = / \(\d{4}-\d\d-\d\dT[\d:.]+Z\)/g
-
-/** The hub did not answer a call, or answered with an error. */
-export class HubError extends Error {
-  override readonly name = 'HubError'
-  readonly code: Code
-
-  constructor(error: ServiceError, whyAway: () => string | undefined = () => undefined) {
-    const isAway = error.code === Code.UNAVAILABLE || error.code === Code.DEADLINE_EXCEEDED
-    const why = isAway ? whyAway() : undefined
-    // gRPC adds times to its messages. With them, the status would change at each attempt.
-    const details =
-      error.code === Code.DEADLINE_EXCEEDED
-        ? 'no answer in time'
-        : error.details.replaceAll(TIME_OF_ATTEMPT, '')
-    super(`${Code[error.code]}: ${details}${why === undefined ? '' : `; ${why}`}`)
-    this.code = error.code
   }
 }
 

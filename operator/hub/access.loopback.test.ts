@@ -3,7 +3,9 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { bearer, http, TestParticipant } from './testing/clients.ts'
 import { agentToken, operatorToken, podToken } from './testing/fakes.ts'
-import { CAMPAIGN } from '#federation/coordinator/testing/plans.ts'
+import { Change_Kind } from '#federation/wire/generated/tributary.ts'
+import { piecesOf } from '#federation/wire/pieces.ts'
+import { CAMPAIGN, MODEL } from '#federation/coordinator/testing/plans.ts'
 import { modelPlan, Story, until } from './testing/story.ts'
 
 let story: Story
@@ -39,6 +41,19 @@ describe('who may call', () => {
   it('only the operator may plan', async () => {
     await expect(story.applyModel(modelPlan(), podToken('a'))).rejects.toMatchObject({ code: 7 })
     await expect(story.applyCampaign({}, agentToken('a'))).rejects.toMatchObject({ code: 7 })
+  })
+
+  it('only the operator may read states and send plans in pieces', async () => {
+    const { control } = story.clients
+    const request = { kind: Change_Kind.MODEL, uid: MODEL, version: '' }
+    const reading = control.readState(request, bearer(podToken('a'))).resume()
+    expect(await new Promise<unknown>((resolve) => reading.once('error', resolve))).toMatchObject({ code: 7 })
+    const sent = await new Promise<unknown>((resolve) => {
+      const call = control.sendPlan(bearer(agentToken('a')), resolve)
+      for (const piece of piecesOf(Buffer.alloc(1024 * 1024))) call.write(piece)
+      call.end()
+    })
+    expect(sent).toMatchObject({ code: 7 })
   })
 
   it('only agents may follow what a node should serve', async () => {

@@ -7,7 +7,7 @@ import { toRequestError } from '#federation/coordinator/errors.ts'
 import { orAborted, sleep } from '#federation/coordinator/sleep.ts'
 import type { BlobReference } from '#federation/coordinator/store/blobs.ts'
 import type { VersionRecord } from '#federation/coordinator/store/records.ts'
-import { type ManifestsContext, putManifest } from './manifests.ts'
+import { type ManifestsContext, notBefore, putManifest } from './manifests.ts'
 import { SourceUnreachable, type ModelSource } from './model-source.ts'
 import type { Model } from './model.ts'
 
@@ -19,7 +19,7 @@ export interface AdmissionContext extends ManifestsContext {
   readonly onChange: (model: Model) => void
 }
 
-type Origin = Pick<VersionRecord, 'metrics' | 'participants' | 'samples'> & {
+type Origin = Pick<VersionRecord, 'metrics' | 'participants' | 'samples' | 'rounding'> & {
   readonly campaign: string
   readonly round: number
   readonly parent: string
@@ -49,12 +49,14 @@ export async function addVersion(
   context: ManifestsContext & Pick<AdmissionContext, 'clock'>,
   model: Model,
   file: BlobReference,
-  { parent: parentDigest, campaign, round, metrics, participants, samples }: Origin,
+  { parent: parentDigest, campaign, round, metrics, participants, samples, rounding }: Origin,
 ): Promise<VersionRecord> {
   const version = (model.latest?.version ?? 0) + 1
-  const facts = { createdMs: context.clock.now(), campaign, round, metrics, participants, samples }
+  const createdMs = notBefore(model, context.clock.now())
+  const facts = { createdMs, campaign, round, metrics, participants, samples }
   const described = { version, ...file, parentDigest, ...facts }
-  const record = { ...described, manifest: await putManifest(context, model.plan, described) }
+  const manifest = await putManifest(context, model.plan, described)
+  const record = { ...described, manifest, ...(rounding && { rounding }) }
   await model.addVersion(record)
   return record
 }

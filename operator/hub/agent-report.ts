@@ -8,8 +8,20 @@ const MAXIMUM_MODELS = 256
 const MAXIMUM_NAME = 253
 const MAXIMUM_REASON = 64
 const MAXIMUM_MESSAGE = 512
+const MAXIMUM_COUNTS = 8
 
 const name = z.string().min(1).max(MAXIMUM_NAME)
+
+const AnswerCount = z
+  .object({
+    version: z.int().min(1),
+    metric: z.string().regex(/^[a-z][A-Za-z0-9]{0,62}$/, 'is no name of a metric'),
+    bad: z.int().min(0),
+    total: z.int().min(0),
+  })
+  .refine(({ bad, total }) => bad <= total, 'has more bad answers than answers')
+
+const time = z.int().min(0)
 
 const ServedModel = z.object({
   namespace: name,
@@ -23,6 +35,15 @@ const ServedModel = z.object({
   // Only people read it: a message that is too long is no reason to know nothing of the node.
   failureMessage: z.string().transform((text) => text.slice(0, MAXIMUM_MESSAGE)),
   failedVersion: z.int().min(0),
+  details: z
+    .object({
+      counts: z.array(AnswerCount).max(MAXIMUM_COUNTS),
+      heldSinceUnixMs: time,
+      preparedVersion: z.int().min(0),
+      floorUnixMs: time,
+      drift: z.number().min(0).optional(),
+    })
+    .optional(),
 })
 
 const Report = z.object({

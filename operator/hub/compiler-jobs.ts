@@ -5,6 +5,7 @@ import type {
   CompileSettings,
   DeltaParts,
   Made,
+  ModelDeltaParts,
   PublishParts,
   QuantizedParameters,
   QuantizeParts,
@@ -16,6 +17,7 @@ export interface CompilerResults {
   publish: Made
   delta: Made
   quantize: QuantizedParameters
+  modelDelta: Made | undefined
 }
 
 export type CompilerJob =
@@ -24,6 +26,7 @@ export type CompilerJob =
   | ({ readonly kind: 'publish' } & PublishParts)
   | ({ readonly kind: 'delta' } & DeltaParts)
   | ({ readonly kind: 'quantize' } & QuantizeParts)
+  | ({ readonly kind: 'modelDelta' } & ModelDeltaParts)
 
 export interface CompilerWork {
   readonly job: CompilerJob

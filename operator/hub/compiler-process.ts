@@ -12,6 +12,7 @@ import {
   readModel,
   type TrainingConfigurationInput,
 } from '#training/index.ts'
+import { encodeModelDelta } from '#federation/artefact/model-delta.ts'
 import { updateLayout } from '#federation/tensors/layout.ts'
 import { quantizationOf } from '#federation/tensors/codec.ts'
 import { encodeParameterDelta } from '#federation/tensors/parameter-delta.ts'
@@ -25,6 +26,7 @@ import type {
   CompiledTraining,
   CompileSettings,
   MadeFile,
+  ModelDeltaParts,
   QuantizeParts,
 } from '#federation/coordinator/compiler.ts'
 import { temporaryPath } from '#federation/coordinator/store/files.ts'
@@ -55,6 +57,8 @@ async function run({ job, results }: CompilerWork): Promise<CompilerResults[keyo
     }
     case 'quantize':
       return quantize(job, make)
+    case 'modelDelta':
+      return modelDelta(job, make)
   }
 }
 
@@ -72,6 +76,18 @@ async function quantize(
   })
   const made = { parameters: await make(bytesOf(published)), delta: await make(delta) }
   return { ...made, carry: await make(bytesOf(carry)) }
+}
+
+async function modelDelta(
+  { base, next, rounding }: ModelDeltaParts,
+  make: Make,
+): Promise<CompilerResults['modelDelta']> {
+  const rounded = rounding && {
+    parameters: readManifest(JSON.parse(await readFile(rounding.manifest, 'utf8'))).parameters,
+    deltas: await Promise.all(rounding.deltas.map(async (path) => readFile(path))),
+  }
+  const delta = await encodeModelDelta(await readFile(base), await readFile(next), rounded)
+  return delta && make(delta)
 }
 
 function bytesOf({ buffer, byteOffset, byteLength }: Float32Array): Uint8Array {

@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { afterAll, describe, expect, it } from 'vitest'
+import { applyModelDelta } from '#federation/artefact/model-delta.ts'
 import { updateLayout } from '#federation/tensors/layout.ts'
 import { applyDelta } from '#federation/tensors/apply-delta.ts'
 import { applyParameterDelta } from '#federation/tensors/parameter-delta.ts'
@@ -14,7 +15,7 @@ import { SmallDisk } from '#federation/coordinator/testing/small-disk.ts'
 import { readManifest, type TrainingManifest } from '#training/index.ts'
 import { SetAside } from '#federation/process/journal.ts'
 import { int } from '#training/model/graph.ts'
-import { MLP, modelBytes, node, weight } from '#training/testdata/models.ts'
+import { MLP, modelBytes, node, weight, x } from '#training/testdata/models.ts'
 import { startModelCompiler } from './compiler-worker.ts'
 
 const MIB = 1024 * 1024
@@ -48,6 +49,13 @@ async function manifestOf(made: Made): Promise<TrainingManifest> {
 const settings = { loss: { type: 'SoftmaxCrossEntropy' }, optimizer: { type: 'SGD' }, batchSize: 4 }
 const configuration = JSON.stringify(settings)
 
+/** A model that shares nothing with others. */
+const scalar = modelBytes({
+  nodes: [node('Mul', ['x', 'factor'], 'y')],
+  initializers: { factor: weight(1) },
+  inputs: [x('batch', 3)],
+})
+
 const mlp = fileURLToPath(new URL('../../training/testdata/mlp.onnx', import.meta.url))
 
 describe('the compiler', () => {
@@ -79,6 +87,32 @@ describe('the compiler', () => {
     expect(
       await applyParameterDelta(base, bytesSource(await readFile(pathOf(delta))), updateLayout(tensors)),
     ).toEqual(next)
+  })
+
+  it('makes a difference of versions from which a node has the very file', async () => {
+    const compiled = await compiler.compile(mlp, { configuration })
+    const parameters = (await floatsOf(compiled.parameters)).map((value) => 1.01 * value)
+    const parts = { manifest: pathOf(compiled.manifest), parameters: await fileOf(parameters) }
+    const next = pathOf(await compiler.publish({ model: mlp, ...parts }))
+    const delta = await compiler.modelDelta({ base: mlp, next })
+    const [base, wanted] = [await readFile(mlp), await readFile(next)]
+    const rebuilt = await applyModelDelta(base, await readFile(pathOf(delta!)), wanted.length)
+    expect(wanted.equals(rebuilt)).toBe(true)
+    expect(await compiler.modelDelta({ base: next, next: await fileOf(scalar) })).toBeUndefined()
+  })
+
+  it('makes a small difference of versions where it has rounded what lies between', async () => {
+    const { manifest, parameters, tensors } = await compiler.compile(mlp, { configuration })
+    const trained = (await floatsOf(parameters)).map((value, index) => value + Math.sin(index) / 100)
+    const between = { base: pathOf(parameters), next: await fileOf(trained), tensors }
+    const rounded = await compiler.quantize({ ...between, type: 'Int4', seed: 1 })
+    const parts = { manifest: pathOf(manifest), parameters: pathOf(rounded.parameters) }
+    const next = pathOf(await compiler.publish({ model: mlp, ...parts }))
+    const rounding = { manifest: parts.manifest, deltas: [pathOf(rounded.delta)] }
+    const delta = await readFile(pathOf((await compiler.modelDelta({ base: mlp, next, rounding }))!))
+    const wanted = await readFile(next)
+    expect(delta.length).toBeLessThan(0.6 * wanted.length)
+    expect(wanted.equals(await applyModelDelta(await readFile(mlp), delta, wanted.length))).toBe(true)
   })
 
   it('rounds parameters to what a node makes of few bytes, and says what is missing', async () => {
@@ -159,7 +193,7 @@ describe('the compiler', () => {
       node('Add', ['product', 'sum'], 'y'),
     ]
     const model = await fileOf(modelBytes({ nodes, initializers: { sides, w: weight(3, 2) } }))
-    const modest = startModelCompiler({ folder, memoryBytes: 300 * MIB })
+    const modest = startModelCompiler({ folder, memoryBytes: () => 300 * MIB })
     await expect(modest.compile(model, { configuration })).rejects.toMatchObject({
       reason: 'TrainingNotPossible',
       message:
@@ -202,7 +236,7 @@ describe('the compiler', () => {
 
   it('refuses by name what has ended the hub twice', async () => {
     const journal = { run: async () => Promise.reject(new SetAside(2)) }
-    const hub = startModelCompiler({ folder, journal, memoryBytes: 300 * MIB })
+    const hub = startModelCompiler({ folder, journal, memoryBytes: () => 300 * MIB })
     await expect(hub.admit(mlp)).rejects.toMatchObject({
       reason: 'ModelNotTrainable',
       message:

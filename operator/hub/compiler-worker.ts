@@ -6,19 +6,20 @@ import { tmpdir } from 'node:os'
 import { basename, dirname, join } from 'node:path'
 import { ChildEnded, inChild } from '#federation/process/child.ts'
 import { type Journal, SetAside } from '#federation/process/journal.ts'
-import { memoryLimit } from '#federation/process/memory.ts'
 import { SerialQueue } from '#federation/serial-queue.ts'
 import { ModelRefused, type ModelCompiler } from '#federation/coordinator/compiler.ts'
 import { orAborted } from '#federation/coordinator/sleep.ts'
 import { listDirectory, temporaryPath } from '#federation/coordinator/store/files.ts'
 import { makingRoom } from '#federation/coordinator/store/full-disk.ts'
 import type { CompilerJob, CompilerResults } from './compiler-jobs.ts'
+import { HubMemory } from './memory.ts'
 
 export interface ModelCompilerOptions {
   /** A module that loads compiler-process.ts: a bundle, say. By default the source beside this file. */
   readonly entry?: URL
   readonly timeoutMs?: number
-  readonly memoryBytes?: number
+  /** What a job may take at this moment. */
+  readonly memoryBytes?: () => number
   /** For what jobs make, on the volume of the blobs. */
   readonly folder?: string
   readonly journal?: Pick<Journal, 'run'>
@@ -26,8 +27,6 @@ export interface ModelCompilerOptions {
 
 const MIB = 1024 * 1024
 const TIMEOUT_MS = 10 * 60_000
-/** Of the container's memory, for the hub itself. */
-const HUB_BYTES = 192 * MIB
 /** Nodes can do without a difference, so a round waits no longer for one while another model is compiled. */
 const DELTA_PATIENCE_MS = 30_000
 /** How often a job may take its process down before its model is to blame. */
@@ -42,12 +41,15 @@ const DEFECTS = {
   publish: { reason: 'PublicationNotPossible', doing: 'putting the parameters into the model' },
   delta: { reason: 'DeltaNotPossible', doing: 'making a difference of parameters' },
   quantize: { reason: 'QuantizationNotPossible', doing: 'rounding the parameters' },
+  modelDelta: { reason: 'DeltaNotPossible', doing: 'making a difference of versions' },
 } as const
 
 export function startModelCompiler(options: ModelCompilerOptions = {}): ModelCompiler {
   const jobs = new CompilerProcesses(options)
   return {
-    memoryBytes: jobs.memoryBytes,
+    get memoryBytes() {
+      return jobs.memoryBytes
+    },
     admit: async (model, signal, data = '') => jobs.run<'admit'>({ kind: 'admit', model, data }, signal),
     compile: async (model, settings, signal) =>
       jobs.run<'compile'>({ kind: 'compile', model, settings }, signal),
@@ -55,6 +57,7 @@ export function startModelCompiler(options: ModelCompilerOptions = {}): ModelCom
     delta: async (parts, signal) => jobs.run<'delta'>({ kind: 'delta', ...parts }, signal, DELTA_PATIENCE_MS),
     quantize: async (parts, signal) =>
       jobs.run<'quantize'>({ kind: 'quantize', ...parts }, signal, DELTA_PATIENCE_MS),
+    modelDelta: async (parts, signal) => jobs.run<'modelDelta'>({ kind: 'modelDelta', ...parts }, signal),
     close: async () => jobs.close(),
   }
 }
@@ -70,14 +73,14 @@ class CompilerProcesses {
     this.#options = {
       entry: new URL('./compiler-process.ts', import.meta.url),
       timeoutMs: TIMEOUT_MS,
-      memoryBytes: memoryForJobs(),
+      memoryBytes: () => new HubMemory().bytesForJobs,
       folder: tmpdir(),
       ...options,
     }
   }
 
   get memoryBytes(): number {
-    return this.#options.memoryBytes
+    return this.#options.memoryBytes()
   }
 
   /** @param patienceMs how long the job may wait for its turn */
@@ -111,11 +114,12 @@ class CompilerProcesses {
     signal.throwIfAborted()
     const work = async (): Promise<unknown> => makingRoom(async () => this.#perform(job, signal))
     // A file's name is its digest. With more memory another try makes sense.
-    return this.#journal ? this.#journal.run(JSON.stringify([job, this.#options.memoryBytes]), work) : work()
+    return this.#journal ? this.#journal.run(JSON.stringify([job, this.memoryBytes]), work) : work()
   }
 
   async #perform(job: CompilerJob, signal: AbortSignal): Promise<unknown> {
-    const { folder, entry, memoryBytes, timeoutMs } = this.#options
+    const { folder, entry, timeoutMs } = this.#options
+    const { memoryBytes } = this
     const results = temporaryPath(join(folder, 'compiler'))
     for (let crashes = 1; ; crashes++) {
       try {
@@ -144,17 +148,12 @@ class CompilerProcesses {
 
   /** All but the failure of a campaign is tried again. */
   #tooLarge(kind: CompilerJob['kind'], message: string): ModelRefused {
-    const { memoryBytes } = this.#options
+    const { memoryBytes } = this
     const share = `${Math.floor(memoryBytes / MIB)} MiB are for such work`
     const then = kind === 'compile' ? ', and create the FederatedRound anew' : '; the hub then tries again'
     const remedy = `raise hub.resources.limits.memory, of which ${share}${then}`
     return new ModelRefused(DEFECTS[kind].reason, `${message}; ${remedy}`, memoryBytes)
   }
-}
-
-function memoryForJobs(): number {
-  const limit = memoryLimit()
-  return Math.max(limit - HUB_BYTES, limit / 2)
 }
 
 async function removeAll(prefix: string): Promise<void> {

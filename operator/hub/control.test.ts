@@ -14,6 +14,7 @@ import { Identities } from '#federation/coordinator/server/identity.ts'
 import { hubMetrics } from '#federation/coordinator/server/metrics.ts'
 import { CAMPAIGN, campaignPlan, MODEL } from '#federation/coordinator/testing/plans.ts'
 import { Changes } from './changes.ts'
+import { Collectors } from './collectors.ts'
 import { controlService } from './control.ts'
 import type { Models } from './models.ts'
 import { OPERATOR, operatorToken, reviewTestToken } from './testing/fakes.ts'
@@ -67,8 +68,8 @@ it('a campaign says why its parameters did not become a version, until they do',
   const clock = { now: () => 0 }
   const control = controlService({
     ...{ models, campaigns: { get: () => campaign } as Partial<Campaigns> as Campaigns },
-    ...{ identities: new Identities(reviewTestToken, clock), operatorUsername: OPERATOR },
-    ...{ changes: new Changes(), logger: pino({ level: 'silent' }) },
+    ...{ identities: new Identities(reviewTestToken, clock), operatorUsername: OPERATOR, instance: 'a' },
+    ...{ collectors: new Collectors(), changes: new Changes(), logger: pino({ level: 'silent' }) },
     metrics: hubMetrics(new Registry(), () => new Map()),
   })
   const message = async (): Promise<string | undefined> =>

@@ -1,21 +1,29 @@
 // The operator's calls. Each can be repeated. The watch only names what changed, and the operator reads the state
 // again: a change that is missed or told twice does no harm.
-import { Metadata, type ServerWritableStream } from '@grpc/grpc-js'
+import { Metadata, type ServerReadableStream, type ServerWritableStream } from '@grpc/grpc-js'
 import {
   Change_Kind,
+  StateChanges,
   type CampaignState,
   type Change,
   type ControlServer,
+  type Piece,
+  type PlanTaken,
   type PublishRequest,
   type WatchRequest,
 } from '#federation/wire/generated/tributary.ts'
+import { piecesOf } from '#federation/wire/pieces.ts'
 import type { Changes } from './changes.ts'
+import type { Collectors, ProfileKey } from './collectors.ts'
+import { StatesAndPlans } from './states-and-plans.ts'
 import { RequestError, toRequestError } from '#federation/coordinator/errors.ts'
 import {
+  answerOnce,
   authorizationOf,
   endWithError,
   isCancelled,
   logUnexpected,
+  messagesOf,
   unary,
   type CallContext,
 } from '#federation/coordinator/server/grpc.ts'
@@ -28,14 +36,18 @@ import { checkCampaignPlan, checkModelPlan } from '#federation/coordinator/plan/
 import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
 import type { Campaigns } from '#federation/coordinator/hub/campaigns.ts'
 import { campaignState, meanMetrics, unknownCampaign } from '#federation/coordinator/hub/report.ts'
+import { type Published, roundingOf } from '#federation/coordinator/merging/version-before.ts'
 import type { VersionRecord } from '#federation/coordinator/store/records.ts'
 
 export interface ControlContext extends CallContext {
   readonly models: Models
   readonly campaigns: Campaigns
+  readonly collectors: Collectors
   readonly changes: Changes
   readonly metrics: HubMetrics
   readonly operatorUsername: string
+  /** A name that no other hub process has. */
+  readonly instance: string
 }
 
 export function controlService(context: ControlContext): ControlServer {
@@ -45,16 +57,47 @@ export function controlService(context: ControlContext): ControlServer {
       requireUser(identity, context.operatorUsername)
       return handler(request)
     })
+  const streamed =
+    <Request, Message>(answer: (call: ServerWritableStream<Request, Message>) => Promise<void>) =>
+    (call: ServerWritableStream<Request, Message>): void => {
+      answer(call).catch((error: unknown) => {
+        logUnexpected(context.logger, error, call.getPath())
+        endWithError(call, error)
+      })
+    }
   const stateOf = (campaign: Campaign): CampaignState =>
     campaignState(campaign, models.get(campaign.plan.modelUid)?.newestOf(campaign.uid))
+  const exchange = new StatesAndPlans({ ...context, stateOf })
   return {
-    applyModel: forOperator(async (plan) => (await models.apply(checkModelPlan(plan))).state()),
+    readState: streamed(async (call) => {
+      await identifyOperator(context, call)
+      for (const piece of piecesOf(StateChanges.encode(exchange.changes(call.request)).finish()))
+        call.write(piece)
+      call.end()
+    }),
+    sendPlan: answerOnce(context, async (call: ServerReadableStream<Piece, PlanTaken>, identity) => {
+      requireUser(identity, context.operatorUsername)
+      await exchange.apply(messagesOf(call))
+      return {}
+    }),
+    readCollection: forOperator(async ({ profile: uid, namespace }) =>
+      Promise.resolve(context.collectors.state({ namespace, uid })),
+    ),
+    applyModel: forOperator(async (plan) => {
+      const model = await models.apply(checkModelPlan(plan))
+      exchange.forgetPlan(model)
+      return model.state()
+    }),
     getModel: forOperator(async ({ uid }) => Promise.resolve(models.get(uid)?.state() ?? unknownModel(uid))),
     deleteModel: forOperator(async ({ uid }) => {
       await models.delete(uid)
       return {}
     }),
-    applyCampaign: forOperator(async (plan) => stateOf(await campaigns.apply(checkCampaignPlan(plan)))),
+    applyCampaign: forOperator(async (plan) => {
+      const campaign = await campaigns.apply(checkCampaignPlan(plan))
+      exchange.forgetPlan(campaign)
+      return stateOf(campaign)
+    }),
     getCampaign: forOperator(async ({ uid }) => {
       const campaign = campaigns.get(uid)
       return Promise.resolve(campaign ? stateOf(campaign) : unknownCampaign(uid))
@@ -64,20 +107,22 @@ export function controlService(context: ControlContext): ControlServer {
       return {}
     }),
     publishVersion: forOperator(async (request) => toModelVersion(await publish(context, request))),
-    watch: (call) => {
-      watch(context, call).catch((error: unknown) => {
-        logUnexpected(context.logger, error, call.getPath())
-        endWithError(call, error)
-      })
-    },
+    watch: streamed((call) => watch(context, call)),
   }
+}
+
+async function identifyOperator(
+  { identities, operatorUsername }: ControlContext,
+  { metadata }: { readonly metadata: Metadata },
+): Promise<void> {
+  requireUser(await identities.identify(authorizationOf(metadata)), operatorUsername)
 }
 
 async function watch(
   context: ControlContext,
   call: ServerWritableStream<WatchRequest, Change>,
 ): Promise<void> {
-  requireUser(await context.identities.identify(authorizationOf(call.metadata)), context.operatorUsername)
+  await identifyOperator(context, call)
   if (isCancelled(call)) return
   const stop = context.changes.subscribe((changes) => {
     for (const change of changes) call.write(change)
@@ -91,14 +136,27 @@ async function watch(
   })
   for (const model of context.models.all()) call.write(changeOfModel(model))
   for (const campaign of context.campaigns.all()) call.write(changeOfCampaign(campaign))
+  for (const profile of context.collectors.profiles()) call.write(changeOfProfile(profile))
 }
 
 export function changeOfModel({ plan: { namespace, name, uid } }: Model): Change {
   return { kind: Change_Kind.MODEL, namespace, name, uid }
 }
 
+/** Changes when the model is admitted or refused, cannot be read, has a new version, or is published; not by what agents say. */
+export function stageOfModel({ admission, trouble, latest, rollout, publishing }: Model): string {
+  const { step, reason } = rollout?.state ?? {}
+  const places = publishing?.states
+  return JSON.stringify([admission?.outcome, trouble?.reason, latest?.version, step, reason, places])
+}
+
 export function changeOfCampaign({ plan: { namespace, name, uid } }: Campaign): Change {
   return { kind: Change_Kind.CAMPAIGN, namespace, name, uid }
+}
+
+/** The hub knows no name of it: collectors say the UID. */
+export function changeOfProfile({ namespace, uid }: ProfileKey): Change {
+  return { kind: Change_Kind.PROFILE, namespace, name: '', uid }
 }
 
 /** The campaign's state tells why it has no version: the operator shows it, and tries again. */
@@ -106,7 +164,8 @@ async function publish(
   { models, campaigns }: ControlContext,
   request: PublishRequest,
 ): Promise<VersionRecord> {
-  const publication = publicationOf(campaigns, request)
+  const published = models.get(request.modelUid)?.newestOf(request.campaign)
+  const publication = publicationOf(campaigns, request, published)
   const campaign = campaigns.get(request.campaign)
   try {
     const version = await models.publish(request.modelUid, publication)
@@ -118,7 +177,7 @@ async function publish(
   }
 }
 
-function publicationOf(campaigns: Campaigns, request: PublishRequest): Publication {
+function publicationOf(campaigns: Campaigns, request: PublishRequest, published: Published): Publication {
   const campaign = campaigns.get(request.campaign)
   if (!campaign?.start)
     throw new RequestError('missing', 'CampaignUnknown', `campaign ${request.campaign} has not started`)
@@ -145,6 +204,7 @@ function publicationOf(campaigns: Campaigns, request: PublishRequest): Publicati
     modelDigest: campaign.start.model?.digest ?? campaign.start.baseDigest,
     compilationDigest: campaign.start.graphs.manifest.digest,
     parametersDigest: round.result.parameters.digest,
+    rounding: roundingOf(campaign, round, published),
     metrics: meanMetrics([...round.evaluations.values()]),
     participants: round.commit.updates.length,
     samples: round.commit.updates.reduce((sum, update) => sum + update.samples, 0),

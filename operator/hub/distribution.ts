@@ -3,65 +3,49 @@
 import type { ServerDuplexStream } from '@grpc/grpc-js'
 import type {
   AgentReport,
-  DesiredModel,
   DesiredModels,
   DistributionServer,
+  ServedModel,
 } from '#federation/wire/generated/tributary.ts'
 import { checkReport } from './agent-report.ts'
+import type { AgentStream, Agents } from './agents.ts'
+import type { Fleet } from './fleet.ts'
 import type { FleetHold } from './fleet-hold.ts'
+import { switchRules } from './rollout/wish.ts'
+import type { Clock } from '#federation/coordinator/clock.ts'
 import { isCancelled, type CallContext } from '#federation/coordinator/server/grpc.ts'
 import { requireNode, requireUser } from '#federation/coordinator/server/identity.ts'
 import type { HubMetrics } from '#federation/coordinator/server/metrics.ts'
 import { answerStream, type Listener } from '#federation/coordinator/server/streams.ts'
-import type { Models } from './models.ts'
 
 export interface DistributionContext extends CallContext {
-  readonly models: Models
+  readonly fleet: Fleet
   readonly metrics: HubMetrics
   readonly agentUsername: string
   readonly agents: Agents
   readonly hold: FleetHold
+  readonly clock: Clock
 }
 
 type Call = ServerDuplexStream<AgentReport, DesiredModels>
-
-/** The streams that are open, by node. */
-export class Agents {
-  readonly #streams = new Map<string, AgentStream>()
-
-  /** Sends every agent what it should serve where that has changed. */
-  refresh(): void {
-    for (const stream of this.#streams.values()) stream.send()
-  }
-
-  add(node: string, stream: AgentStream): void {
-    this.#streams.set(node, stream)
-  }
-
-  /** Returns false when a newer stream of the node has taken its place. */
-  remove(node: string, stream: AgentStream): boolean {
-    if (this.#streams.get(node) !== stream) return false
-    this.#streams.delete(node)
-    return true
-  }
-}
 
 export function distributionService(context: DistributionContext): DistributionServer {
   return {
     follow: answerStream(context, (call: Call, identity) => {
       requireUser(identity, context.agentUsername)
-      return new AgentStream(context, call, requireNode(identity))
+      return new Conversation(context, call, requireNode(identity))
     }),
   }
 }
 
-class AgentStream implements Listener<AgentReport> {
+class Conversation implements Listener<AgentReport>, AgentStream {
   readonly #context: DistributionContext
   readonly #call: Call
   readonly #node: string
-  /** The models that the agent names in its last report; undefined before the first. */
-  #named: ReadonlySet<string> | undefined
+  /** What the agent said last; undefined before the first report. */
+  #loaded: readonly ServedModel[] | undefined
   #sent = ''
+  #offered: readonly unknown[] = []
   #closed = false
 
   constructor(context: DistributionContext, call: Call, node: string) {
@@ -70,42 +54,53 @@ class AgentStream implements Listener<AgentReport> {
     this.#node = node
     context.agents.add(node, this)
     context.metrics.streams.inc({ service: 'Distribution' })
-    context.models.setConnected(node, true)
     call.once('close', () => this.close())
-    this.send()
+    this.update()
   }
 
-  async receive(report: AgentReport): Promise<void> {
-    const { models } = checkReport(report)
-    await this.#context.models.report(this.#node, models)
-    // A node may have begun to serve a model since its stream opened.
-    this.#context.models.setConnected(this.#node, true)
-    this.#named = new Set(models.map(keyOf))
-    this.send()
+  receive(report: AgentReport): Promise<void> {
+    this.#loaded = checkReport(report).models
+    this.#context.fleet.report(this.#node, this.#loaded)
+    // Otherwise what an agent has is no reason to tell it anything else.
+    if (this.#context.hold.held) this.update()
+    return Promise.resolve()
   }
 
   /** Sends what the node should serve unless it is what was sent last. */
-  send(): void {
+  update(): void {
     if (this.#closed || isCancelled(this.#call)) return
-    const models = this.#context.models.desired(this.#node)
-    if (this.#context.hold.held && !this.#keepsAll(models)) return
-    const text = JSON.stringify(models)
-    if (text === this.#sent) return
+    const { fleet, hold } = this.#context
+    // The node may have begun to serve a model after its agent said that it has it.
+    fleet.setConnected(this.#node, true)
+    if (this.#loaded) fleet.report(this.#node, this.#loaded)
+    const models = fleet.desired(this.#node)
+    if (hold.held && !this.#keepsAll(models)) return
+    const text = JSON.stringify(models, (key, value: unknown) => (key === 'deltas' ? undefined : value))
+    const offered = models.flatMap(({ deltas }) => deltas.map(({ blob }) => blob?.digest))
+    // An offer that has gone is no news: the node has what it was for.
+    if (text === this.#sent && offered.every((digest) => this.#offered.includes(digest))) return
     this.#sent = text
-    this.#call.write({ models })
+    this.#offered = offered
+    const nowMs = this.#context.clock.now()
+    this.#call.write({
+      models: models.map(({ handling, ...model }) => ({
+        ...model,
+        rules: handling && switchRules(handling, nowMs),
+      })),
+    })
   }
 
   /** Whether the agent would keep every model that it has. */
-  #keepsAll(models: readonly DesiredModel[]): boolean {
+  #keepsAll(models: readonly { readonly namespace: string; readonly name: string }[]): boolean {
     const wanted = new Set(models.map(keyOf))
-    return this.#named !== undefined && [...this.#named].every((model) => wanted.has(model))
+    return this.#loaded?.every((model) => wanted.has(keyOf(model))) ?? false
   }
 
   close(): void {
     if (this.#closed) return
     this.#closed = true
     this.#context.metrics.streams.dec({ service: 'Distribution' })
-    if (this.#context.agents.remove(this.#node, this)) this.#context.models.setConnected(this.#node, false)
+    if (this.#context.agents.remove(this.#node, this)) this.#context.fleet.setConnected(this.#node, false)
   }
 }
 

@@ -2,8 +2,12 @@
 // the operator on one TLS port. It never writes a Kubernetes object and reaches nothing but what it is given.
 import { BlobServer } from '#federation/coordinator/server/blob-server.ts'
 import { Changes } from './changes.ts'
-import { changeOfCampaign, changeOfModel, controlService } from './control.ts'
-import { Agents, distributionService } from './distribution.ts'
+import { collectionService, measureCollection } from './collection.ts'
+import { Collectors, type ProfileKey } from './collectors.ts'
+import { changeOfCampaign, changeOfModel, changeOfProfile, controlService, stageOfModel } from './control.ts'
+import { Agents } from './agents.ts'
+import { distributionService } from './distribution.ts'
+import { Fleet } from './fleet.ts'
 import { FleetHold } from './fleet-hold.ts'
 import { startHealthServer } from '#federation/coordinator/server/health.ts'
 import { httpListener, type Routes } from '#federation/coordinator/server/http.ts'
@@ -23,6 +27,7 @@ import { factsOf } from '#federation/coordinator/campaign/facts.ts'
 import { HubStages } from '#federation/coordinator/hub/hub-stages.ts'
 import type { BaseVersion } from '#federation/coordinator/hub/surveying.ts'
 import { stageOf } from '#federation/coordinator/hub/stage.ts'
+import { watchedLimits } from '#federation/coordinator/server/limits.ts'
 import { startMuxServer, type MuxServer } from '#federation/coordinator/server/server.ts'
 import { BlobStore } from '#federation/coordinator/store/blobs.ts'
 import { SpareFiles } from '#federation/coordinator/store/spares.ts'
@@ -32,6 +37,7 @@ import { Uploads } from '#federation/coordinator/updates/uploads.ts'
 import { aggregationService } from '#federation/coordinator/zones/aggregation.ts'
 import {
   AggregationService,
+  CollectionService,
   ControlService,
   DistributionService,
   ParticipationService,
@@ -68,9 +74,11 @@ class Hub {
   readonly #spares: SpareFiles
   readonly #changes = new Changes()
   readonly #agents = new Agents()
+  readonly #collectors = new Collectors()
   readonly #hold: FleetHold
   readonly #identities: Identities
   readonly #metrics: HubMetrics
+  readonly #fleet: Fleet
   readonly #models: Models
   readonly #campaigns: Campaigns
   readonly #mirrors = new Mirrors(() => this.#campaigns.all())
@@ -99,38 +107,54 @@ class Hub {
     this.#spares = new SpareFiles(directory)
     this.#identities = new Identities(reviewToken, clock)
     this.#metrics = hubMetrics(registry, () => countPhases(this.#campaigns.all()))
+    measureCollection(registry, this.#collectors)
     const holdMs = options.fleetHoldMs ?? DEFAULT_FLEET_HOLD_MS
-    this.#hold = new FleetHold(directory, { holdMs, clock, onEnd: () => this.#agents.refresh() })
+    this.#hold = new FleetHold(directory, { holdMs, clock, onEnd: () => this.#agents.updateAll() })
     const sweep = (): void => this.#sweep()
+    this.#fleet = new Fleet({
+      clock,
+      logger,
+      mirrorOf: (uid, node) => this.#mirrors.of(uid, node),
+      onAgentNews: (model) => this.#changes.notify(changeOfModel(model), stageOfModel(model), model.restMs),
+      onRefusal: (model, node) => this.#models.renewFor(model, node),
+    })
+    options.memory?.expect(() => this.#fleet.size + this.#collectors.size)
     this.#models = new Models(directory, {
       blobs: this.#blobs,
       source: options.modelSource,
       compiler,
+      publisher: options.publisher,
       signingKey: options.signingKey,
       clock,
       logger,
       sweep,
-      mirrorOf: (uid, node) => this.#mirrors.of(uid, node),
+      fleet: this.#fleet,
       planComes: async () => this.#hold.planComes(),
-      onAgentNews: (model) => this.#changes.notify(changeOfModel(model)),
-      onChange: (model) => {
-        this.#changes.notify(changeOfModel(model))
-        this.#agents.refresh()
+      onChange: (model, nodes) => {
+        this.#changes.notify(changeOfModel(model), stageOfModel(model))
+        this.#agents.update(nodes)
         this.#campaigns.modelChanged(model.plan.uid)
       },
     })
     const baseVersion = (uid: string): BaseVersion | undefined => this.#models.baseVersion(uid)
     const shared = { spares: this.#spares, clock, logger, metrics: this.#metrics }
     const { kernels } = options
-    const stages = new HubStages({ ...shared, blobs: this.#blobs, compiler, kernels, baseVersion })
+    const stages = new HubStages({
+      ...shared,
+      blobs: this.#blobs,
+      compiler,
+      kernels,
+      baseVersion,
+      published: ({ uid, plan }) => this.#models.get(plan.modelUid)?.newestOf(uid),
+    })
     this.#campaigns = new Campaigns(directory, { ...shared, stages, sweep }, (campaign) => {
       this.#changes.notify(changeOfCampaign(campaign), stageOf(campaign))
-      if (this.#mirrors.haveChanged(campaign)) this.#agents.refresh()
+      this.#agents.update(this.#mirrors.changedFor(campaign))
     })
   }
 
   async listen(host: string | undefined): Promise<MuxServer> {
-    const { tls, port, keepaliveMs, logger } = this.#options
+    const { tls, port, keepaliveMs, logger, clock, memory } = this.#options
     return startMuxServer({
       ...tls,
       host,
@@ -140,38 +164,42 @@ class Hub {
       services: this.#services(),
       onRequest: httpListener(this.#routes(), logger),
       onConnectionError: (error) => logger.debug({ err: error }, 'connection failed'),
+      limits: watchedLimits({ logger, clock, metrics: this.#metrics }, memory?.mostConnections),
     })
   }
 
   async stop(): Promise<void> {
     this.#changes.stop()
     this.#hold.stop()
+    this.#agents.stop()
     await this.#campaigns.stop()
     await this.#models.stop()
+    await this.#fleet.stop()
     await this.#options.compiler.close()
   }
 
-  #services(): {
-    definition:
-      | typeof AggregationService
-      | typeof ControlService
-      | typeof DistributionService
-      | typeof ParticipationService
-    implementation:
-      | ReturnType<typeof aggregationService>
-      | ReturnType<typeof controlService>
-      | ReturnType<typeof distributionService>
-      | ReturnType<typeof participationService>
-  }[] {
-    const { clock, logger, operatorUsername, agentUsername, tokenKeys } = this.#options
+  #services(): Parameters<typeof startMuxServer>[0]['services'] {
+    const { clock, logger, operatorUsername, agentUsername, tokenKeys, instance } = this.#options
     const shared = { identities: this.#identities, logger, metrics: this.#metrics, clock }
     const [models, campaigns] = [this.#models, this.#campaigns]
-    const control = { ...shared, models, campaigns, changes: this.#changes, operatorUsername }
-    const distribution = { ...shared, models, agentUsername, agents: this.#agents, hold: this.#hold }
+    const [collectors, changes] = [this.#collectors, this.#changes]
+    const control = { ...shared, models, campaigns, collectors, changes, operatorUsername, instance }
+    const collection = {
+      ...{ ...shared, collectors },
+      onNews: (profile: ProfileKey): void => changes.notify(changeOfProfile(profile), ''),
+    }
+    const distribution = {
+      ...shared,
+      fleet: this.#fleet,
+      agentUsername,
+      agents: this.#agents,
+      hold: this.#hold,
+    }
     const aggregation = { ...shared, campaigns, tokenKeys, agentUsername }
     return [
       { definition: AggregationService, implementation: aggregationService(aggregation) },
-      { definition: ControlService, implementation: controlService(control) },
+      { definition: CollectionService, implementation: collectionService(collection) },
+      { definition: ControlService, implementation: controlService(control), isNeverTurnedAway: true },
       { definition: DistributionService, implementation: distributionService(distribution) },
       { definition: ParticipationService, implementation: participationService({ ...shared, campaigns }) },
     ]

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { pino } from 'pino'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { verifyManifest } from '#federation/artefact/manifest.ts'
-import { putManifest, signAnew } from './manifests.ts'
+import { notBefore, putManifest, renewManifest, signAnew } from './manifests.ts'
 import { Model } from './model.ts'
 import { checkModelPlan } from '#federation/coordinator/plan/plans.ts'
 import { BlobStore } from '#federation/coordinator/store/blobs.ts'
@@ -35,7 +35,7 @@ afterEach(async () => rm(directory, { recursive: true, force: true }))
 const trained = { parentDigest: `sha256:${'2'.repeat(64)}`, campaign: 'f', round: 4 }
 
 async function signedWith(signingKey: KeyObject): Promise<Model> {
-  const loaded = await Model.load(join(directory, 'model'))
+  const loaded = await Model.load(join(directory, 'model'), 0)
   if (!loaded) throw new Error('the model is gone')
   await signAnew([loaded], { blobs, signingKey, logger })
   return loaded
@@ -71,5 +71,51 @@ describe('manifests', () => {
     const renewed = await signedWith(second.privateKey)
     expect(await payloads(renewed, second.publicKey)).toHaveLength(2)
     expect(renewed.versions[1]?.manifest).toEqual(manifest)
+  })
+
+  it('name the EdgeModel that they are of by its UID', async () => {
+    const { uid } = model.plan
+    expect(await payloads(model, first.publicKey)).toMatchObject([{ uid }, { uid }])
+  })
+})
+
+describe('the time in manifests', () => {
+  const signedMs = 1_700_000_000_123
+  const renewing = (floorMs: number, nowMs: number) => {
+    const record = model.versions[0]
+    if (!record) throw new Error('unreachable')
+    const context = { blobs, signingKey: first.privateKey, clock: { now: () => nowMs } }
+    return renewManifest(context, model, { record, floorMs })
+  }
+
+  it('never runs back, also when the clock does', () => {
+    expect(notBefore(model, signedMs + 5)).toBe(signedMs + 5)
+    expect(notBefore(model, 0)).toBe(signedMs + 1)
+  })
+
+  it.each([
+    { name: 'now', floorMs: signedMs, nowMs: signedMs + 5, want: signedMs + 5 },
+    { name: 'later than what the agent has', floorMs: signedMs + 900, nowMs: signedMs, want: signedMs + 901 },
+  ])('is $name for agents that go back', async ({ floorMs, nowMs, want }) => {
+    const { manifest, renewed } = await renewing(floorMs, nowMs)
+    expect(renewed?.createdMs).toBe(want)
+    expect(manifest).toEqual(model.versions[0]?.manifest)
+    const payload = verifyManifest(await blobs.read(renewed?.manifest.digest ?? ''), [first.publicKey])
+    expect(payload).toMatchObject({ version: 1, created: new Date(want).toISOString() })
+    expect(model.referencedBlobs()).toContain(renewed?.manifest.digest)
+    expect(notBefore(model, 0)).toBe(want + 1)
+    // The next agent finds it there, also after a restart with another key.
+    expect(await renewing(floorMs, nowMs + 99)).toEqual(model.versions[0])
+    const again = (await signedWith(second.privateKey)).versions[0]?.renewed
+    const signed = verifyManifest(await blobs.read(again?.manifest.digest ?? ''), [second.publicKey])
+    expect(signed.created).toBe(new Date(want).toISOString())
+  })
+
+  it.each([
+    { name: 'an agent has nothing later', floorMs: signedMs - 1 },
+    { name: 'an agent names a time that is ten years ahead', floorMs: signedMs + 11 * 365 * 86_400_000 },
+  ])('stays as it is where $name', async ({ floorMs }) => {
+    const before = model.versions[0]
+    expect(await renewing(floorMs, signedMs)).toBe(before)
   })
 })

@@ -3,10 +3,12 @@
 import type { Parent } from '#federation/wire/generated/tributary.ts'
 import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
 import { hasControllers } from '#federation/coordinator/plan/plans.ts'
+import type { PlannedZone } from '#federation/coordinator/plan/zones.ts'
 
 export class Mirrors {
   readonly #campaigns: () => readonly Campaign[]
-  readonly #told = new Map<string, string>()
+  /** The controllers that are there, by campaign and zone. */
+  readonly #told = new Map<string, ReadonlyMap<PlannedZone, string>>()
 
   constructor(campaigns: () => readonly Campaign[]) {
     this.#campaigns = campaigns
@@ -23,16 +25,22 @@ export class Mirrors {
     return undefined
   }
 
-  /** Whether agents are to be told anew: campaigns change often, their controllers seldom. */
-  haveChanged({ uid, plan, presence }: Campaign): boolean {
-    const there = hasControllers(plan)
-      ? plan.tiers.map((zone) => [zone.nodes, presence.controllers.introductionOf(zone)])
-      : []
-    const isGone = !this.#campaigns().some((campaign) => campaign.uid === uid)
-    const text = JSON.stringify(isGone ? [] : there)
-    if (text === (this.#told.get(uid) ?? '[]')) return false
-    if (isGone) this.#told.delete(uid)
-    else this.#told.set(uid, text)
-    return true
+  /** Nodes of whose zone a controller came or went since this was asked last: campaigns change often, controllers seldom. */
+  changedFor({ uid, plan, presence }: Campaign): string[] {
+    const isThere = this.#campaigns().some((campaign) => campaign.uid === uid)
+    const zones = isThere && hasControllers(plan) ? plan.tiers : []
+    const now = new Map<PlannedZone, string>()
+    for (const zone of zones) {
+      const controller = presence.controllers.introductionOf(zone)
+      if (controller) now.set(zone, JSON.stringify(controller))
+    }
+    const before = this.#told.get(uid) ?? new Map<PlannedZone, string>()
+    if (now.size > 0) this.#told.set(uid, now)
+    else this.#told.delete(uid)
+    return [...differences(before, now), ...differences(now, before)].flatMap(({ nodes }) => nodes)
   }
+}
+
+function differences<Zone>(some: ReadonlyMap<Zone, string>, others: ReadonlyMap<Zone, string>): Zone[] {
+  return [...some].flatMap(([zone, controller]) => (others.get(zone) === controller ? [] : [zone]))
 }

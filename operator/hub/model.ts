@@ -1,31 +1,36 @@
 // One model on the disk: its plan, the result of its admission, its versions, and what agents have loaded.
 import { join } from 'node:path'
 import { ModelState_Phase, type ModelState, type ModelVersion } from '#federation/wire/generated/tributary.ts'
+import { AgentStates } from './agent-states.ts'
+import type { ModelDeltas } from './model-deltas.ts'
+import type { Publishing } from './publishing/publishing.ts'
+import type { RolloutOfModel, Wish } from './rollout/wish.ts'
+import { withFewMessages } from '#federation/coordinator/nodes/few-messages.ts'
 import { ModelPlanSchema, type CheckedModelPlan } from '#federation/coordinator/plan/plans.ts'
 import { listDirectory, readRecord, writeRecord } from '#federation/coordinator/store/files.ts'
-import { AdmissionRecord, AgentRecord, VersionRecord } from '#federation/coordinator/store/records.ts'
+import { AdmissionRecord, VersionRecord } from '#federation/coordinator/store/records.ts'
 
 const MAXIMUM_VERSIONS_SHOWN = 20
 
 export class Model {
   readonly directory: string
   plan: CheckedModelPlan
-  #servingNodes: ReadonlySet<string>
   admission: AdmissionRecord | undefined
   /** Why the source could not be read when last tried. */
   trouble: { reason: string; message: string } | undefined
   /** Oldest first. */
   readonly versions: VersionRecord[] = []
-  readonly agents = new Map<string, AgentRecord>()
-  readonly connectedAgents = new Set<string>()
-  /** Since when agents that are not connected have not been heard by this process. */
-  readonly silentSince = new Map<string, number>()
+  readonly agents: AgentStates
+  /** Absent before the hub looks after the model. */
+  rollout: RolloutOfModel | undefined
+  deltas: ModelDeltas | undefined
+  publishing: Publishing | undefined
   readonly deleted = new AbortController()
 
   private constructor(directory: string, plan: CheckedModelPlan) {
     this.directory = directory
     this.plan = plan
-    this.#servingNodes = new Set(plan.servingNodes)
+    this.agents = new AgentStates(directory)
   }
 
   static async create(directory: string, plan: CheckedModelPlan): Promise<Model> {
@@ -34,7 +39,8 @@ export class Model {
     return model
   }
 
-  static async load(directory: string): Promise<Model | undefined> {
+  /** @param nowMs when this process began to listen to agents */
+  static async load(directory: string, nowMs: number): Promise<Model | undefined> {
     const plan = await readRecord(join(directory, 'plan.json'), ModelPlanSchema)
     if (!plan) return undefined
     const model = new Model(directory, plan)
@@ -44,15 +50,34 @@ export class Model {
       if (version) model.versions.push(version)
     }
     model.versions.sort((a, b) => a.version - b.version)
-    for (const name of await listDirectory(join(directory, 'agents'))) {
-      const agent = await readRecord(join(directory, 'agents', name), AgentRecord)
-      if (agent) model.agents.set(agent.node, agent)
-    }
+    await model.agents.load(nowMs, new Set(plan.servingNodes))
     return model
   }
 
   get latest(): VersionRecord | undefined {
     return this.versions.at(-1)
+  }
+
+  /** The version that campaigns begin from. */
+  get base(): VersionRecord | undefined {
+    return this.rollout ? this.rollout.base : this.latest
+  }
+
+  /** Between two looks at all its nodes: one costs as much as there are nodes. 10,000 are looked at every five seconds. */
+  get restMs(): number {
+    return this.plan.servingNodes.length / 2
+  }
+
+  /** Undefined before the first version. */
+  wishFor(node: string): Wish | undefined {
+    const { latest } = this
+    const wish = this.rollout
+      ? this.rollout.wishFor(node)
+      : latest && { version: latest, manifest: latest.manifest }
+    const { createdMs = 0, renewed } = wish?.version ?? {}
+    const floorMs = this.agents.of(node).details?.floorUnixMs ?? 0
+    // Its agent has a version that was signed later than this one was at first.
+    return wish && renewed && floorMs > createdMs ? { ...wish, manifest: renewed.manifest } : wish
   }
 
   /** The newest version that a campaign's rounds made, however old it is. */
@@ -63,12 +88,6 @@ export class Model {
   async savePlan(plan: CheckedModelPlan): Promise<void> {
     await writeRecord(join(this.directory, 'plan.json'), plan)
     this.plan = plan
-    this.#servingNodes = new Set(plan.servingNodes)
-  }
-
-  /** Looked up for each agent whenever a model changes. */
-  isServedBy(node: string): boolean {
-    return this.#servingNodes.has(node)
   }
 
   async saveAdmission(record: AdmissionRecord): Promise<void> {
@@ -89,22 +108,12 @@ export class Model {
     this.versions[index] = record
   }
 
-  /** Returns whether the report says anything new. Only news is written: agents repeat themselves every 30 s. */
-  async saveAgent(record: AgentRecord): Promise<boolean> {
-    const known = this.agents.get(record.node)
-    this.agents.set(record.node, record)
-    if (
-      known &&
-      JSON.stringify({ ...known, lastReportMs: 0 }) === JSON.stringify({ ...record, lastReportMs: 0 })
-    ) {
-      return false
-    }
-    await writeRecord(join(this.directory, 'agents', `${record.node}.json`), record)
-    return true
-  }
-
   referencedBlobs(): string[] {
-    return this.versions.flatMap((version) => [version.digest, version.manifest.digest])
+    const ofVersions = this.versions.flatMap(({ digest, manifest, renewed, rounding }) => {
+      const blobs = [manifest, renewed?.manifest, rounding?.manifest, ...(rounding?.deltas ?? [])]
+      return [digest, ...blobs.flatMap((blob) => blob?.digest ?? [])]
+    })
+    return [...ofVersions, ...(this.deltas?.referencedBlobs() ?? [])]
   }
 
   state(): ModelState {
@@ -112,17 +121,11 @@ export class Model {
       uid: this.plan.uid,
       ...this.#phase(),
       versions: this.versions.slice(-MAXIMUM_VERSIONS_SHOWN).reverse().map(toModelVersion),
-      agents: [...this.agents.values()]
-        .filter((agent) => this.isServedBy(agent.node))
-        .map(({ lastReportMs, ...agent }) => ({
-          ...agent,
-          lastReportUnixMs: lastReportMs,
-          connected: this.connectedAgents.has(agent.node),
-          silentSinceUnixMs: this.connectedAgents.has(agent.node)
-            ? 0
-            : (this.silentSince.get(agent.node) ?? 0),
-        })),
+      agents: withFewMessages(this.agents.all()),
       parameterCount: this.admission?.parameterCount ?? 0,
+      rollout: this.rollout?.state,
+      places: this.publishing?.states ?? [],
+      drift: this.base && { version: this.base.version, ...this.agents.drift(this.base.digest) },
     }
   }
 
@@ -145,7 +148,7 @@ function pick({ reason, message }: { reason: string; message: string }): { reaso
 
 export function unknownModel(uid: string): ModelState {
   const phase = ModelState_Phase.UNKNOWN
-  return { uid, phase, reason: '', message: '', versions: [], agents: [], parameterCount: 0 }
+  return { uid, phase, reason: '', message: '', versions: [], agents: [], parameterCount: 0, places: [] }
 }
 
 export function toModelVersion(record: VersionRecord): ModelVersion {

@@ -79,6 +79,16 @@ describe('a model', () => {
     await until(async () => (await story.model()).agents[0]?.connected === false)
     expect((await story.model()).agents[0]?.silentSinceUnixMs).toBeGreaterThan(0)
   })
+
+  it('counts an agent that said what it has before its node was to serve the model', async () => {
+    await story.modelReady()
+    const { stream, desired } = story.follow('late', ['traffic'])
+    await until(() => desired.length > 0)
+    await story.applyModel(modelPlan({ servingNodes: ['late'] }))
+    await until(async () => (await story.model()).agents.length > 0)
+    expect((await story.model()).agents).toMatchObject([{ node: 'late', version: 1, connected: true }])
+    stream.cancel()
+  })
 })
 
 describe('another signing key', () => {
@@ -119,6 +129,27 @@ describe('a hub on an empty volume', () => {
     } finally {
       await fresh.end()
     }
+  })
+})
+
+describe('an agent that has a version from a time when a clock was ahead', () => {
+  it('is given one that was signed later, and the others keep theirs', async () => {
+    await story.modelReady()
+    const [ahead, other] = [story.follow('a'), story.follow('b')]
+    await until(() => ahead.desired.length === 1 && other.desired.length === 1)
+    const floorUnixMs = Date.now() + 86_400_000
+    const refusal = { failureReason: 'VersionRollback', failureMessage: '', failedVersion: 1 }
+    const details = { counts: [], heldSinceUnixMs: 0, preparedVersion: 0, floorUnixMs }
+    const model = { namespace: 'city', name: 'traffic', version: 0, digest: '', ...refusal, details }
+    ahead.stream.write({ softwareVersion: 'test', models: [model] })
+    await until(() => ahead.desired.length === 2)
+    const digest = ahead.desired[1]?.models[0]?.manifest?.digest ?? ''
+    const envelope = JSON.parse((await story.blob(digest, agentToken('a'))).body.toString()) as {
+      payload: string
+    }
+    const manifest = JSON.parse(Buffer.from(envelope.payload, 'base64').toString()) as { created: string }
+    expect(Date.parse(manifest.created)).toBeGreaterThan(floorUnixMs)
+    expect(other.desired).toHaveLength(1)
   })
 })
 

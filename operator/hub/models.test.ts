@@ -1,5 +1,5 @@
 import { generateKeyPairSync } from 'node:crypto'
-import { mkdtemp, readFile, rm } from 'node:fs/promises'
+import { mkdtemp, readFile, rm, stat } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { pino } from 'pino'
@@ -8,7 +8,7 @@ import { ModelRefused, type ModelCompiler } from '#federation/coordinator/compil
 import { BlobStore } from '#federation/coordinator/store/blobs.ts'
 import type { Model } from './model.ts'
 import { Models, type ModelsContext } from './models.ts'
-import { memorySource, tinyCompiler, tinyModel } from './testing/fakes.ts'
+import { fleetOf, memorySource, tinyCompiler, tinyModel } from './testing/fakes.ts'
 
 const uid = 'e0000000-0000-4000-8000-000000000001'
 const storageUri = 'configmap://model/model.onnx'
@@ -28,9 +28,8 @@ function openModels(blobs: BlobStore, changes: Partial<ModelsContext>): Models {
     clock: { now: () => 0 },
     logger: pino({ level: 'silent' }),
     onChange: () => undefined,
-    onAgentNews: () => undefined,
+    fleet: fleetOf(),
     sweep: () => undefined,
-    mirrorOf: () => undefined,
     planComes: async () => Promise.resolve(),
     ...changes,
   })
@@ -96,21 +95,19 @@ it('a model that finds the disk full says so while it is tried again', async () 
   await models.stop()
 })
 
-it('news of an agent is told to the operator alone: no other node should serve anything else', async () => {
+it('a plan is not written anew whenever an agent is behind for a moment', async () => {
   const blobs = new BlobStore(directory)
   await blobs.open()
-  const told: string[] = []
-  const models = openModels(blobs, {
-    onChange: () => told.push('change'),
-    onAgentNews: () => told.push('news'),
+  const models = openModels(blobs, {})
+  const planned = (rolledOut: number) => ({
+    ...plan,
+    publishing: { storageUris: ['oci://registry.example'], rolledOut },
   })
-  await models.apply({ ...plan, servingNodes: ['a'] })
-  told.length = 0
-  const serves = { version: 1, digest: '', failureReason: '', failureMessage: '', failedVersion: 0 }
-  for (const node of ['a', 'b']) {
-    models.setConnected(node, true)
-    await models.report(node, [{ namespace: 'city', name: 'traffic', ...serves }])
-  }
-  expect(told.filter((what) => what === 'news')).toHaveLength(2)
+  const model = await models.apply(planned(2))
+  const written = await stat(join(model.directory, 'plan.json'))
+  await models.apply(planned(0))
+  expect(await stat(join(model.directory, 'plan.json'))).toMatchObject({ ino: written.ino })
+  await models.apply(planned(3))
+  expect(model.plan.publishing?.rolledOut).toBe(3)
   await models.stop()
 })

@@ -1,18 +1,22 @@
-// All models of the hub. Admits the first version of each, publishes further ones, and says what each node should
-// serve. A version is an .onnx file, named by its digest, and a signed manifest.
+// All models of the hub. Admits the first version of each and publishes further ones. A version is an .onnx file, named
+// by its digest, and a signed manifest.
 import type { KeyObject } from 'node:crypto'
 import { join } from 'node:path'
 import type { Logger } from 'pino'
 import { SerialQueue } from '#federation/serial-queue.ts'
-import type { DesiredModel, Parent, ServedModel } from '#federation/wire/generated/tributary.ts'
 import type { ModelCompiler } from '#federation/coordinator/compiler.ts'
 import { RequestError } from '#federation/coordinator/errors.ts'
 import { addVersion, admit } from './admission.ts'
-import { signAnew } from './manifests.ts'
+import type { Fleet } from './fleet.ts'
+import { renewManifest, signAnew } from './manifests.ts'
+import { Rollout, type RolloutContext } from './rollout/rollout.ts'
 import type { ModelSource } from './model-source.ts'
 import { Model } from './model.ts'
+import { ModelDeltas } from './model-deltas.ts'
+import type { Publisher } from './publishing/copied.ts'
+import { Publishing, withLastRolledOut } from './publishing/publishing.ts'
 import type { Clock } from '#federation/coordinator/clock.ts'
-import type { CheckedModelPlan } from '#federation/coordinator/plan/plans.ts'
+import { type CheckedModelPlan, refuseChanges } from '#federation/coordinator/plan/plans.ts'
 import type { BlobStore } from '#federation/coordinator/store/blobs.ts'
 import { listDirectory, makeDirectory, removeTree } from '#federation/coordinator/store/files.ts'
 import type { VersionRecord } from '#federation/coordinator/store/records.ts'
@@ -24,22 +28,22 @@ export interface ModelsContext {
   readonly blobs: BlobStore
   readonly source: ModelSource
   readonly compiler: ModelCompiler
+  readonly publisher?: Publisher | undefined
   readonly signingKey: KeyObject
   readonly clock: Clock
   readonly logger: Logger
-  /** The model, or what its nodes should serve, has changed. */
-  readonly onChange: (model: Model) => void
-  /** An agent has come, gone or reported something new: what nodes should serve is as before. */
-  readonly onAgentNews: (model: Model) => void
+  /** The model has changed, and with it what these nodes should serve. */
+  readonly onChange: (model: Model, nodes: readonly string[]) => void
+  readonly fleet: Fleet
   readonly sweep: () => void
-  /** An edge controller that has the bytes of a model for a node, too. */
-  readonly mirrorOf: (modelUid: string, node: string) => Parent | undefined
   /** Called and awaited before the plan of a new model is written. */
   readonly planComes: () => Promise<void>
 }
 
+const IDENTITY = ['namespace', 'name', 'storageUri', 'digest', 'data'] as const
+
 /** A round whose parameters become a version. */
-export interface Publication {
+export interface Publication extends Pick<VersionRecord, 'rounding'> {
   readonly campaign: string
   readonly round: number
   readonly baseDigest: string
@@ -69,16 +73,19 @@ export class Models {
   async load(): Promise<void> {
     await makeDirectory(this.#directory)
     for (const uid of await listDirectory(this.#directory)) {
-      const model = await Model.load(join(this.#directory, uid))
+      const model = await Model.load(join(this.#directory, uid), this.#context.clock.now())
       if (!model) continue
-      // Refused for want of memory, of which there is more now.
-      const tooLittle = model.admission?.memoryBytes ?? Infinity
-      if (tooLittle < this.#context.compiler.memoryBytes) model.admission = undefined
       this.#models.set(uid, model)
-      for (const node of model.agents.keys()) model.silentSince.set(node, this.#context.clock.now())
+      await this.#rollOut(model)
+      this.#context.fleet.plan(model, [], model.plan.servingNodes)
     }
     await signAnew(this.all(), this.#context)
-    for (const model of this.all()) this.#add(model)
+    for (const model of this.all()) {
+      // Refused for want of memory, of which there is more now. How much there is depends on the nodes of all models.
+      const tooLittle = model.admission?.memoryBytes ?? Infinity
+      if (tooLittle < this.#context.compiler.memoryBytes) model.admission = undefined
+      this.#add(model)
+    }
   }
 
   get(uid: string): Model | undefined {
@@ -93,7 +100,7 @@ export class Models {
   baseVersion(uid: string): BaseVersion | undefined {
     const model = this.#models.get(uid)
     if (model?.admission?.outcome !== 'Ready' || !model.latest) return undefined
-    const { version, digest, size, campaign } = model.latest
+    const { version, digest, size, campaign } = model.base ?? model.latest
     // The first campaign sets the scales for all that follow.
     const isTrained = campaign !== ''
     return { version, digest, size, unlearnt: isTrained ? undefined : unlearntIn(model.plan.data) }
@@ -108,8 +115,9 @@ export class Models {
       }
       await this.#context.planComes()
       const model = await Model.create(join(this.#directory, plan.uid), plan)
+      await this.#rollOut(model)
       this.#add(model)
-      this.#context.onChange(model)
+      this.#context.onChange(model, this.#context.fleet.plan(model, [], plan.servingNodes))
       return model
     })
   }
@@ -118,12 +126,13 @@ export class Models {
     const model = this.#models.get(uid)
     if (!model) return
     model.deleted.abort()
-    await this.#admissions.get(uid)
+    await Promise.all([this.#admissions.get(uid), model.rollout?.stop(), model.deltas?.stop()])
+    await model.publishing?.stop()
     await this.#changes.run(async () => {
       this.#models.delete(uid)
       await removeTree(model.directory)
     })
-    this.#context.onChange(model)
+    this.#context.onChange(model, this.#context.fleet.plan(model, model.plan.servingNodes, []))
     this.#context.sweep()
   }
 
@@ -141,68 +150,77 @@ export class Models {
     return publishing
   }
 
-  /** What a node should serve now, and from where it may have it beside the hub. */
-  desired(node: string): DesiredModel[] {
-    return this.all()
-      .filter((model) => model.latest && model.isServedBy(node))
-      .map((model) => ({
-        namespace: model.plan.namespace,
-        name: model.plan.name,
-        version: model.latest?.version ?? 0,
-        manifest: model.latest?.manifest,
-        mirror: this.#context.mirrorOf(model.plan.uid, node),
-      }))
-  }
-
-  /** Takes an agent's report on the models it should serve. */
-  async report(node: string, served: readonly ServedModel[]): Promise<void> {
-    for (const report of served) {
-      const model = this.all().find(
-        ({ plan }) => plan.namespace === report.namespace && plan.name === report.name,
-      )
-      if (!model?.isServedBy(node)) continue
-      const { version, digest, failureReason, failureMessage, failedVersion } = report
-      const record = { node, version, digest, failureReason, failureMessage, failedVersion }
-      const news = await model.saveAgent({ ...record, lastReportMs: this.#context.clock.now() })
-      if (news) this.#context.onAgentNews(model)
+  /**
+   * Signs what a node should serve later than what its agent says that it has: a version of an EdgeModel that is gone, say, from a time
+   * when the hub's clock was ahead.
+   */
+  renewFor(model: Model, node: string): void {
+    const { logger, onChange } = this.#context
+    const renew = async (): Promise<void> => {
+      const record = model.wishFor(node)?.version
+      const floorMs = model.agents.of(node).details?.floorUnixMs ?? 0
+      if (!record || floorMs < record.createdMs || model.deleted.signal.aborted) return
+      await renewManifest(this.#context, model, { record, floorMs })
+      onChange(model, [node])
     }
-  }
-
-  setConnected(node: string, connected: boolean): void {
-    for (const model of this.all()) {
-      if (!model.isServedBy(node) || model.connectedAgents.has(node) === connected) continue
-      if (connected) model.connectedAgents.add(node)
-      else model.connectedAgents.delete(node)
-      model.silentSince.set(node, this.#context.clock.now())
-      this.#context.onAgentNews(model)
-    }
+    this.#changes
+      .run(renew)
+      .catch((error: unknown) => logger.warn({ err: error, node }, 'a manifest cannot be signed anew'))
   }
 
   async stop(): Promise<void> {
     for (const model of this.all()) model.deleted.abort()
-    await Promise.allSettled([...this.#admissions.values(), ...this.#publications.values()])
+    const ofModels = this.all().flatMap(({ rollout, deltas, publishing }) => [
+      rollout?.stop(),
+      deltas?.stop(),
+      publishing?.stop(),
+    ])
+    await Promise.allSettled([...ofModels, ...this.#admissions.values(), ...this.#publications.values()])
     await this.#changes.idle()
   }
 
   #add(model: Model): void {
     this.#models.set(model.plan.uid, model)
+    model.rollout?.poke()
+    model.publishing?.poke()
     if (model.admission) return
-    const admission = admit(model, this.#context).finally(() => this.#admissions.delete(model.plan.uid))
+    const onChange = (): void => {
+      this.#context.onChange(model, model.plan.servingNodes)
+      model.rollout?.poke()
+      model.publishing?.poke()
+    }
+    const admission = admit(model, { ...this.#context, onChange }).finally(() =>
+      this.#admissions.delete(model.plan.uid),
+    )
     this.#admissions.set(model.plan.uid, admission)
   }
 
-  async #update(model: Model, plan: CheckedModelPlan): Promise<void> {
+  async #update(model: Model, planned: CheckedModelPlan): Promise<void> {
+    const plan = withLastRolledOut(planned, model.plan)
     if (JSON.stringify(plan) === JSON.stringify(model.plan)) return
-    for (const field of ['namespace', 'name', 'storageUri', 'digest', 'data'] as const) {
-      if (plan[field] === model.plan[field]) continue
-      throw new RequestError(
-        'conflict',
-        'PlanImmutable',
-        `${field} of model ${plan.uid} cannot change once applied`,
-      )
-    }
+    refuseChanges(`model ${plan.uid}`, IDENTITY, model.plan, plan)
+    const before = model.plan.servingNodes
     await model.savePlan(plan)
-    this.#context.onChange(model)
+    this.#context.onChange(model, this.#context.fleet.plan(model, before, plan.servingNodes))
+    model.rollout?.poke()
+    model.publishing?.poke()
+  }
+
+  async #rollOut(model: Model): Promise<void> {
+    const { onChange, clock, logger, blobs, compiler, publisher } = this.#context
+    const renew: RolloutContext['renew'] = async (record, floorMs) =>
+      this.#changes.run(async () => renewManifest(this.#context, model, { record, floorMs }))
+    model.rollout = await Rollout.load(model, { onChange, clock, logger, renew })
+    model.deltas = new ModelDeltas(model, {
+      blobs,
+      compiler,
+      logger,
+      onChange: (nodes) => onChange(model, nodes),
+    })
+    model.publishing = await Publishing.load(model, {
+      ...{ blobs, publisher, clock, logger },
+      onChange: () => onChange(model, []),
+    })
   }
 
   async #publish(model: Model, publication: Publication): Promise<VersionRecord> {
@@ -224,7 +242,8 @@ export class Models {
         model.deleted.signal.throwIfAborted()
         const origin = { ...publication, parent: publication.baseDigest }
         const record = await addVersion(this.#context, model, file, origin)
-        onChange(model)
+        onChange(model, model.plan.servingNodes)
+        model.rollout?.poke()
         return record
       })
     })

@@ -7,7 +7,9 @@ import type { TokenKeys } from '#federation/wire/generated/tributary.ts'
 import type { Clock } from '#federation/coordinator/clock.ts'
 import type { TokenReviewer } from '#federation/coordinator/server/identity.ts'
 import type { ModelCompiler } from '#federation/coordinator/compiler.ts'
+import type { HubMemory } from './memory.ts'
 import type { ModelSource } from './model-source.ts'
+import type { Publisher } from './publishing/copied.ts'
 
 /** Together, a sign of life and the wait for its answer notice a dead connection within 28 s. */
 export const DEFAULT_KEEPALIVE_MS = 14_000
@@ -15,6 +17,8 @@ export const DEFAULT_IDLE_MS = 30_000
 export const DEFAULT_FLEET_HOLD_MS = 60_000
 
 export interface HubOptions {
+  /** A name that no other hub process has, nor an earlier one. */
+  readonly instance: string
   /** Folder on the hub's volume; everything durable lies below it. */
   readonly directory: string
   /** PEM. */
@@ -29,8 +33,12 @@ export interface HubOptions {
   /** Keys that the cluster signs service-account tokens with, for edge controllers; rejects when they cannot be had now. */
   readonly tokenKeys: () => Promise<TokenKeys>
   readonly modelSource: ModelSource
+  /** Copies versions to other servers. Absent: there are no credentials for any. */
+  readonly publisher?: Publisher | undefined
   /** Closed together with the hub. */
   readonly compiler: ModelCompiler
+  /** How many connections fit; 20,000 unless given. */
+  readonly memory?: Pick<HubMemory, 'expect' | 'mostConnections'>
   /** What merging and checking updates compute with. */
   readonly kernels: Kernels
   readonly clock: Clock

@@ -3,6 +3,7 @@
 import { execFile } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
+import { createServer as createPlainServer } from 'node:http'
 import { createServer, type Server } from 'node:https'
 import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
@@ -12,6 +13,7 @@ import { gzipSync } from 'node:zlib'
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest'
 import { testCertificate } from '#federation/wire/testing/certificate.ts'
 import { TestProxy } from '#federation/wire/testing/test-proxy.ts'
+import { outboundSend } from './outbound.ts'
 
 const PROGRAM = `
   const { outboundFetch } = await import('${new URL('outbound.ts', import.meta.url).href}')
@@ -79,5 +81,33 @@ describe('a model behind a proxy and a company authority', () => {
 
   it('says which variable is wrong', async () => {
     expect(await fetched({ HTTPS_PROXY: 'socks5://proxy' })).toContain('HTTPS_PROXY: expected the address')
+  })
+})
+
+describe('a file for another server', () => {
+  it('is sent whole, and the answer is the first one, also a redirect', async () => {
+    const received: Buffer[] = []
+    const other = createPlainServer((request, response) => {
+      request.on('data', (piece: Buffer) => received.push(piece))
+      request.on('end', () => response.writeHead(307, { location: '/elsewhere' }).end('over there'))
+    }).listen(0, '127.0.0.1')
+    await once(other, 'listening')
+    try {
+      const url = `http://127.0.0.1:${(other.address() as AddressInfo).port}/file`
+      const answer = await outboundSend({ HTTPS_PROXY: proxy.url.href })(url, {
+        method: 'PUT',
+        headers: { 'content-length': '5' },
+        body: async (outgoing) => Promise.resolve(void outgoing.write('model')),
+        signal: AbortSignal.timeout(60_000),
+      })
+      expect([answer.status, answer.headers.location, String(answer.body)]).toEqual([
+        307,
+        '/elsewhere',
+        'over there',
+      ])
+      expect(String(Buffer.concat(received))).toBe('model')
+    } finally {
+      other.close()
+    }
   })
 })

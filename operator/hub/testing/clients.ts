@@ -4,6 +4,7 @@ import { createHash } from 'node:crypto'
 import { request as httpsRequest, type RequestOptions } from 'node:https'
 import {
   AggregationClient,
+  CollectionClient,
   ControlClient,
   DistributionClient,
   ParticipationClient,
@@ -28,6 +29,7 @@ export function clientsOf({ port, authority }: Endpoint): {
   control: ControlClient
   participation: ParticipationClient
   aggregation: AggregationClient
+  collection: CollectionClient
   distribution: DistributionClient
   close(): void
 } {
@@ -40,13 +42,16 @@ export function clientsOf({ port, authority }: Endpoint): {
   const control = new ControlClient(address, tls, options)
   const participation = new ParticipationClient(address, tls, options)
   const aggregation = new AggregationClient(address, tls, options)
+  const collection = new CollectionClient(address, tls, options)
   const distribution = new DistributionClient(address, tls, options)
   return {
     control,
     participation,
     aggregation,
+    collection,
     distribution,
     close: () => {
+      collection.close()
       control.close()
       participation.close()
       aggregation.close()

@@ -2,6 +2,8 @@
 import { readFile } from 'node:fs/promises'
 import type { ReviewedIdentity, TokenReviewer } from '#federation/coordinator/server/identity.ts'
 import { ModelRefused, type ModelCompiler } from '#federation/coordinator/compiler.ts'
+import { pino } from 'pino'
+import { Fleet, type FleetContext } from '../fleet.ts'
 import { SourceUnreachable, type ModelSource } from '../model-source.ts'
 
 export const OPERATOR = 'system:serviceaccount:tributary-system:tributary-operator'
@@ -70,6 +72,7 @@ export const tinyCompiler: ModelCompiler = {
   publish: async ({ parameters }) => Buffer.concat([PREFIX, await readFile(parameters)]),
   delta: async () => Promise.reject(new Error('no deltas here')),
   quantize: async () => Promise.reject(new Error('no rounding here')),
+  modelDelta: async () => Promise.resolve(undefined),
   close: async () => Promise.resolve(),
 }
 
@@ -93,4 +96,16 @@ export function memorySource(files: Map<string, Uint8Array>): ModelSource {
       yield await Promise.resolve(bytes)
     },
   }
+}
+
+/** Agents of no campaign, heard by nobody. */
+export function fleetOf(changes: Partial<FleetContext> = {}): Fleet {
+  return new Fleet({
+    clock: { now: () => 0 },
+    logger: pino({ level: 'silent' }),
+    mirrorOf: () => undefined,
+    onAgentNews: () => undefined,
+    onRefusal: () => undefined,
+    ...changes,
+  })
 }

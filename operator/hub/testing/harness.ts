@@ -1,5 +1,5 @@
 // A hub on loopback with clients for each of its sides, for tests.
-import { generateKeyPairSync, type KeyObject } from 'node:crypto'
+import { generateKeyPairSync, randomUUID, type KeyObject } from 'node:crypto'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -71,6 +71,7 @@ export function testOptions(given: {
 }): Omit<HubOptions, 'signingKey'> {
   const { directory, certificate, files, registry } = given
   return {
+    instance: randomUUID(),
     directory,
     tls: { key: certificate.key, certificate: certificate.certificate },
     reviewToken: reviewTestToken,

@@ -1,6 +1,7 @@
 // A hub, a model and a campaign to tell stories with: what the operator plans and what training pods do.
 import {
   ModelState_Phase,
+  RoundState_Phase,
   type CampaignPlan,
   type CampaignReference,
   type CampaignState,
@@ -18,7 +19,9 @@ import {
   bearer,
   call,
   clientsOf,
+  floats,
   http,
+  patch,
   TestParticipant,
   type Answer,
   type Endpoint,
@@ -138,6 +141,20 @@ export class Story {
     const { round, parameters } = await pod.told('evaluate')
     const value = { round, parametersDigest: parameters?.digest ?? '', samples, metrics }
     pod.send({ kind: { $case: 'evaluation', value } })
+  }
+
+  /** A campaign of one round makes the model's next version. */
+  async publishNext(): Promise<void> {
+    await this.applyCampaign()
+    const [a, b] = [this.participant('a'), this.participant('b')]
+    for (const update of [
+      await this.updateOf(a, 'a', floats(1, 1, 1, 1)),
+      await this.updateOf(b, 'b', floats(3, 3, 3, 3)),
+    ])
+      await patch(this.endpoint, update, { token: podToken(update.participant) })
+    await Promise.all([this.evaluate(a, 10, { loss: 1 }), this.evaluate(b, 10, { loss: 1 })])
+    await this.phase(RoundState_Phase.DONE)
+    await this.publish(1)
   }
 
   /** What a node's agent is told to serve; with `loaded` it first reports these models of the namespace. */

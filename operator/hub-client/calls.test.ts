@@ -1,6 +1,6 @@
 import { Metadata, status } from '@grpc/grpc-js'
 import { expect, it } from 'vitest'
-import { HubError } from './hub-client.ts'
+import { HubError } from './calls.ts'
 
 it.each([
   {

@@ -1,0 +1,145 @@
+// The operator's calls to the hub. Each has a deadline. States and plans travel in pieces, so no message grows with the fleet. A hub of an
+// older release does not know these calls, and gets the ones that it knows.
+import { type ClientUnaryCall, Metadata, type ServiceError, status as Code } from '@grpc/grpc-js'
+import {
+  Change_Kind as Kind,
+  StateChanges,
+  type CollectionRequest,
+  type CollectionState,
+  type ControlClient,
+  type Plan,
+  type PlanTaken,
+  type StateRequest,
+} from '#federation/wire/generated/tributary.ts'
+import { joined, piecesOf } from '#federation/wire/pieces.ts'
+
+export interface CallOptions {
+  /** For one call. Default 10 s. */
+  timeoutMs?: number
+  /** What is known of the hub when it does not answer, for people. */
+  whyAway?: () => string | undefined
+}
+
+interface Deadline {
+  deadline: number
+}
+
+type Callback<Response> = (error: ServiceError | null, response: Response) => void
+
+type Send<Response> = (
+  client: ControlClient,
+  metadata: Metadata,
+  options: Deadline,
+  callback: Callback<Response>,
+) => Pick<ClientUnaryCall, 'cancel'>
+
+export class Calls {
+  readonly #client: () => ControlClient
+  readonly #now: () => number
+  readonly #options: CallOptions
+
+  /** @param client the one of the moment */
+  constructor(client: () => ControlClient, now: () => number, options: CallOptions) {
+    this.#client = client
+    this.#now = now
+    this.#options = options
+  }
+
+  /** A call with one answer. */
+  call<Response>(send: Send<Response>): Promise<Response> {
+    return new Promise((resolve, reject) => {
+      send(this.#client(), new Metadata(), this.#deadline(), (error, response) => {
+        if (error) reject(new HubError(error, this.#options.whyAway))
+        else resolve(response)
+      })
+    })
+  }
+
+  /** What changed since the version that the request names. */
+  async readState(request: StateRequest): Promise<StateChanges> {
+    return orAsBefore(
+      () => this.#readChanges(request),
+      async () => {
+        const { uid } = request
+        const whole = { ...StateChanges.fromPartial({}), whole: true }
+        return request.kind === Kind.MODEL
+          ? { ...whole, model: await this.call((client, ...rest) => client.getModel({ uid }, ...rest)) }
+          : { ...whole, campaign: await this.call((client, ...rest) => client.getCampaign({ uid }, ...rest)) }
+      },
+    )
+  }
+
+  readCollection(request: CollectionRequest): Promise<CollectionState | undefined> {
+    return orAsBefore<CollectionState | undefined>(
+      () => this.call((client, ...rest) => client.readCollection(request, ...rest)),
+      () => Promise.resolve(undefined),
+    )
+  }
+
+  /** @param bytes of the plan */
+  async sendPlan(kind: NonNullable<Plan['kind']>, bytes: Uint8Array): Promise<void> {
+    await orAsBefore<unknown>(
+      () =>
+        this.call<PlanTaken>((client, ...rest) => {
+          const stream = client.sendPlan(...rest)
+          for (const piece of piecesOf(bytes)) stream.write(piece)
+          stream.end()
+          return stream
+        }),
+      () =>
+        kind.$case === 'model'
+          ? this.call((client, ...rest) => client.applyModel(kind.value, ...rest))
+          : this.call((client, ...rest) => client.applyCampaign(kind.value, ...rest)),
+    )
+  }
+
+  async #readChanges(request: StateRequest): Promise<StateChanges> {
+    const pieces = this.#client().readState(request, new Metadata(), this.#deadline())
+    try {
+      return StateChanges.decode(await joined(pieces))
+    } catch (error) {
+      throw isServiceError(error) ? new HubError(error, this.#options.whyAway) : error
+    }
+  }
+
+  #deadline(): Deadline {
+    return { deadline: this.#now() + (this.#options.timeoutMs ?? 10_000) }
+  }
+}
+
+/** The hub is asked anew each time: it may have been upgraded. */
+async function orAsBefore<Answer>(
+  ask: () => Promise<Answer>,
+  asBefore: () => Promise<Answer>,
+): Promise<Answer> {
+  try {
+    return await ask()
+  } catch (error) {
+    if (error instanceof HubError && error.code === Code.UNIMPLEMENTED) return asBefore()
+    throw error
+  }
+}
+
+function isServiceError(error: unknown): error is ServiceError {
+  return error instanceof Error && 'code' in error && 'details' in error
+}
+
+const TIME_OF_ATTEMPT = / \(\d{4}-\d\d-\d\dT[\d:.]+Z\)/g
+
+/** The hub did not answer a call, or answered with an error. */
+export class HubError extends Error {
+  override readonly name = 'HubError'
+  readonly code: Code
+
+  constructor(error: ServiceError, whyAway: () => string | undefined = () => undefined) {
+    const isAway = error.code === Code.UNAVAILABLE || error.code === Code.DEADLINE_EXCEEDED
+    const why = isAway ? whyAway() : undefined
+    // gRPC adds times to its messages. With them, the status would change at each attempt.
+    const details =
+      error.code === Code.DEADLINE_EXCEEDED
+        ? 'no answer in time'
+        : error.details.replaceAll(TIME_OF_ATTEMPT, '')
+    super(`${Code[error.code]}: ${details}${why === undefined ? '' : `; ${why}`}`)
+    this.code = error.code
+  }
+}

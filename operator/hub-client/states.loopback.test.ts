@@ -1,0 +1,154 @@
+// States and plans between the operator's client and the hub: what travels, and what an older hub gets.
+import type { UntypedServiceImplementation } from '@grpc/grpc-js'
+import { afterEach, describe, expect, it } from 'vitest'
+import { startMuxServer, type MuxServer } from '#federation/coordinator/server/server.ts'
+import { CAMPAIGN, campaignPlan, MODEL } from '#federation/coordinator/testing/plans.ts'
+import {
+  CampaignState,
+  ControlService,
+  ModelState,
+  StateChanges,
+  type CampaignPlan,
+  type ControlServer,
+  type Piece,
+} from '#federation/wire/generated/tributary.ts'
+import { digestOf } from '#federation/wire/digest.ts'
+import { joined, piecesOf } from '#federation/wire/pieces.ts'
+import { testCertificate } from '#federation/wire/testing/certificate.ts'
+import { operatorToken } from '#operator/hub/testing/fakes.ts'
+import { startTestHub, type TestHub } from '#operator/hub/testing/harness.ts'
+import { modelPlan } from '#operator/hub/testing/story.ts'
+import { createControlClient, type HubClient } from './hub-client.ts'
+
+const closing: (() => unknown)[] = []
+afterEach(async () => {
+  for (const close of closing.splice(0).toReversed()) await close()
+})
+
+function clientOf(port: number, authority: string): HubClient {
+  const readToken = () => Promise.resolve(operatorToken)
+  const endpoint = { host: '127.0.0.1', port, authority, readToken }
+  const client = createControlClient({ endpoint, random: () => 0, onTrouble: () => undefined }, () =>
+    Date.now(),
+  )
+  closing.push(() => client.close())
+  return client
+}
+
+async function startHub(): Promise<{ test: TestHub; client: HubClient }> {
+  const test = await startTestHub()
+  closing.push(() => test.close())
+  return { test, client: clientOf(test.hub.port, test.authority) }
+}
+
+describe('the operator and its hub', () => {
+  it('exchange plans and states of a large fleet', async () => {
+    const { client } = await startHub()
+    const nodes = Array.from({ length: 10_000 }, (_, i) => `ip-${100_000 + i}.eu-central-1.compute.internal`)
+    const participants = nodes.map((node) => ({ node, pod: `a-campaign-with-a-long-name-of-this-${node}` }))
+    const plan = campaignPlan({ participants })
+    await client.applyModel(modelPlan({ servingNodes: nodes }))
+    await client.applyCampaign(plan)
+    const state = await client.getCampaign(CAMPAIGN)
+    expect(state.participants.map(({ node }) => node)).toEqual(nodes)
+    await client.applyCampaign({ ...plan, participants: participants.slice(1) })
+    expect((await client.getCampaign(CAMPAIGN)).participants.map(({ node }) => node)).toEqual(nodes.slice(1))
+    expect(await client.getCampaign('another')).toMatchObject({ known: false })
+  })
+
+  it('say what is wrong with a plan', async () => {
+    const { client } = await startHub()
+    await client.applyModel(modelPlan())
+    await expect(client.applyModel(modelPlan({ namespace: 'other' }))).rejects.toThrow(
+      /^FAILED_PRECONDITION: namespace of model .* cannot change once applied$/,
+    )
+  })
+})
+
+/** Answers with what it is given, and says which calls came. */
+async function startStub(calls: Partial<ControlServer>): Promise<{ client: HubClient; called: string[] }> {
+  const called: string[] = []
+  const counted = Object.entries(calls).map(([name, method]) => {
+    const handle = (...call: unknown[]): unknown => {
+      called.push(name)
+      return Reflect.apply(method as (...all: unknown[]) => unknown, undefined, call)
+    }
+    return [name, handle] as const
+  })
+  const implementation = Object.fromEntries(counted) as UntypedServiceImplementation
+  const { key, certificate, authority } = await testCertificate()
+  const server: MuxServer = await startMuxServer({
+    ...{ key, certificate, host: '127.0.0.1', port: 0, keepaliveMs: 10_000, idleMs: 10_000 },
+    services: [{ definition: ControlService, implementation }],
+    onRequest: () => undefined,
+    onConnectionError: () => undefined,
+  })
+  closing.push(() => server.close())
+  return { client: clientOf(server.port, authority), called }
+}
+
+describe('a plan', () => {
+  it('is sent until the hub says that it has it, and again when it has another or has started anew', async () => {
+    let plan = ''
+    const { client, called } = await startStub({
+      readState: (call) => {
+        const changes = StateChanges.fromPartial({
+          version: '1',
+          whole: true,
+          plan,
+          campaign: { known: true },
+        })
+        for (const piece of piecesOf(StateChanges.encode(changes).finish())) call.write(piece)
+        call.end()
+      },
+      sendPlan: (call, callback) => {
+        joined(call as AsyncIterable<Piece>).then(
+          (bytes) => {
+            plan = digestOf(bytes)
+            callback(null, {})
+          },
+          (error: unknown) => callback(error as Error),
+        )
+      },
+    })
+    const sent = async (changes: Partial<CampaignPlan> = {}): Promise<number> => {
+      called.length = 0
+      await client.getCampaign(CAMPAIGN)
+      await client.applyCampaign(campaignPlan(changes))
+      return called.filter((name) => name === 'sendPlan').length
+    }
+    expect([await sent(), await sent(), await sent()]).toEqual([1, 0, 0])
+    expect([await sent({ round: undefined }), await sent({ round: undefined })]).toEqual([1, 0])
+    // Before the next answer nobody knows whether the hub still has the plan before.
+    await client.applyCampaign(campaignPlan())
+    await client.applyCampaign(campaignPlan({ round: undefined }))
+    expect(called.filter((name) => name === 'sendPlan')).toHaveLength(2)
+    plan = ''
+    expect([await sent({ round: undefined }), await sent({ round: undefined })]).toEqual([1, 0])
+  })
+})
+
+describe('a hub of an older release', () => {
+  it('gets the calls that it knows', async () => {
+    const campaign = CampaignState.fromPartial({ uid: CAMPAIGN, known: true, participants: [{ node: 'a' }] })
+    const model = ModelState.fromPartial({ uid: MODEL, agents: [{ node: 'a' }] })
+    const plans: unknown[] = []
+    const { client } = await startStub({
+      getCampaign: (_call, callback) => callback(null, campaign),
+      getModel: (_call, callback) => callback(null, model),
+      applyCampaign: ({ request }, callback) => {
+        plans.push(request)
+        callback(null, campaign)
+      },
+      applyModel: ({ request }, callback) => {
+        plans.push(request)
+        callback(null, model)
+      },
+    })
+    expect([await client.getCampaign(CAMPAIGN), await client.getModel(MODEL)]).toEqual([campaign, model])
+    await client.applyModel(modelPlan())
+    await client.applyCampaign(campaignPlan())
+    expect(plans).toEqual([modelPlan(), campaignPlan()])
+    expect(await client.readCollection({ profile: 'uid', namespace: 'city' })).toBeUndefined()
+  })
+})

@@ -1,0 +1,35 @@
+import { expect, it } from 'vitest'
+import { StateChanges } from '#federation/wire/generated/tributary.ts'
+import { States } from './states.ts'
+
+it('whoever asks while an answer is on its way gets a newer one, and shares it', async () => {
+  const asked: PromiseWithResolvers<StateChanges>[] = []
+  const states = new States(() => {
+    const question = Promise.withResolvers<StateChanges>()
+    asked.push(question)
+    return question.promise
+  })
+  const answer = (parameterCount: number): StateChanges =>
+    StateChanges.fromPartial({ version: 'x', whole: true, model: { parameterCount } })
+  const first = states.model('a')
+  await Promise.resolve()
+  const [second, third] = [states.model('a'), states.model('a')]
+  expect(asked).toHaveLength(1)
+  asked[0]?.resolve(answer(1))
+  expect((await first).parameterCount).toBe(1)
+  await expect.poll(() => asked.length).toBe(2)
+  asked[1]?.resolve(answer(2))
+  expect((await Promise.all([second, third])).map(({ parameterCount }) => parameterCount)).toEqual([2, 2])
+  expect(asked).toHaveLength(2)
+})
+
+it('a question that fails does not hold up the next', async () => {
+  let calls = 0
+  const states = new States(() => {
+    calls += 1
+    if (calls === 1) return Promise.reject(new Error('no answer in time'))
+    return Promise.resolve(StateChanges.fromPartial({ version: 'x', whole: true, model: { uid: 'a' } }))
+  })
+  await expect(states.model('a')).rejects.toThrow('no answer in time')
+  expect(await states.model('a')).toMatchObject({ uid: 'a' })
+})

@@ -1,0 +1,122 @@
+// What the hub says of models and campaigns, kept by node: the hub answers with what changed, and callers see the whole. One question for an
+// object is under way at a time.
+import { SerialQueue } from '#federation/serial-queue.ts'
+import {
+  Change_Kind as Kind,
+  type CampaignState,
+  type ModelState,
+  type StateChanges,
+  type StateRequest,
+} from '#federation/wire/generated/tributary.ts'
+
+/** What the operator has of one model or campaign. */
+type Known = Pick<StateChanges, 'version' | 'plan' | 'model' | 'campaign'>
+
+const NOTHING: Known = { version: '', plan: '', model: undefined, campaign: undefined }
+
+class Entry {
+  readonly #read: (version: string) => Promise<StateChanges>
+  readonly #questions = new SerialQueue()
+  #next: Promise<Known> | undefined
+  known = NOTHING
+
+  constructor(read: (version: string) => Promise<StateChanges>) {
+    this.#read = read
+  }
+
+  /** Those who ask while an answer is on its way share the next one: theirs has to be newer than their question. */
+  latest(): Promise<Known> {
+    this.#next ??= this.#questions.run(async () => {
+      this.#next = undefined
+      const changes = await this.#read(this.known.version)
+      const latest = withChanges(this.known, changes)
+      this.known = changes.version === '' ? { ...NOTHING, plan: changes.plan } : latest
+      return latest
+    })
+    return this.#next
+  }
+}
+
+export class States {
+  readonly #read: (request: StateRequest) => Promise<StateChanges>
+  readonly #entries = new Map<string, Entry>()
+
+  constructor(read: (request: StateRequest) => Promise<StateChanges>) {
+    this.#read = read
+  }
+
+  async model(uid: string): Promise<ModelState> {
+    return answered((await this.#latest(Kind.MODEL, uid)).model)
+  }
+
+  async campaign(uid: string): Promise<CampaignState> {
+    return answered((await this.#latest(Kind.CAMPAIGN, uid)).campaign)
+  }
+
+  /** Digest of the plan that the hub has, as far as it has said so since the last one was sent. */
+  planOf(uid: string): string | undefined {
+    return this.#entries.get(uid)?.known.plan
+  }
+
+  /** Another plan is on its way. */
+  forgetPlan(uid: string): void {
+    const entry = this.#entries.get(uid)
+    if (entry) entry.known = { ...entry.known, plan: '' }
+  }
+
+  forget(uid: string): void {
+    this.#entries.delete(uid)
+  }
+
+  async #latest(kind: Kind, uid: string): Promise<Known> {
+    const entry = this.#entries.get(uid) ?? new Entry((version) => this.#read({ kind, uid, version }))
+    this.#entries.set(uid, entry)
+    const latest = await entry.latest()
+    // The hub does not know the object, or is of a release that remembers nothing.
+    if (latest.version === '' && latest.plan === '') this.#entries.delete(uid)
+    return latest
+  }
+}
+
+function answered<State>(state: State | undefined): State {
+  if (!state) throw new Error('the hub answered without a state')
+  return state
+}
+
+/** The state as a whole. Nodes are in the order of their names. */
+function withChanges(known: Known, changes: StateChanges): Known {
+  const { version, plan, whole, gone, model, campaign } = changes
+  const before = whole ? NOTHING : known
+  return {
+    version,
+    plan,
+    model: model && { ...model, agents: merged(before.model?.agents, model.agents, gone) },
+    campaign: campaign && {
+      ...campaign,
+      participants: merged(before.campaign?.participants, campaign.participants, gone),
+      current: withAsked(campaign.current, before.campaign?.current),
+    },
+  }
+}
+
+function merged<State extends { node: string }>(
+  before: State[] = [],
+  changed: readonly State[],
+  gone: readonly string[],
+): State[] {
+  if (changed.length + gone.length === 0) return before
+  const states = new Map(before.map((state) => [state.node, state]))
+  for (const state of changed) states.set(state.node, state)
+  for (const node of gone) states.delete(node)
+  return [...states.values()].sort((a, b) => (a.node < b.node ? -1 : 1))
+}
+
+/** The hub names the nodes of an attempt once. */
+function withAsked(
+  current: CampaignState['current'],
+  before: CampaignState['current'],
+): CampaignState['current'] {
+  const isSame = current?.round === before?.round && current?.attempt === before?.attempt
+  if (!current || !before || !isSame || current.participants.length > 0) return current
+  return { ...current, participants: before.participants }
+}

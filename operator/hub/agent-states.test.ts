@@ -1,0 +1,24 @@
+import { expect, it } from 'vitest'
+import { ServedDetails } from '#federation/wire/generated/tributary.ts'
+import { AgentStates } from './agent-states.ts'
+
+const loaded = (node: string, digest = 'sha256:2') => ({
+  ...{ node, version: 2, digest, failureReason: '', failureMessage: '', failedVersion: 0, lastReportMs: 0 },
+})
+
+it('counts the nodes whose answers have changed, of those that answer with the version', () => {
+  const agents = new AgentStates('/nowhere')
+  const told = { a: 0.01, b: 0.2, c: 0.21, d: 3 }
+  for (const [node, drift] of Object.entries(told))
+    agents.report(loaded(node), ServedDetails.fromPartial({ drift }))
+  agents.report(loaded('before', 'sha256:1'), ServedDetails.fromPartial({ drift: 3 }))
+  agents.report(loaded('quiet'), ServedDetails.fromPartial({}))
+  agents.report(loaded('of an older release'))
+  expect(agents.drift('sha256:2')).toEqual({ judged: 4, drifted: 2 })
+})
+
+it('takes it for no news that the answers of a node have changed: the operator looks each hour', () => {
+  const agents = new AgentStates('/nowhere')
+  const report = (drift?: number) => agents.report(loaded('a'), ServedDetails.fromPartial({ drift }))
+  expect([undefined, 0.1, 0.3].map(report)).toEqual(['news', 'nothing', 'nothing'])
+})

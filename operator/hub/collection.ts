@@ -1,0 +1,81 @@
+// The collectors' streams: each says how its sensors and actuators are. The token of its pod names the node, and the namespace whose
+// profiles it may speak for.
+import type { ServerDuplexStream } from '@grpc/grpc-js'
+import { Gauge, type Registry } from 'prom-client'
+import type {
+  CollectionServer,
+  CollectorReport,
+  CollectorReportTaken,
+} from '#federation/wire/generated/tributary.ts'
+import { RequestError } from '#federation/coordinator/errors.ts'
+import type { CallContext } from '#federation/coordinator/server/grpc.ts'
+import { requireNode } from '#federation/coordinator/server/identity.ts'
+import type { HubMetrics } from '#federation/coordinator/server/metrics.ts'
+import { answerStream, type Listener } from '#federation/coordinator/server/streams.ts'
+import { checkCollectorReport } from './collector-report.ts'
+import type { Collectors, ProfileKey } from './collectors.ts'
+
+export interface CollectionContext extends CallContext {
+  readonly collectors: Collectors
+  readonly metrics: HubMetrics
+  /** Something has changed that the operator should know. */
+  readonly onNews: (profile: ProfileKey) => void
+}
+
+type Call = ServerDuplexStream<CollectorReport, CollectorReportTaken>
+
+export function collectionService(context: CollectionContext): CollectionServer {
+  return {
+    report: answerStream(context, (call: Call, identity) => {
+      const { namespace } = identity
+      return new Conversation(context, call, { namespace, node: requireNode(identity) })
+    }),
+  }
+}
+
+class Conversation implements Listener<CollectorReport> {
+  readonly #context: CollectionContext
+  readonly #call: Call
+  readonly #from: { readonly namespace: string; readonly node: string }
+  #profile: ProfileKey | undefined
+
+  constructor(context: CollectionContext, call: Call, from: { namespace: string; node: string }) {
+    this.#context = context
+    this.#call = call
+    this.#from = from
+    context.metrics.streams.inc({ service: 'Collection' })
+  }
+
+  receive(message: CollectorReport): Promise<void> {
+    const report = checkCollectorReport(message)
+    const { namespace, node } = this.#from
+    const isFirst = this.#profile === undefined
+    this.#profile ??= { namespace, uid: report.profile }
+    if (this.#profile.uid !== report.profile) {
+      const detail = `the stream is of profile ${this.#profile.uid}: open another one for ${report.profile}`
+      throw new RequestError('invalid', 'OtherProfile', detail)
+    }
+    const isNews = this.#context.collectors.report(this.#profile, node, this, report)
+    if (isNews) this.#context.onNews(this.#profile)
+    if (isFirst) this.#call.write({})
+    return Promise.resolve()
+  }
+
+  close(): void {
+    this.#context.metrics.streams.dec({ service: 'Collection' })
+    if (this.#profile && this.#context.collectors.leave(this.#profile, this.#from.node, this))
+      this.#context.onNews(this.#profile)
+  }
+}
+
+export function measureCollection(registry: Registry, collectors: Collectors): void {
+  new Gauge({
+    name: 'tributary_hub_collected_readings',
+    help: 'Readings of the connected collectors since each of them started, by what became of them',
+    labelNames: ['outcome'],
+    registers: [registry],
+    collect() {
+      for (const [outcome, count] of collectors.counts()) this.set({ outcome }, count)
+    },
+  })
+}

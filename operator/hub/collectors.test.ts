@@ -1,0 +1,94 @@
+import { describe, expect, it } from 'vitest'
+import type { CollectorReport } from '#federation/wire/generated/tributary.ts'
+import { checkCollectorReport } from './collector-report.ts'
+import { Collectors } from './collectors.ts'
+import { collectorReport, PROFILE } from './testing/reports.ts'
+
+const profile = { namespace: 'city', uid: PROFILE }
+const silent = { problemReason: 'SourceUnreachable', problemMessage: 'mqtts://10.0.0.5:8883 does not answer' }
+
+function listening() {
+  const collectors = new Collectors()
+  const speaker = {}
+  const says = (node: string, said: CollectorReport): boolean =>
+    collectors.report(profile, node, speaker, checkCollectorReport(said))
+  return { collectors, says }
+}
+
+describe('what collectors say', () => {
+  it('is put together for their profile', () => {
+    const { collectors, says } = listening()
+    says('b', collectorReport({ devices: 2, ...silent }))
+    says('a', collectorReport({ devices: 3, rows: 40, late: 1 }))
+    says('a', collectorReport({ devices: 4, rows: 50, late: 1 }))
+    expect(collectors.state(profile)).toEqual({
+      collectors: 2,
+      devices: 6,
+      troubled: 1,
+      problems: [
+        {
+          node: 'b',
+          source: 'segments',
+          reason: 'SourceUnreachable',
+          message: 'mqtts://10.0.0.5:8883 does not answer',
+        },
+      ],
+    })
+    expect(Object.fromEntries(collectors.counts())).toEqual({ rows: 50, refused: 0, late: 1, dropped: 0 })
+    expect(collectors.state({ ...profile, namespace: 'village' }).collectors).toBe(0)
+  })
+
+  it.each([
+    { name: 'more readings', next: { ...silent, rows: 9 }, want: false },
+    { name: 'the same trouble in other words', next: { ...silent, problemMessage: 'refused' }, want: false },
+    { name: 'another device', next: { ...silent, devices: 1 }, want: true },
+    { name: 'the end of a trouble', next: {}, want: true },
+  ])('$name: is it news to the operator? $want', ({ next, want }) => {
+    const { says } = listening()
+    expect(says('a', collectorReport(silent))).toBe(true)
+    expect(says('a', collectorReport(next))).toBe(want)
+  })
+
+  it('names 50 problems at most, always the same', () => {
+    const { collectors, says } = listening()
+    for (let node = 99; node >= 10; node--) says(`node-${node}`, collectorReport(silent))
+    const { problems, troubled } = collectors.state(profile)
+    expect([problems.length, problems[0]?.node, problems[49]?.node, troubled]).toEqual([
+      ...[50, 'node-10', 'node-59', 90],
+    ])
+  })
+
+  it('stays when an older connection of the node ends after a newer one has begun', () => {
+    const collectors = new Collectors()
+    const [older, newer] = [{}, {}]
+    const said = checkCollectorReport(collectorReport({ devices: 1 }))
+    collectors.report(profile, 'a', older, said)
+    collectors.report(profile, 'a', newer, said)
+    expect([collectors.leave(profile, 'a', older), collectors.size]).toEqual([false, 1])
+    expect([collectors.leave(profile, 'a', newer), collectors.size]).toEqual([true, 0])
+    expect(collectors.profiles()).toEqual([])
+  })
+})
+
+describe('a collector report', () => {
+  it('has its messages cut', () => {
+    const { sensors } = checkCollectorReport(collectorReport({ problemMessage: 'x'.repeat(1_000_000) }))
+    expect(sensors[0]?.problemMessage).toHaveLength(512)
+  })
+
+  it.each([
+    { field: 'profile', report: collectorReport({}, { profile: '../x' }) },
+    { field: 'sensors.0.name', report: collectorReport({ name: 'x'.repeat(64) }) },
+    { field: 'sensors.0.problemReason', report: collectorReport({ problemReason: 'not camel' }) },
+    { field: 'sensors.0.devices', report: collectorReport({ devices: -1 }) },
+    {
+      field: 'sensors',
+      report: collectorReport(
+        {},
+        { sensors: Array.from({ length: 17 }, () => collectorReport().sensors[0]!) },
+      ),
+    },
+  ])('is refused, naming $field', ({ field, report }) => {
+    expect(() => checkCollectorReport(report)).toThrow(`collector report: ${field}: `)
+  })
+})

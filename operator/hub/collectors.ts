@@ -1,0 +1,106 @@
+// What the collectors of each DeviceProfile say now. It is kept in memory alone: a collector that connects says all of it again.
+import type { CollectionState, CollectorProblem } from '#federation/wire/generated/tributary.ts'
+import type { CheckedCollectorReport } from './collector-report.ts'
+
+/** The namespace is that of the pods: those of others speak for another profile. */
+export interface ProfileKey {
+  readonly namespace: string
+  readonly uid: string
+}
+
+const OUTCOMES = ['rows', 'refused', 'late', 'dropped'] as const
+type Outcome = (typeof OUTCOMES)[number]
+
+interface Said {
+  /** Whose word it is: a newer connection of the same node takes the place of an older one. */
+  readonly speaker: object
+  readonly devices: number
+  readonly problems: readonly Omit<CollectorProblem, 'node'>[]
+  readonly counts: Readonly<Record<Outcome, number>>
+}
+
+const MOST_PROBLEMS = 50
+
+export class Collectors {
+  readonly #profiles = new Map<string, Map<string, Said>>()
+
+  /** How many are connected. */
+  get size(): number {
+    return [...this.#profiles.values()].reduce((sum, nodes) => sum + nodes.size, 0)
+  }
+
+  /** Returns whether there is news for the operator. */
+  report(profile: ProfileKey, node: string, speaker: object, report: CheckedCollectorReport): boolean {
+    const key = keyOf(profile)
+    const nodes = this.#profiles.get(key) ?? new Map<string, Said>()
+    this.#profiles.set(key, nodes)
+    const before = nodes.get(node)
+    const said = { speaker, ...summaryOf(report) }
+    nodes.set(node, said)
+    return !before || newsIn(before) !== newsIn(said)
+  }
+
+  /** Returns false when a newer connection speaks for the node. */
+  leave(profile: ProfileKey, node: string, speaker: object): boolean {
+    const key = keyOf(profile)
+    const nodes = this.#profiles.get(key)
+    if (nodes?.get(node)?.speaker !== speaker) return false
+    nodes.delete(node)
+    if (nodes.size === 0) this.#profiles.delete(key)
+    return true
+  }
+
+  /** Those that somebody speaks for. */
+  profiles(): ProfileKey[] {
+    return [...this.#profiles.keys()].map((key) => {
+      const [namespace = '', uid = ''] = key.split('/')
+      return { namespace, uid }
+    })
+  }
+
+  state(profile: ProfileKey): CollectionState {
+    const nodes = [...(this.#profiles.get(keyOf(profile)) ?? [])]
+    // Sorted, so that the operator is told of the same ones each time.
+    const troubled = nodes
+      .filter(([, { problems }]) => problems.length > 0)
+      .sort(([one], [other]) => (one < other ? -1 : 1))
+    return {
+      collectors: nodes.length,
+      devices: nodes.reduce((sum, [, { devices }]) => sum + devices, 0),
+      problems: troubled
+        .slice(0, MOST_PROBLEMS)
+        .flatMap(([node, { problems }]) => problems.map((problem) => ({ node, ...problem })))
+        .slice(0, MOST_PROBLEMS),
+      troubled: troubled.length,
+    }
+  }
+
+  /** Of all connected collectors, since each of them started. */
+  counts(): ReadonlyMap<Outcome, number> {
+    const all = [...this.#profiles.values()].flatMap((nodes) => [...nodes.values()])
+    return new Map(
+      OUTCOMES.map((outcome) => [outcome, all.reduce((sum, { counts }) => sum + counts[outcome], 0)]),
+    )
+  }
+}
+
+const keyOf = ({ namespace, uid }: ProfileKey): string => `${namespace}/${uid}`
+
+function summaryOf({ sensors, actuators }: CheckedCollectorReport): Omit<Said, 'speaker'> {
+  const sum = (field: Outcome | 'devices'): number =>
+    sensors.reduce((total, sensor) => total + sensor[field], 0)
+  return {
+    devices: sum('devices'),
+    problems: [...sensors, ...actuators]
+      .filter(({ problemReason }) => problemReason !== '')
+      .map(({ name, problemReason, problemMessage }) => ({
+        ...{ source: name, reason: problemReason, message: problemMessage },
+      })),
+    counts: { rows: sum('rows'), refused: sum('refused'), late: sum('late'), dropped: sum('dropped') },
+  }
+}
+
+/** Other words for the same trouble are no news. */
+function newsIn({ devices, problems }: Said): string {
+  return JSON.stringify([devices, problems.map(({ source, reason }) => [source, reason])])
+}

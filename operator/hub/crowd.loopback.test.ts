@@ -1,0 +1,70 @@
+// A hub with more clients than its memory allows, over real TLS: they are turned away with a time to come back, and nobody
+// who is connected loses anything.
+import type { ServiceError } from '@grpc/grpc-js'
+import { afterEach, beforeEach, expect, it } from 'vitest'
+import type { DesiredModels } from '#federation/wire/generated/tributary.ts'
+import { PUSHBACK_TRAILER } from '#federation/wire/names.ts'
+import { bearer, call, clientsOf } from './testing/clients.ts'
+import { agentToken, operatorToken } from './testing/fakes.ts'
+import { modelPlan, Story, until } from './testing/story.ts'
+
+let story: Story
+beforeEach(async () => {
+  story = await Story.begin({ memory: { mostConnections: 3, expect: () => undefined } })
+})
+afterEach(async () => story.end())
+
+/** An agent with a connection of its own. */
+function agent(node: string) {
+  const clients = clientsOf(story.endpoint)
+  const stream = clients.distribution.follow(bearer(agentToken(node)))
+  const desired: DesiredModels[] = []
+  const answer = new Promise<ServiceError | undefined>((resolve) => {
+    stream.on('data', (message: DesiredModels) => {
+      desired.push(message)
+      resolve(undefined)
+    })
+    stream.on('error', (error: ServiceError) => resolve(error))
+  })
+  const leave = (): void => {
+    stream.cancel()
+    clients.close()
+  }
+  return { answer, desired, leave }
+}
+
+async function metric(name: string): Promise<string | undefined> {
+  const text = await story.test.registry.metrics()
+  return text.split('\n').find((line) => line.startsWith(name))
+}
+
+it('turns agents away until there is room, and never the operator', async () => {
+  await story.modelReady()
+  const [first, second] = [agent('a'), agent('b')]
+  expect([await first.answer, await second.answer]).toEqual([undefined, undefined])
+  const third = agent('c')
+  const refused = await third.answer
+  expect(refused).toMatchObject({ code: 14, details: expect.stringContaining('come back in 60 s') as string })
+  expect(refused?.metadata.get(PUSHBACK_TRAILER)).toEqual(['60000'])
+  const answer = await story.blob(`sha256:${'0'.repeat(64)}`, agentToken('c'))
+  expect(answer).toMatchObject({ status: 503, headers: { 'retry-after': '60' } })
+  expect(await metric('tributary_hub_connections_refused_total{reason="full"}')).toMatch(/ 2$/)
+
+  const operator = clientsOf(story.endpoint)
+  await call(
+    operator.control.applyModel.bind(operator.control),
+    modelPlan({ servingNodes: [] }),
+    operatorToken,
+  )
+  operator.close()
+  await until(() => first.desired.at(-1)?.models.length === 0)
+  second.leave()
+  await until(async () => {
+    const next = agent('c')
+    const error = await next.answer
+    next.leave()
+    return error === undefined
+  })
+  first.leave()
+  third.leave()
+})

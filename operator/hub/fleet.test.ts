@@ -1,0 +1,123 @@
+import { mkdir, mkdtemp, readdir, rm, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { checkModelPlan } from '#federation/coordinator/plan/plans.ts'
+import { Model } from './model.ts'
+import { fleetOf } from './testing/fakes.ts'
+import { modelPlan } from './testing/story.ts'
+
+let directory: string
+beforeEach(async () => {
+  directory = await mkdtemp(join(tmpdir(), 'tributary-fleet-'))
+})
+afterEach(async () => rm(directory, { recursive: true, force: true }))
+
+const blob = { digest: `sha256:${'0'.repeat(64)}`, size: 1 }
+const loaded = { version: 1, digest: '', failureReason: '', failureMessage: '', failedVersion: 0 }
+const report = { namespace: 'city', name: 'traffic', ...loaded }
+
+async function modelFor(...servingNodes: string[]): Promise<Model> {
+  const model = await Model.create(join(directory, 'model'), checkModelPlan(modelPlan({ servingNodes })))
+  const facts = { parentDigest: '', createdMs: 0, metrics: {}, participants: 1, samples: 1 }
+  await model.addVersion({ version: 1, ...blob, ...facts, campaign: '', round: 0, manifest: blob })
+  return model
+}
+
+const wanted = (fleet: ReturnType<typeof fleetOf>, node: string): string[] =>
+  fleet.desired(node).map(({ name, version }) => `${name} ${version}`)
+
+describe('the fleet', () => {
+  it('names the nodes that a plan concerns, and what each should serve', async () => {
+    const fleet = fleetOf()
+    const model = await modelFor()
+    expect(fleet.plan(model, [], ['a', 'b'])).toEqual(['a', 'b'])
+    expect(fleet.plan(model, ['a', 'b'], ['b', 'c'])).toEqual(['c', 'a'])
+    expect(['a', 'b', 'c', 'd'].map((node) => wanted(fleet, node))).toEqual([
+      [],
+      ['traffic 1'],
+      ['traffic 1'],
+      [],
+    ])
+  })
+
+  it('tells of an agent that says something new of a model that its node should serve, once', async () => {
+    let news = 0
+    const fleet = fleetOf({ onAgentNews: () => (news += 1) })
+    const model = await modelFor('a')
+    fleet.plan(model, [], ['a'])
+    for (const node of ['a', 'b']) {
+      fleet.setConnected(node, true)
+      fleet.setConnected(node, true)
+      fleet.report(node, [report])
+      fleet.report(node, [report, { ...report, name: 'other' }])
+    }
+    expect(news).toBe(2)
+    fleet.report('a', [{ ...report, failureReason: 'LoadFailed' }])
+    expect(news).toBe(3)
+    expect(model.agents.all()).toMatchObject([{ node: 'a', connected: true, failureReason: 'LoadFailed' }])
+    await fleet.stop()
+  })
+
+  it('forgets what an agent said whose node is not to serve the model any more', async () => {
+    const fleet = fleetOf()
+    const model = await modelFor('a')
+    fleet.plan(model, [], ['a'])
+    fleet.report('a', [report])
+    fleet.plan(model, ['a'], [])
+    expect(model.agents.all()).toEqual([])
+    await fleet.stop()
+  })
+})
+
+describe('what agents say', () => {
+  it('is in one file when the hub stops, and there when it starts', async () => {
+    const fleet = fleetOf()
+    const model = await modelFor('a', 'b')
+    fleet.plan(model, [], ['a', 'b'])
+    fleet.report('a', [report])
+    fleet.report('b', [{ ...report, version: 2 }])
+    await fleet.stop()
+    expect(await readdir(model.directory)).toEqual(['agents.json', 'plan.json', 'versions'])
+    const again = await Model.load(model.directory, 7)
+    expect(again?.agents.all()).toMatchObject([
+      { node: 'a', version: 1, connected: false, silentSinceUnixMs: 7 },
+      { node: 'b', version: 2, connected: false, silentSinceUnixMs: 7 },
+    ])
+  })
+
+  it('is taken from the files of release 9a42cf6, which go when the one file is there', async () => {
+    const { directory: folder } = await modelFor('a', 'b')
+    await mkdir(join(folder, 'agents'))
+    const old = (node: string, version: number, lastReportMs: number): string =>
+      `${JSON.stringify({ node, ...loaded, version, lastReportMs })}\n`
+    await writeFile(join(folder, 'agents', 'a.json'), old('a', 3, 30))
+    await writeFile(join(folder, 'agents', 'b.json'), old('b', 3, 10))
+    // As when the release ran once more on this volume.
+    await writeFile(join(folder, 'agents.json'), `[${old('a', 2, 20)},${old('b', 2, 20)}]`)
+    const model = await Model.load(folder, 0)
+    const versions = (of: Model | undefined): unknown =>
+      of?.agents.all().map(({ node, version }) => [node, version])
+    expect(new Map(versions(model) as [string, number][])).toEqual(
+      new Map([
+        ['a', 3],
+        ['b', 2],
+      ]),
+    )
+    const fleet = fleetOf()
+    if (model) fleet.plan(model, [], model.plan.servingNodes)
+    await fleet.stop()
+    expect(await readdir(folder)).toEqual(['agents.json', 'plan.json', 'versions'])
+    expect(versions(await Model.load(folder, 0))).toEqual(versions(model))
+  })
+
+  it('never outgrows what the hub reads back', async () => {
+    const nodes = Array.from({ length: 20 }, (_, index) => `edge-${index}`)
+    const model = await modelFor(...nodes)
+    const fleet = fleetOf()
+    fleet.plan(model, [], nodes)
+    for (const node of nodes) fleet.report(node, [{ ...report, failureMessage: 'é'.repeat(500_000) }])
+    await fleet.stop()
+    expect((await Model.load(model.directory, 0))?.agents.all()).toHaveLength(15)
+  })
+})

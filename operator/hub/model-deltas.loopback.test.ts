@@ -1,0 +1,45 @@
+// What an agent hears of a small update, over real TLS.
+import { expect, it } from 'vitest'
+import { agentToken, tinyCompiler } from './testing/fakes.ts'
+import { modelPlan, Story, until } from './testing/story.ts'
+
+it('an agent is told of a version at once, of the difference when it is there, and not when it has no need of it', async () => {
+  const making = Promise.withResolvers<Buffer>()
+  const story = await Story.begin({ compiler: { ...tinyCompiler, modelDelta: async () => making.promise } })
+  try {
+    await story.modelReady()
+    const [first] = (await story.model()).versions
+    const { stream, desired } = story.follow('a', [])
+    const report = (version: number, digest = ''): void => {
+      const served = { namespace: 'city', name: 'traffic', version, digest }
+      const failure = { failureReason: '', failureMessage: '', failedVersion: 0 }
+      stream.write({ softwareVersion: 'test', models: [{ ...served, ...failure }] })
+    }
+    report(1, first?.digest)
+    await until(async () => (await story.model()).agents.length === 1)
+    await story.publishNext()
+    await until(() => desired.at(-1)?.models[0]?.version === 2)
+    expect(desired.at(-1)?.models[0]?.deltas).toEqual([])
+    making.resolve(Buffer.from('difference'))
+    await until(() => desired.at(-1)?.models[0]?.deltas.length === 1)
+    const [delta] = desired.at(-1)?.models[0]?.deltas ?? []
+    expect(delta?.baseDigest).toBe(first?.digest)
+    const digest = delta?.blob?.digest ?? ''
+    expect((await story.blob(digest, agentToken('a'))).body.toString()).toBe('difference')
+    const messages = desired.length
+    report(2, (await story.model()).versions[0]?.digest)
+    await until(async () => (await story.model()).agents[0]?.version === 2)
+    // Has the hub look at what it told every node.
+    const steps = [{ nodes: '100%', minReadySeconds: 0 }]
+    await story.applyModel(
+      modelPlan({ rollout: { rollout: JSON.stringify({ steps }), steps: [], heldNodes: [] } }),
+    )
+    await until(async () => (await story.model()).rollout !== undefined)
+    await story.applyModel(modelPlan({ servingNodes: ['elsewhere'] }))
+    await until(() => desired.at(-1)?.models.length === 0)
+    expect(desired).toHaveLength(messages + 1)
+    stream.cancel()
+  } finally {
+    await story.end()
+  }
+})

@@ -1,0 +1,165 @@
+// The hub's side of small updates: the compiler is told what to make, agents are names.
+import { mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { pino } from 'pino'
+import { afterEach, beforeEach, expect, it } from 'vitest'
+import type { ModelDeltaParts } from '#federation/coordinator/compiler.ts'
+import { BlobStore } from '#federation/coordinator/store/blobs.ts'
+import type { VersionRecord } from '#federation/coordinator/store/records.ts'
+import { ModelDeltas, type ModelDeltasContext, type VersionedModel } from './model-deltas.ts'
+
+const digestOf = (version: number): string => `sha256:${String(version).repeat(64)}`
+
+const versions = [1, 2, 3].map((version): VersionRecord => {
+  const blob = { digest: digestOf(version), size: 100 }
+  const facts = { parentDigest: '', createdMs: 0, metrics: {}, participants: 1, samples: 1 }
+  return { version, ...blob, ...facts, campaign: 'c', round: version, manifest: blob }
+})
+
+let directory: string
+let blobs: BlobStore
+let loaded: Map<string, number>
+let wanted: number
+let made: string[]
+let told: string[]
+let deltas: ModelDeltas
+
+beforeEach(async () => {
+  directory = await mkdtemp(join(tmpdir(), 'tributary-deltas-'))
+  blobs = new BlobStore(directory)
+  await blobs.open()
+  loaded = new Map()
+  wanted = 3
+  made = []
+  told = []
+  deltas = start(async ({ base, next }) => {
+    const name = `${base.at(-1)}-${next.at(-1)}`
+    made.push(name)
+    return Promise.resolve(Buffer.from(name))
+  })
+})
+afterEach(async () => rm(directory, { recursive: true }))
+
+function start(
+  modelDelta: (parts: ModelDeltaParts) => Promise<Buffer | undefined>,
+  records = versions,
+): ModelDeltas {
+  const model: VersionedModel = {
+    versions: records,
+    agents: {
+      of: (node) => {
+        const version = loaded.get(node)
+        const facts = { failureReason: '', failureMessage: '', failedVersion: 0, lastReportMs: 0 }
+        const record =
+          version === undefined ? undefined : { node, version, digest: digestOf(version), ...facts }
+        return { record, isConnected: true, details: undefined }
+      },
+    },
+    deleted: new AbortController(),
+    wishFor: () => {
+      const version = records[wanted - 1]
+      return version && { version, manifest: version.manifest }
+    },
+  }
+  const compiler: ModelDeltasContext['compiler'] = { modelDelta }
+  const logger = pino({ level: 'silent' })
+  return new ModelDeltas(model, { blobs, compiler, logger, onChange: (nodes) => told.push(...nodes) })
+}
+
+it('makes one difference for all nodes that have the same version, and tells them when it is there', async () => {
+  loaded = new Map([
+    ['a', 2],
+    ['b', 2],
+    ['c', 1],
+    ['d', 3],
+  ])
+  expect(['a', 'b', 'c', 'd', 'new'].flatMap((node) => deltas.offersTo(node))).toEqual([])
+  await deltas.stop()
+  expect(made).toEqual(['2-3', '1-3'])
+  expect(told).toEqual(['a', 'b', 'c'])
+  const [offer] = deltas.offersTo('a')
+  expect(offer?.baseDigest).toBe(digestOf(2))
+  expect((await blobs.read(offer?.blob?.digest ?? '')).toString()).toBe('2-3')
+  expect(deltas.offersTo('b')).toEqual([offer])
+})
+
+it('keeps a difference for nodes that are told later, until another version is on its way', async () => {
+  loaded = new Map([
+    ['a', 1],
+    ['b', 1],
+    ['later', 1],
+  ])
+  wanted = 2
+  for (const node of ['a', 'b']) deltas.offersTo(node)
+  await deltas.stop()
+  expect(deltas.referencedBlobs()).toHaveLength(1)
+  loaded.set('a', 2)
+  deltas.heard('a')
+  deltas.forget('b')
+  expect(deltas.offersTo('later')).toHaveLength(1)
+  expect(made).toEqual(['1-2'])
+  deltas.forget('later')
+  wanted = 3
+  deltas.offersTo('a')
+  await deltas.stop()
+  expect(made).toEqual(['1-2', '2-3'])
+  expect(deltas.referencedBlobs()).toHaveLength(1)
+})
+
+it('follows the rounding of a version only from the one that it began with', async () => {
+  const [first, second, third] = versions as [VersionRecord, VersionRecord, VersionRecord]
+  const rounding = { baseDigest: second.digest, manifest: third.manifest, deltas: [first.manifest] }
+  const followed: (string[] | undefined)[] = []
+  const note = async (parts: ModelDeltaParts): Promise<undefined> => {
+    followed.push(parts.rounding && [parts.base, parts.rounding.manifest, ...parts.rounding.deltas])
+    return Promise.resolve(undefined)
+  }
+  deltas = start(note, [first, second, { ...third, rounding }])
+  loaded = new Map([
+    ['a', 1],
+    ['b', 2],
+  ])
+  for (const node of ['a', 'b']) deltas.offersTo(node)
+  await deltas.stop()
+  const paths = [second.digest, third.manifest.digest, first.manifest.digest]
+  expect(followed).toEqual([undefined, paths.map((digest) => blobs.path(digest))])
+})
+
+it('offers what is there to an agent that says only now what it has', async () => {
+  loaded.set('a', 2)
+  deltas.offersTo('a')
+  await deltas.stop()
+  loaded.set('late', 2)
+  deltas.heard('late')
+  deltas.heard('late')
+  expect(told).toEqual(['a', 'late'])
+})
+
+it('makes none for nodes that go back, and none that nobody needs any more', async () => {
+  loaded.set('a', 3)
+  wanted = 2
+  expect(deltas.offersTo('a')).toEqual([])
+  loaded.set('b', 1)
+  deltas.offersTo('b')
+  deltas.forget('b')
+  await deltas.stop()
+  expect(made).toEqual([])
+})
+
+it.each([
+  ['does not pay', async () => Promise.resolve(undefined)],
+  ['fails', async () => Promise.reject(new Error('too little memory'))],
+])('tries a difference once that %s, and has nodes fetch the whole file', async (_, modelDelta) => {
+  let tries = 0
+  deltas = start(async () => {
+    tries += 1
+    return modelDelta()
+  })
+  for (const node of ['a', 'b']) {
+    loaded.set(node, 2)
+    expect(deltas.offersTo(node)).toEqual([])
+    await deltas.stop()
+  }
+  expect([tries, told]).toEqual([1, []])
+})

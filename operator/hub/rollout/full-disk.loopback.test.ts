@@ -1,0 +1,47 @@
+// A rollout on a disk that is really full.
+import { pino } from 'pino'
+import { afterEach, beforeEach, expect, it } from 'vitest'
+import { giveBackAll } from '#federation/coordinator/store/full-disk.ts'
+import { SmallDisk } from '#federation/coordinator/testing/small-disk.ts'
+import { Story, until } from '../testing/story.ts'
+import { Agent, NODES, planWith } from './testing/agent.ts'
+
+let disk: SmallDisk
+let story: Story
+let agents: Agent[]
+let log: string[]
+beforeEach(async () => {
+  disk = await SmallDisk.mount()
+  log = []
+  const logger = pino({ level: 'error' }, { write: (line) => log.push(line) })
+  story = await Story.begin({ directory: disk.path, logger })
+  agents = []
+})
+afterEach(async () => {
+  for (const agent of agents) agent.leave()
+  await story.end()
+  await disk.unmount()
+})
+
+const versions = (): string => agents.map(({ version }) => version).join('')
+
+it('stands still, says why, and goes on when there is room', async () => {
+  const rollout = async () => (await story.model()).rollout
+  const minReadySeconds = 0
+  const steps = [2, '100%'].map((nodes) => ({ nodes, minReadySeconds }))
+  await story.applyModel(planWith({ steps }))
+  await until(async () => (await rollout())?.stable === 1)
+  await story.publishNext()
+  await until(async () => (await rollout())?.candidate === 2)
+  await giveBackAll()
+  await disk.leave(0)
+  agents = NODES.map((node) => new Agent(story, node))
+  await until(async () => (await rollout())?.reason === 'DiskFull')
+  const message = 'the rollout stands still: the disk of the hub is full'
+  expect(await rollout()).toMatchObject({ stable: 1, candidate: 2, step: 1, message })
+  expect(versions().replaceAll('1', '')).toBe('22')
+  await disk.makeRoom()
+  await until(async () => (await rollout())?.reason === 'AllAgentsUpdated')
+  expect(versions()).toBe('222222')
+  expect(log.filter((line) => line.includes('a rollout cannot go on'))).toHaveLength(1)
+})

@@ -1,0 +1,258 @@
+import { describe, expect, it } from 'vitest'
+import { Random } from '#training/runtime/random.ts'
+import { judge, type Gate } from './gates.ts'
+import { planRollout, type Plan, type Sight, type Wanted } from './planner.ts'
+import type { Progress } from './progress.ts'
+import type { FleetNode } from './step-nodes.ts'
+
+const WANTED: Wanted = {
+  paused: false,
+  steps: [
+    { nodes: 1, minReadyMs: 300 },
+    { nodes: '50%', minReadyMs: 100 },
+    { nodes: '100%', minReadyMs: 0 },
+  ],
+  gates: [],
+  maxFailedNodes: 0,
+  progressDeadlineMs: 10_000,
+}
+const ON_STEP_1: Progress = { stable: 1, candidate: { version: 2, step: 0, stepSinceMs: 0 }, refused: [] }
+
+const node = (name: string, changes: Partial<FleetNode> = {}): FleetNode => ({
+  name,
+  isConnected: true,
+  isHeld: false,
+  version: 1,
+  sinceMs: 0,
+  failedVersion: 0,
+  ...changes,
+})
+
+function plan(changes: Partial<Sight>, wanted: Partial<Wanted> = {}): Plan {
+  const planned = planRollout({
+    wanted: { ...WANTED, ...wanted },
+    versions: [1, 2],
+    progress: { stable: 1, refused: [] },
+    nodes: ['a', 'b', 'c', 'd'].map((name) => node(name)),
+    nowMs: 1_000,
+    judge: () => ({ verdict: 'Undecided', share: { low: 0, high: 1 }, total: 0, failedNodes: [] }),
+    ...changes,
+  })
+  if (!planned) throw new Error('expected a plan')
+  return planned
+}
+
+const chosen = ({ chosen: nodes }: Plan): string => [...nodes].sort().join('')
+
+describe('a further version', () => {
+  it.each([
+    { what: 'goes to the first node', nodes: [node('a'), node('b')], want: ['RollingOut', 'a'] },
+    {
+      what: 'passes by who is silent or held',
+      nodes: [node('a', { isConnected: false }), node('b', { isHeld: true }), node('c')],
+      want: ['RollingOut', 'c'],
+    },
+    {
+      what: 'has to answer for a while',
+      nodes: [node('a', { version: 2, sinceMs: 900 }), node('b')],
+      want: ['Soaking', 'a'],
+    },
+    {
+      what: 'then goes to the next step',
+      nodes: [node('a', { version: 2 }), node('b'), node('c'), node('d')],
+      want: ['RollingOut', 'ab'],
+    },
+    {
+      what: 'is not promoted by silence',
+      nodes: [node('a', { version: 2, isConnected: false }), node('b', { isConnected: false })],
+      want: ['RollingOut', 'a'],
+    },
+  ])('$what', ({ nodes, want }) => {
+    const planned = plan({ nodes, progress: ON_STEP_1 })
+    expect([planned.reason, chosen(planned)]).toEqual(want)
+  })
+
+  it('becomes the version of the fleet after the last step', () => {
+    const nodes = ['a', 'b'].map((name) => node(name, { version: 2 }))
+    const planned = plan({
+      nodes,
+      progress: { ...ON_STEP_1, candidate: { version: 2, step: 2, stepSinceMs: 0 } },
+    })
+    expect(planned).toMatchObject({ reason: 'AllAgentsUpdated', progress: { stable: 2, refused: [] } })
+    expect(planned.progress.candidate).toBeUndefined()
+  })
+
+  it.each([
+    { what: 'a node holds another', b: { isHeld: true }, reason: 'AllAgentsUpdated' },
+    { what: 'a node cannot load it', b: { failedVersion: 2 }, reason: 'AgentsFailing' },
+    { what: 'a node comes back with another', b: {}, reason: 'RollingOut' },
+  ])('is $reason when $what', ({ b, reason }) => {
+    const nodes = [node('a', { version: 2 }), node('b', b)]
+    expect(plan({ nodes, progress: { stable: 2, refused: [] } }).reason).toBe(reason)
+  })
+
+  it('is not there before any agent has reported, and stays there when all are offline', () => {
+    const offline = { isConnected: false }
+    const reasonOf = (version: number) =>
+      plan({ nodes: [node('a', { ...offline, version })], versions: [1] }).reason
+    expect([0, 1].map(reasonOf)).toEqual(['RollingOut', 'AllAgentsUpdated'])
+  })
+
+  it('waits while another is on its way, and then the newest is next', () => {
+    expect(plan({ versions: [1, 2, 3, 4], progress: ON_STEP_1 }).progress.candidate?.version).toBe(2)
+    const ended = plan({ versions: [1, 2, 3, 4], progress: { stable: 2, refused: [] } })
+    expect(ended.progress.candidate?.version).toBe(4)
+  })
+
+  it('waits for a pin after a last step below all nodes', () => {
+    const steps = [{ nodes: 1, minReadyMs: 0 }]
+    const planned = plan({ nodes: [node('a', { version: 2 }), node('b')], progress: ON_STEP_1 }, { steps })
+    expect([planned.reason, chosen(planned)]).toEqual(['AwaitingPin', 'a'])
+  })
+
+  it('stays where it is after the deadline, and goes on if nodes answer', () => {
+    const late = { nowMs: 20_000, progress: ON_STEP_1 }
+    expect(plan(late).reason).toBe('ProgressDeadlineExceeded')
+    const nodes = [node('a', { version: 2 }), node('b'), node('c')]
+    expect(plan({ ...late, nodes })).toMatchObject({
+      reason: 'RollingOut',
+      progress: { candidate: { step: 1 } },
+    })
+  })
+
+  it('switches no further node while paused', () => {
+    const nodes = [node('a', { version: 2 }), node('b')]
+    const planned = plan({ nodes, progress: ON_STEP_1 }, { paused: true })
+    expect([planned.reason, chosen(planned)]).toEqual(['Paused', 'a'])
+    expect(plan({ nodes: [node('a')] }, { paused: true })).toMatchObject({
+      reason: 'Paused',
+      chosen: new Set(),
+    })
+  })
+})
+
+describe('going back', () => {
+  const failing = [node('a', { failedVersion: 2 }), node('b')]
+
+  it('follows when more nodes fail than may', () => {
+    const planned = plan({ nodes: failing, progress: ON_STEP_1 })
+    expect(planned.reason).toBe('RolledBack')
+    expect(planned.progress).toMatchObject({ stable: 1, refused: [{ version: 2, reason: 'NodesFailed' }] })
+    expect(planned.chosen.size).toBe(0)
+  })
+
+  it('does not follow from as many as may fail', () => {
+    const nodes = [node('a', { failedVersion: 2 }), node('b', { version: 2 }), node('c')]
+    const steps = [
+      { nodes: 2, minReadyMs: 0 },
+      { nodes: '100%' as const, minReadyMs: 0 },
+    ]
+    const planned = plan({ nodes, progress: ON_STEP_1 }, { maxFailedNodes: 1, steps })
+    expect(planned.progress.candidate?.step).toBe(1)
+  })
+
+  it('follows from a failed gate, and lasts until no node answers with the version', () => {
+    const failed = { verdict: 'Failed' as const, share: { low: 0.1, high: 0.3 }, total: 90, failedNodes: [] }
+    const nodes = [node('a', { version: 2 }), node('b')]
+    const gates = [{ metric: 'errorRate', atMost: 0.01 }]
+    const planned = plan({ nodes, progress: ON_STEP_1, judge: () => failed }, { gates })
+    expect(planned).toMatchObject({
+      reason: 'RollingBack',
+      progress: { refused: [{ reason: 'GateFailed' }] },
+    })
+    expect(planned.message).toContain('between 10.0 % and 30.0 % of the answers were bad')
+    const back = plan({ progress: planned.progress }, { gates })
+    expect(back.reason).toBe('RolledBack')
+    expect(back.gates).toEqual([{ metric: 'errorRate', verdict: 'Failed', low: 0.1, high: 0.3, total: 90 }])
+    expect(plan({ progress: planned.progress }).gates).toEqual([])
+  })
+
+  it('does not wait for a node that somebody holds', () => {
+    const refused = [{ version: 2, reason: 'GateFailed', message: 'bad', atMs: 0 }]
+    const nodes = [node('a', { version: 2, isHeld: true }), node('b')]
+    expect(plan({ nodes, progress: { stable: 1, refused } }).reason).toBe('RolledBack')
+  })
+
+  it('is for good unless somebody pins the version', () => {
+    const progress = { stable: 1, refused: [{ version: 2, reason: 'GateFailed', message: 'bad', atMs: 0 }] }
+    expect(plan({ progress }).progress.candidate).toBeUndefined()
+    expect(plan({ progress }, { pin: 2 })).toMatchObject({
+      reason: 'RollingOut',
+      progress: { stable: 2, refused: [] },
+    })
+    expect(plan({ progress, versions: [1, 2, 3] }).progress.candidate?.version).toBe(3)
+  })
+})
+
+it('says which versions there are when a pin names none', () => {
+  const planned = plan({}, { pin: 7 })
+  expect(planned.reason).toBe('VersionNotFound')
+  expect(planned.message).toBe('spec.rollout.version is 7; the model has versions 1, 2')
+})
+
+describe('two hundred agents', () => {
+  const GATES: Gate[] = [{ metric: 'errorRate', atMost: 0.05 }]
+  const TOO_BAD = ['crashes', 'wrong'] as const
+
+  it.each(Array.from({ length: 20 }, (_, seed) => seed))(
+    'never have more than their step says (seed %i)',
+    (seed) => {
+      const numbers = new Random(seed)
+      const random = (): number => numbers.uint32() / 2 ** 32
+      const kind = (['good', 'crashes', 'wrong', 'silent'] as const)[seed % 4] ?? 'good'
+      const fleet = Array.from({ length: 200 }, (_, i) => ({ ...node(`node-${i}`), bad: 0, total: 0 }))
+      const steps = [
+        { nodes: 2, minReadyMs: 3_000 },
+        { nodes: '10%' as const, minReadyMs: 3_000 },
+        { nodes: '100%' as const, minReadyMs: 0 },
+      ]
+      let progress: Progress = { stable: 1, refused: [] }
+      let most = 0
+      for (let nowMs = 0; nowMs < 400_000; nowMs += 1_000) {
+        const planned = plan(
+          {
+            nodes: fleet,
+            progress,
+            nowMs,
+            judge: (gate, _version, nodes) => {
+              const counts = nodes.map((each) => fleet.find(({ name }) => name === each.name))
+              return judge(
+                gate,
+                counts.map((each) => ({ node: each?.name ?? '', candidate: each, before: undefined })),
+                [],
+              )
+            },
+          },
+          { steps, gates: GATES, progressDeadlineMs: 1e9 },
+        )
+        progress = planned.progress
+        const step = progress.candidate?.step
+        const limit = step === undefined ? (progress.stable === 2 ? 200 : 0) : [2, 20, 200][step]
+        expect(planned.chosen.size).toBeLessThanOrEqual(limit ?? 0)
+        fleet.forEach((each, i) => {
+          if (random() < 0.02) fleet[i] = { ...each, isConnected: !each.isConnected }
+          else if (each.isConnected)
+            fleet[i] = live(each, planned.chosen.has(each.name) ? 2 : progress.stable, { kind, nowMs })
+        })
+        most = Math.max(most, fleet.filter(({ version }) => version === 2).length)
+      }
+      if (kind === 'good') expect(progress.stable).toBe(2)
+      else expect(progress.stable).toBe(1)
+      const isRefused = progress.refused.some(({ version }) => version === 2)
+      expect(isRefused).toBe(TOO_BAD.some((each) => each === kind))
+      if (kind !== 'good') expect(most).toBeLessThanOrEqual(10)
+    },
+  )
+
+  type Agent = FleetNode & { bad: number; total: number }
+
+  /** A second of an agent's life. */
+  function live(agent: Agent, wanted: number, { kind, nowMs }: { kind: string; nowMs: number }): Agent {
+    if (agent.version !== wanted) {
+      if (wanted === 2 && kind === 'crashes') return { ...agent, failedVersion: 2 }
+      return { ...agent, version: wanted, sinceMs: nowMs, bad: 0, total: 0 }
+    }
+    if (kind === 'silent' || agent.version === 1) return agent
+    return { ...agent, total: agent.total + 5, bad: agent.bad + (kind === 'wrong' ? 3 : 0) }
+  }
+})

@@ -1,0 +1,60 @@
+// What the disk has of a rollout: how far it has come, and which nodes went back. It is written before any node is told.
+import { join } from 'node:path'
+import { z } from 'zod'
+import { readRecord, removeTree, writeRecord } from '#federation/coordinator/store/files.ts'
+import { Progress } from './progress.ts'
+
+const Back = z.object({ version: z.int(), nodes: z.array(z.string()) })
+export type Back = z.infer<typeof Back>
+
+const RolloutRecord = z.object({
+  progress: Progress,
+  /** Nodes that have had a higher version than this: they take it only if it was signed later. */
+  back: Back.optional(),
+})
+type RolloutRecord = z.infer<typeof RolloutRecord>
+
+export class RolloutFile {
+  readonly #path: string
+  #record: RolloutRecord | undefined
+  #nodesBack: ReadonlySet<string>
+
+  private constructor(path: string, record: RolloutRecord | undefined) {
+    this.#path = path
+    this.#record = record
+    this.#nodesBack = new Set(record?.back?.nodes)
+  }
+
+  /** @param directory of the model */
+  static async open(directory: string): Promise<RolloutFile> {
+    const path = join(directory, 'rollout.json')
+    return new RolloutFile(path, await readRecord(path, RolloutRecord))
+  }
+
+  get progress(): Progress | undefined {
+    return this.#record?.progress
+  }
+
+  get back(): Back | undefined {
+    return this.#record?.back
+  }
+
+  /** Asked for each node when its agent is told something. */
+  wentBack(node: string, version: number): boolean {
+    return this.#record?.back?.version === version && this.#nodesBack.has(node)
+  }
+
+  async write(record: RolloutRecord): Promise<void> {
+    if (JSON.stringify(record) === JSON.stringify(this.#record)) return
+    await writeRecord(this.#path, record)
+    this.#record = record
+    this.#nodesBack = new Set(record.back?.nodes)
+  }
+
+  async remove(): Promise<void> {
+    if (!this.#record) return
+    await removeTree(this.#path)
+    this.#record = undefined
+    this.#nodesBack = new Set()
+  }
+}

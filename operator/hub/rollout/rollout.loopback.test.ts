@@ -1,0 +1,65 @@
+// A new version on its way through agents that follow the hub over real TLS: step by step, back after a failed gate, on after a restart.
+import { afterEach, beforeEach, expect, it } from 'vitest'
+import { Story, until } from '../testing/story.ts'
+import { Agent, NODES, planWith } from './testing/agent.ts'
+
+let story: Story
+let agents: Agent[]
+beforeEach(async () => {
+  story = await Story.begin()
+  agents = []
+})
+afterEach(async () => {
+  for (const agent of agents) agent.leave()
+  await story.end()
+})
+
+const GATES = [{ metric: 'errorRate', atMost: 0.05 }]
+
+async function rollOut(bad: (version: number) => number, rollout: object): Promise<void> {
+  await story.applyModel(planWith(rollout))
+  await until(async () => (await story.model()).versions.length === 1)
+  agents = NODES.map((node) => new Agent(story, node, bad))
+  await until(() => agents.every(({ version }) => version === 1))
+  await story.publishNext()
+}
+
+const reasonIs = (reason: string) => async (): Promise<boolean> =>
+  (await story.model()).rollout?.reason === reason
+const versions = (): string => agents.map(({ version }) => version).join('')
+
+it('reaches one node, then all, when the gate passes', async () => {
+  const steps = [
+    { nodes: 1, minReadySeconds: 1 },
+    { nodes: '100%', minReadySeconds: 0 },
+  ]
+  await rollOut(() => 0, { steps, gates: GATES })
+  await until(() => versions().includes('2'))
+  expect(versions().replaceAll('1', '')).toBe('2')
+  await until(reasonIs('AllAgentsUpdated'))
+  expect(versions()).toBe('222222')
+  expect((await story.model()).rollout).toMatchObject({ stable: 2, candidate: 0, updated: 6, refused: [] })
+})
+
+it('goes back from all when the gate fails, also with agents that take a lower version only if it was signed later', async () => {
+  const steps = [{ nodes: 2, minReadySeconds: 60 }]
+  await rollOut((version) => (version === 2 ? 200 : 0), { steps, gates: GATES })
+  await until(reasonIs('RolledBack'))
+  expect(versions()).toBe('111111')
+  const { rollout } = await story.model()
+  expect(rollout).toMatchObject({ stable: 1, refused: [2] })
+  expect(rollout?.message).toContain('failed errorRate')
+})
+
+it('is on the same step after the hub started anew', async () => {
+  const steps = [{ nodes: 2, minReadySeconds: 600 }]
+  await rollOut(() => 0, { steps })
+  await until(reasonIs('Soaking'))
+  const before = versions()
+  for (const agent of agents) agent.leave()
+  await story.restart()
+  const desired = NODES.map((node) => story.follow(node, []).desired)
+  await until(() => desired.every((messages) => messages.length > 0))
+  await until(async () => ((await story.model()).rollout?.step ?? 0) === 1)
+  expect(desired.map((messages) => messages.at(-1)?.models[0]?.version).join('')).toBe(before)
+})

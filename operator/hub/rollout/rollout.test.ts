@@ -1,0 +1,87 @@
+import { mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { pino } from 'pino'
+import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { checkModelPlan } from '#federation/coordinator/plan/plans.ts'
+import { modelPlan } from '../testing/story.ts'
+import { Model } from '../model.ts'
+import { Rollout } from './rollout.ts'
+
+const STEPS = { steps: [{ nodes: 1, minReadySeconds: 600 }] }
+const WITHOUT_STEPS = checkModelPlan(modelPlan())
+const IN_STEPS = checkModelPlan(
+  modelPlan({ rollout: { rollout: JSON.stringify(STEPS), steps: [], heldNodes: [] } }),
+)
+
+let directory: string
+let model: Model
+beforeEach(async () => {
+  directory = await mkdtemp(join(tmpdir(), 'tributary-rollout-'))
+  model = await Model.create(directory, WITHOUT_STEPS)
+})
+afterEach(async () => rm(directory, { recursive: true, force: true }))
+
+/** The newest one: node a has it, node b was away and has the one before. */
+async function publish(version: number): Promise<void> {
+  const digestOf = (number: number): string => `sha256:${String(number).padStart(64, '0')}`
+  const facts = { parentDigest: '', createdMs: 0, campaign: '', round: 0, metrics: {}, participants: 1 }
+  const blob = { digest: digestOf(version), size: 1 }
+  await model.addVersion({ version, ...blob, ...facts, samples: 1, manifest: blob })
+  const loaded = { failureReason: '', failureMessage: '', failedVersion: 0, lastReportMs: 0 }
+  const nodes = { a: version, b: version - 1 }
+  for (const [node, has] of Object.entries(nodes))
+    if (has > 0) model.agents.report({ node, version: has, digest: digestOf(has), ...loaded })
+  model.agents.setConnected('a', true, 0)
+}
+
+interface Life {
+  readonly rollout: Rollout
+  /** Has it look at the fleet. */
+  readonly look: () => Promise<void>
+}
+
+async function begin(): Promise<Life> {
+  let looked = Promise.withResolvers<undefined>()
+  const rollout = await Rollout.load(model, {
+    clock: { now: () => 0, after: () => () => undefined },
+    logger: pino({ level: 'silent' }),
+    renew: async () => Promise.resolve(),
+    onChange: () => looked.resolve(undefined),
+  })
+  const look = async (): Promise<void> => {
+    looked = Promise.withResolvers()
+    rollout.poke()
+    await looked.promise
+  }
+  return { rollout, look }
+}
+
+describe('steps that come into the manifest', () => {
+  const versions = ({ rollout }: Life) => ['a', 'b'].map((node) => rollout.wishFor(node)?.version.version)
+
+  it('begin with the newest version, however long the hub has known the model', async () => {
+    const hub = await begin()
+    await publish(1)
+    expect(versions(hub)).toEqual([1, 1])
+    for (const version of [2, 3]) await publish(version)
+    expect(versions(hub)).toEqual([3, 3])
+    model.plan = IN_STEPS
+    await hub.look()
+    expect(hub.rollout.state).toMatchObject({ stable: 3, candidate: 0 })
+    expect(versions(hub)).toEqual([3, 3])
+    await hub.rollout.stop()
+  })
+
+  it('begin anew after they were taken out', async () => {
+    const lives = [IN_STEPS, WITHOUT_STEPS, IN_STEPS]
+    for (const [index, plan] of lives.entries()) {
+      model.plan = plan
+      await publish(index + 1)
+      const hub = await begin()
+      await hub.look()
+      expect(versions(hub)).toEqual([index + 1, index + 1])
+      await hub.rollout.stop()
+    }
+  })
+})

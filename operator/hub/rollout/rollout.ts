@@ -1,0 +1,277 @@
+// The rollout of one model: asks the planner when something is new, writes down how far it has come, and says what each node should have.
+// Nodes are told only what is on the disk already.
+import type { Logger } from 'pino'
+import type { RolloutState } from '#federation/wire/generated/tributary.ts'
+import { wakeAfter, type Clock } from '#federation/coordinator/clock.ts'
+import { toRequestError } from '#federation/coordinator/errors.ts'
+import { sleep } from '#federation/coordinator/sleep.ts'
+import type { VersionRecord } from '#federation/coordinator/store/records.ts'
+import type { Model } from '../model.ts'
+import { FleetView } from './fleet-view.ts'
+import { judge } from './gates.ts'
+import { planRollout, type Plan } from './planner.ts'
+import { newestWanted, type Progress } from './progress.ts'
+import { RolloutFile, type Back } from './rollout-file.ts'
+import { rulesOf, type Rules } from './rules.ts'
+import { NOT_LOOKED_YET, rolloutState } from './state.ts'
+import type { FleetNode } from './step-nodes.ts'
+import { toldNodes } from './told.ts'
+import { windowAt, type SwitchTime } from './windows.ts'
+import type { Handling, RolloutOfModel, Wish } from './wish.ts'
+
+export interface RolloutContext {
+  readonly clock: Clock
+  readonly logger: Logger
+  /** Signs a version anew for nodes that have one that was signed at `floorMs`. */
+  readonly renew: (version: VersionRecord, floorMs: number) => Promise<unknown>
+  /** These nodes may have to be told something else, and the operator of the state. */
+  readonly onChange: (model: Model, nodes: readonly string[]) => void
+}
+
+/** Thousands of agents give news all the time: the fleet is looked at so often at most. */
+const LOOK_EVERY_MS = 1_000
+const LONGEST_SLEEP_MS = 60_000
+
+interface Trouble {
+  readonly cause: string
+  /** For people. */
+  readonly reason: string
+  readonly message: string
+}
+
+/** What was decided last. */
+interface Decided {
+  readonly rules: Rules
+  readonly plan: Plan
+  readonly told: ReadonlySet<string>
+  readonly switchTime: SwitchTime | undefined
+  readonly state: RolloutState
+}
+
+export class Rollout implements RolloutOfModel {
+  readonly #model: Model
+  readonly #context: RolloutContext
+  readonly #fleet: FleetView
+  readonly #stopping = new AbortController()
+  readonly #file: RolloutFile
+  #first: number | undefined
+  #decided: Decided | undefined
+  /** Why the last look came to no end. */
+  #trouble: Trouble | undefined
+  #looking: Promise<void> | undefined
+  #isNew = false
+  #cancelTimer = (): void => undefined
+
+  private constructor(model: Model, context: RolloutContext, file: RolloutFile) {
+    this.#model = model
+    this.#context = context
+    this.#file = file
+    this.#fleet = new FleetView(model)
+  }
+
+  static async load(model: Model, context: RolloutContext): Promise<Rollout> {
+    return new Rollout(model, context, await RolloutFile.open(model.directory))
+  }
+
+  poke(): void {
+    if (!this.#model.plan.rollout && !this.#decided && !this.#file.progress) return
+    this.#isNew = true
+    this.#looking ??= this.#look().finally(() => (this.#looking = undefined))
+  }
+
+  async stop(): Promise<void> {
+    this.#stopping.abort()
+    await this.#looking
+    this.#cancelTimer()
+  }
+
+  /** The newest that the fleet did not give back. */
+  get base(): VersionRecord | undefined {
+    const { latest, versions, plan } = this.#model
+    const { progress } = this.#file
+    if (!progress || !plan.rollout) return latest
+    const newest = newestWanted(numbersOf(versions), progress)
+    return versions.find(({ version }) => version === newest) ?? latest
+  }
+
+  /** For the operator; undefined without a rollout. */
+  get state(): RolloutState | undefined {
+    if (!this.#model.plan.rollout) return undefined
+    const state = this.#decided?.state ?? NOT_LOOKED_YET
+    if (!this.#trouble) return state
+    const { reason, message } = this.#trouble
+    return { ...state, stable: this.#progress?.stable ?? 0, reason, message }
+  }
+
+  wishFor(node: string): Wish | undefined {
+    const { latest, versions, plan } = this.#model
+    const progress = plan.rollout && this.#progress
+    if (!progress) return latest && { version: latest, manifest: latest.manifest }
+    const { stable, candidate } = progress
+    const isTold = candidate !== undefined && this.#decided?.told.has(node) === true
+    const wanted = this.#keptVersion(node) ?? (isTold ? candidate.version : stable)
+    const version = versions.find((each) => each.version === wanted) ?? latest
+    if (!version) return undefined
+    const manifest = this.#file.wentBack(node, version.version)
+      ? (version.renewed ?? version).manifest
+      : version.manifest
+    return { version, manifest, handling: this.#handling(isTold) }
+  }
+
+  /** The first version that a node was told of in steps is that of the fleet: further ones may come before this is written down. */
+  get #progress(): Progress | undefined {
+    if (this.#file.progress) return this.#file.progress
+    this.#first ??= this.#model.latest?.version
+    return this.#first === undefined ? undefined : { stable: this.#first, refused: [] }
+  }
+
+  /** A node that somebody holds from the cluster keeps what it has; so do all until this process has looked at the fleet. */
+  #keptVersion(node: string): number | undefined {
+    const isKept = this.#decided === undefined || this.#decided.rules.heldNodes.has(node)
+    const version = isKept ? this.#fleet.versionOn(node) : 0
+    return version === 0 ? undefined : version
+  }
+
+  #handling(isTold: boolean): Handling | undefined {
+    if (!this.#decided) return undefined
+    const { rules, plan, switchTime } = this.#decided
+    const { slowerThanSeconds, comparedPercent, confirm } = rules
+    if (!isTold) {
+      // They count for the comparison with the version before.
+      const nothing = { comparedPercent: 0, shadowPercent: 0, switchTime: undefined, confirm: false }
+      return rules.wanted.gates.length > 0 ? { slowerThanSeconds, ...nothing } : undefined
+    }
+    const shadowPercent = rules.shadowPercents[plan.progress.candidate?.step ?? 0] ?? 0
+    return { slowerThanSeconds, comparedPercent, shadowPercent, switchTime, confirm }
+  }
+
+  async #look(): Promise<void> {
+    const { clock } = this.#context
+    const ended = AbortSignal.any([this.#model.deleted.signal, this.#stopping.signal])
+    // Not within the call: what follows from the news in the same turn is seen with it.
+    await Promise.resolve()
+    while (this.#isNew && !ended.aborted) {
+      this.#isNew = false
+      this.#cancelTimer()
+      const wakeAtMs = await this.#decide().catch((error: unknown) => {
+        if (!ended.aborted) this.#standStill(error)
+        return clock.now() + LOOK_EVERY_MS
+      })
+      const sleepMs = Math.min(Math.max(LOOK_EVERY_MS, wakeAtMs - clock.now()), LONGEST_SLEEP_MS)
+      if (this.#model.plan.rollout) this.#cancelTimer = wakeAfter(clock, sleepMs, () => this.poke())
+      await sleep(Math.max(LOOK_EVERY_MS, this.#model.restMs), ended)
+    }
+  }
+
+  /** It is tried again each second: the log has each cause once, and the operator tells people. */
+  #standStill(error: unknown): void {
+    const { onChange, logger } = this.#context
+    const { reason, message } = toRequestError(error)
+    const cause = error instanceof Error && 'code' in error ? String(error.code) : String(error)
+    if (this.#trouble?.cause === cause) return
+    logger.error({ err: error, model: this.#model.plan.uid }, 'a rollout cannot go on, trying again')
+    this.#trouble = { cause, reason, message: `the rollout stands still: ${message}` }
+    onChange(this.#model, [])
+  }
+
+  /** @returns when to look again though nothing is heard */
+  async #decide(): Promise<number> {
+    const { clock, onChange } = this.#context
+    const { plan: modelPlan, versions } = this.#model
+    const nowMs = clock.now()
+    if (!modelPlan.rollout) {
+      this.#decided = undefined
+      this.#first = undefined
+      this.#trouble = undefined
+      onChange(this.#model, modelPlan.servingNodes)
+      // All nodes get the newest version now. That is where a later rollout begins, not where this one was.
+      await this.#file.remove()
+      return Number.POSITIVE_INFINITY
+    }
+    const rules = rulesOf(modelPlan.rollout)
+    const drawn = this.#file.progress?.candidate?.version ?? versions.at(-1)?.version ?? 0
+    const nodes = this.#fleet.nodes(drawn, rules.heldNodes)
+    const before = this.#file.progress?.stable ?? 0
+    const plan = planRollout({
+      wanted: rules.wanted,
+      versions: numbersOf(versions),
+      progress: this.#progress,
+      nodes,
+      nowMs,
+      judge: (gate, version, judged) =>
+        judge(gate, ...this.#fleet.counts(gate.metric, { version, before }, judged)),
+    })
+    if (!plan) return Number.POSITIVE_INFINITY
+    const next = this.#outlook(rules, plan, nodes)
+    const known = this.#file.back
+    const back = await this.#nodesBack(plan, next.told, nodes)
+    await this.#file.write({ progress: plan.progress, back })
+    this.#trouble = undefined
+    const concerned = nodesConcerned(this.#decided, next, modelPlan.servingNodes)
+    this.#decided = next
+    onChange(this.#model, [...concerned, ...(back === known ? [] : (back?.nodes ?? []))])
+    const windowEndsMs = next.switchTime?.closesMs ?? Number.POSITIVE_INFINITY
+    const windowOpensMs =
+      next.switchTime && next.switchTime.opensMs > nowMs ? next.switchTime.opensMs : windowEndsMs
+    return Math.min(plan.wakeAtMs ?? Number.POSITIVE_INFINITY, windowOpensMs)
+  }
+
+  #outlook(rules: Rules, plan: Plan, nodes: readonly FleetNode[]): Decided {
+    const nowMs = this.#context.clock.now()
+    const { candidate } = plan.progress
+    const switchTime = rules.windowProblem === undefined ? windowAt(rules.windows, nowMs) : undefined
+    const isWindowOpen =
+      rules.windows.length === 0 || (switchTime !== undefined && switchTime.opensMs <= nowMs)
+    const isPrepared = (node: string): boolean => this.#fleet.preparedOn(node) === candidate?.version
+    const canWait = (node: string): boolean => this.#fleet.canWait(node)
+    const { chosen } = plan
+    const telling = { version: candidate?.version ?? 0, chosen, concurrency: rules.concurrency }
+    const told = toldNodes(nodes, { ...telling, isWindowOpen, canWait, isPrepared })
+    const state = rolloutState({ rules, plan, nodes, switchTime, isWindowOpen, isPrepared })
+    return { rules, plan, told, switchTime, state }
+  }
+
+  /** Nodes that have a higher version than they should, or were told of one that was refused. */
+  async #nodesBack(
+    { progress, chosen }: Plan,
+    told: ReadonlySet<string>,
+    nodes: readonly FleetNode[],
+  ): Promise<Back | undefined> {
+    const { stable, candidate } = progress
+    const known = this.#file.back?.version === stable ? this.#file.back : undefined
+    const before = this.#file.progress?.candidate?.version ?? 0
+    const wereTold = candidate || before <= stable ? undefined : this.#decided?.told
+    const isBack = ({ name, version }: FleetNode): boolean =>
+      (version > stable && !chosen.has(name) && !told.has(name)) || wereTold?.has(name) === true
+    const wasKnown = new Set(known?.nodes)
+    const added = nodes.filter((node) => !wasKnown.has(node.name) && isBack(node))
+    const version = this.#model.versions.find((each) => each.version === stable)
+    if (added.length === 0 || !version) return known
+    const signedMs = this.#model.versions.map((each) => (each.version > stable ? each.createdMs : 0))
+    const floorsMs = added.map(({ name }) => this.#fleet.floorOn(name))
+    await this.#context.renew(version, Math.max(...signedMs, ...floorsMs))
+    return { version: stable, nodes: [...wasKnown, ...added.map(({ name }) => name)].sort() }
+  }
+}
+
+const numbersOf = (versions: readonly VersionRecord[]): number[] => versions.map(({ version }) => version)
+
+/** Nodes that may have to be told something else than after the last look. */
+function nodesConcerned(
+  before: Decided | undefined,
+  now: Decided,
+  all: readonly string[],
+): readonly string[] {
+  const forAll = ({ rules, plan, switchTime }: Decided): string =>
+    JSON.stringify([
+      plan.progress.stable,
+      plan.progress.candidate,
+      switchTime,
+      rules.slowerThanSeconds,
+      rules.confirm,
+      rules.wanted.gates.length,
+    ])
+  if (!before || forAll(before) !== forAll(now)) return all
+  const sets = ({ told, rules }: Decided): ReadonlySet<string>[] => [told, rules.heldNodes]
+  return all.filter((node) => sets(before).some((set, i) => set.has(node) !== sets(now)[i]?.has(node)))
+}

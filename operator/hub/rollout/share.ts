@@ -1,0 +1,84 @@
+// What a count of bad answers says of the share that a version really has: an interval that holds at every look at once, so a gate may be
+// asked at any time (Robbins 1970; Howard, Ramdas, McAuliffe, Sekhon 2021). Pure.
+
+/** Of one node: so many answers were bad. */
+export interface Count {
+  readonly bad: number
+  readonly total: number
+}
+
+export interface Interval {
+  readonly low: number
+  readonly high: number
+}
+
+/** How often the interval may miss the true share at any look. */
+export const ERROR = 0.05
+
+const HALVINGS = 60
+
+/** All shares for which what was counted is not too surprising. Counts may be fractions. */
+export function intervalOf({ bad, total }: Count, error = ERROR): Interval {
+  if (total <= 0) return { low: 0, high: 1 }
+  const limit = Math.log(1 / error)
+  const surprise = surpriseOf({ bad, total })
+  const isInside = (share: number): boolean => surprise(share) < limit
+  const edge = (outside: number): number => {
+    if (isInside(outside)) return outside
+    let [inner, outer] = [bad / total, outside]
+    for (let i = 0; i < HALVINGS; i++) {
+      const middle = (inner + outer) / 2
+      if (isInside(middle)) inner = middle
+      else outer = middle
+    }
+    return inner
+  }
+  return { low: edge(0), high: edge(1) }
+}
+
+/** Whether the whole interval is above a share. Asked of each node at each look, so without the edges. */
+export function isAbove({ bad, total }: Count, share: number, error: number): boolean {
+  return bad > share * total && surpriseOf({ bad, total })(share) >= Math.log(1 / error)
+}
+
+/**
+ * The counts of several nodes as one. Requests of one node are alike: where nodes differ more than chance would have it, their answers
+ * count for fewer (Rao and Scott 1992).
+ */
+export function together(nodes: readonly Count[]): Count {
+  const bad = sum(nodes.map((node) => node.bad))
+  const total = sum(nodes.map((node) => node.total))
+  const share = bad / total
+  if (nodes.length < 2 || !(share > 0 && share < 1)) return { bad, total }
+  const spread = sum(nodes.map((node) => (node.bad - share * node.total) ** 2))
+  const effect = ((nodes.length / (nodes.length - 1)) * spread) / (total * share * (1 - share))
+  const divisor = Math.max(1, effect)
+  return { bad: bad / divisor, total: total / divisor }
+}
+
+/** The logarithm of e(p) = B(s + 1/2, n - s + 1/2) / (π pˢ (1 - p)ⁿ⁻ˢ) for s bad of n, as a function of the share p. */
+function surpriseOf({ bad, total }: Count): (share: number) => number {
+  const good = total - bad
+  const beta = logGamma(bad + 0.5) + logGamma(good + 0.5) - logGamma(total + 1) - Math.log(Math.PI)
+  return (share) => {
+    const ofBad = bad === 0 ? 0 : bad * Math.log(share)
+    const ofGood = good === 0 ? 0 : good * Math.log1p(-share)
+    return beta - ofBad - ofGood
+  }
+}
+
+/** Lanczos' approximation with nine terms, good to about 1e-15 for what is counted here. */
+const LANCZOS = [
+  0.99999999999980993, 676.5203681218851, -1259.1392167224028, 771.32342877765313, -176.61502916214059,
+  12.507343278686905, -0.13857109526572012, 9.9843695780195716e-6, 1.5056327351493116e-7,
+]
+
+function logGamma(x: number): number {
+  if (x < 0.5) return Math.log(Math.PI / Math.sin(Math.PI * x)) - logGamma(1 - x)
+  const shifted = x - 1
+  const series = LANCZOS.reduce((all, term, i) => all + (i === 0 ? term : term / (shifted + i)), 0)
+  const base = shifted + LANCZOS.length - 1.5
+  return 0.5 * Math.log(2 * Math.PI) + (shifted + 0.5) * Math.log(base) - base + Math.log(series)
+}
+
+const sum = (numbers: readonly number[]): number => numbers.reduce((all, each) => all + each, 0)

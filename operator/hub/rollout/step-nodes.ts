@@ -1,0 +1,48 @@
+// The nodes of a rollout's steps. Each step has those of the steps before it. Pure.
+
+export interface FleetNode {
+  readonly name: string
+  readonly isConnected: boolean
+  /** Its owner, or a label, keeps the version that it has. */
+  readonly isHeld: boolean
+  /** The version that answers there; 0: none. */
+  readonly version: number
+  /** Since when it does. */
+  readonly sinceMs: number
+  /** The version that it could not load; 0: none. */
+  readonly failedVersion: number
+}
+
+/** A number of nodes, or a percentage. */
+export type Portion = number | string
+
+export interface Step {
+  /** How many nodes have the version, those of earlier steps included. */
+  readonly nodes: Portion
+  /** The only nodes to choose from; absent: all. */
+  readonly selected?: ReadonlySet<string> | undefined
+  readonly minReadyMs: number
+}
+
+export function portionOf(portion: Portion, all: number, round: (count: number) => number): number {
+  if (typeof portion === 'number') return Math.min(portion, all)
+  return round((Number.parseInt(portion, 10) * all) / 100)
+}
+
+/**
+ * The nodes of the last of these steps. Those that have the version keep it. The others are drawn from connected nodes first, as a silent
+ * or held one tells nothing.
+ * @param nodes in the order in which they are drawn
+ */
+export function stepNodes(nodes: readonly FleetNode[], steps: readonly Step[], version: number): FleetNode[] {
+  const drawn = new Set(nodes.filter((node) => node.version === version))
+  const canTell = (node: FleetNode): boolean => node.isConnected && !node.isHeld
+  const inOrder = [...nodes.filter(canTell), ...nodes.filter((node) => !canTell(node))]
+  for (const { nodes: portion, selected } of steps) {
+    const eligible = selected ? inOrder.filter(({ name }) => selected.has(name)) : inOrder
+    const open = eligible.filter((node) => !drawn.has(node))
+    const places = portionOf(portion, eligible.length, Math.ceil) - (eligible.length - open.length)
+    for (const node of open.slice(0, Math.max(0, places))) drawn.add(node)
+  }
+  return nodes.filter((node) => drawn.has(node))
+}

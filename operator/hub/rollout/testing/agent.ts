@@ -1,0 +1,61 @@
+// Agents of six nodes that follow a hub, as its rollouts see them.
+import { verifyManifest } from '#federation/artefact/manifest.ts'
+import type { DesiredModel, ModelPlan } from '#federation/wire/generated/tributary.ts'
+import { agentToken } from '../../testing/fakes.ts'
+import { modelPlan, type Story } from '../../testing/story.ts'
+
+export const NODES = ['n1', 'n2', 'n3', 'n4', 'n5', 'n6']
+
+export function planWith(rollout: object): ModelPlan {
+  const plan = { rollout: JSON.stringify(rollout), steps: [], heldNodes: [] }
+  return modelPlan({ servingNodes: NODES, rollout: plan })
+}
+
+/** Loads what it is told, as agents of the release do: a lower version only if it was signed later. */
+export class Agent {
+  readonly node: string
+  version = 0
+  readonly #story: Story
+  readonly #following: ReturnType<Story['follow']>
+  #createdMs = 0
+  #digest = ''
+  readonly #bad: (version: number) => number
+
+  /** @param bad how many of its 500 answers, by version */
+  constructor(story: Story, node: string, bad: (version: number) => number = () => 0) {
+    this.#story = story
+    this.node = node
+    this.#bad = bad
+    this.#following = story.follow(node, [])
+    this.#following.stream.on('data', ({ models }: { models: DesiredModel[] }) => {
+      this.#take(models[0]).catch(() => undefined)
+    })
+  }
+
+  leave(): void {
+    this.#following.stream.cancel()
+  }
+
+  async #take(wish: DesiredModel | undefined): Promise<void> {
+    if (!wish?.manifest) return
+    const envelope = await this.#story.blob(wish.manifest.digest, agentToken(this.node))
+    const manifest = verifyManifest(envelope.body, [this.#story.test.verificationKey])
+    const createdMs = Date.parse(manifest.created)
+    const isRefused = manifest.version < this.version && createdMs <= this.#createdMs
+    if (!isRefused)
+      [this.version, this.#createdMs, this.#digest] = [manifest.version, createdMs, manifest.model.digest]
+    this.#report(isRefused ? manifest.version : 0)
+  }
+
+  #report(refused: number): void {
+    const counts = [{ version: this.version, metric: 'errorRate', bad: this.#bad(this.version), total: 500 }]
+    const details = { counts, heldSinceUnixMs: 0, preparedVersion: 0, floorUnixMs: this.#createdMs }
+    const failure = {
+      failureReason: refused > 0 ? 'VersionRollback' : '',
+      failureMessage: '',
+      failedVersion: refused,
+    }
+    const loaded = { namespace: 'city', name: 'traffic', version: this.version, digest: this.#digest }
+    this.#following.stream.write({ softwareVersion: 'test', models: [{ ...loaded, ...failure, details }] })
+  }
+}

@@ -1,0 +1,165 @@
+import { mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import fc from 'fast-check'
+import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import {
+  Change_Kind as Kind,
+  CampaignState,
+  ModelState,
+  ParticipantState,
+  Piece,
+  Plan,
+  RoundState,
+  StateChanges,
+  type StateRequest,
+} from '#federation/wire/generated/tributary.ts'
+import { piecesOf } from '#federation/wire/pieces.ts'
+import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
+import type { Campaigns } from '#federation/coordinator/hub/campaigns.ts'
+import { checkModelPlan } from '#federation/coordinator/plan/plans.ts'
+import { CAMPAIGN, campaignPlan, MODEL } from '#federation/coordinator/testing/plans.ts'
+import { States } from '#operator/hub-client/states.ts'
+import { StatesAndPlans } from './states-and-plans.ts'
+import { Model } from './model.ts'
+import type { Models } from './models.ts'
+import { modelPlan } from './testing/story.ts'
+
+const KIB = 1024
+const NODES = Array.from({ length: 10_000 }, (_, i) => `ip-${10_000 + i}.eu-central-1.compute.internal`)
+
+/** A hub with one campaign, whose state is what the test says. */
+function hubOf(state: () => CampaignState, instance = 'hub', finished = false): StatesAndPlans {
+  const campaign = { plan: { finished } } as Partial<Campaign> as Campaign
+  const campaigns = { get: () => campaign } as Partial<Campaigns> as Campaigns
+  return new StatesAndPlans({ instance, campaigns, models: {} as Partial<Models> as Models, stateOf: state })
+}
+
+/** As it comes over the wire. */
+function answerOf(hub: StatesAndPlans, request: StateRequest): StateChanges {
+  return StateChanges.decode(StateChanges.encode(hub.changes(request)).finish())
+}
+
+const node = fc.constantFrom('a', 'b', 'c', 'd', 'e', 'f')
+const participant = fc
+  .record({
+    node,
+    connected: fc.boolean(),
+    round: fc.nat(2),
+    idleRounds: fc.option(fc.nat(2), { nil: undefined }),
+  })
+  .map((state) => ParticipantState.fromPartial(state))
+const participants = fc
+  .uniqueArray(participant, { selector: (state) => state.node })
+  .map((states) => states.sort((a, b) => (a.node < b.node ? -1 : 1)))
+const step = fc.record({
+  participants,
+  attempt: fc.option(fc.record({ round: fc.nat(2), participants: fc.uniqueArray(node) }), { nil: undefined }),
+  event: fc.constantFrom('none', 'none', 'answerLost', 'hubRestarts', 'operatorRestarts'),
+})
+
+describe('the state that the operator puts together', () => {
+  it('is the whole one, whatever changes and gets lost', async () => {
+    await fc.assert(
+      fc.asyncProperty(fc.array(step, { maxLength: 12 }), async (steps) => {
+        let state = CampaignState.fromPartial({})
+        let restarts = 0
+        let hub = hubOf(() => state)
+        let isLost = false
+        const read = (request: StateRequest): Promise<StateChanges> => {
+          const answer = answerOf(hub, request)
+          return isLost ? Promise.reject(new Error('lost')) : Promise.resolve(answer)
+        }
+        let operator = new States(read)
+        for (const [index, { participants, attempt, event }] of steps.entries()) {
+          const current = attempt && RoundState.fromPartial({ ...attempt, attempt: index + 1 })
+          // An attempt goes on in half of the steps.
+          state = { ...state, participants, current: index % 2 === 0 ? current : state.current }
+          if (event === 'hubRestarts') hub = hubOf(() => state, `hub-${(restarts += 1)}`)
+          if (event === 'operatorRestarts') operator = new States(read)
+          isLost = event === 'answerLost'
+          if (isLost) await expect(operator.campaign(CAMPAIGN)).rejects.toThrow('lost')
+          else expect(await operator.campaign(CAMPAIGN)).toEqual(state)
+        }
+      }),
+      { seed: 23, numRuns: 300 },
+    )
+  })
+
+  it('has all nodes of a finished campaign, which neither side keeps', async () => {
+    const state = CampaignState.fromPartial({ participants: [{ node: 'a' }] })
+    const hub = hubOf(() => state, 'hub', true)
+    const asked: string[] = []
+    const operator = new States((request) => {
+      asked.push(request.version)
+      return Promise.resolve(answerOf(hub, request))
+    })
+    for (let pass = 0; pass < 3; pass++) expect(await operator.campaign(CAMPAIGN)).toEqual(state)
+    expect(asked).toEqual(['', '', ''])
+  })
+})
+
+describe('ten thousand nodes', () => {
+  let directory: string
+  beforeEach(async () => {
+    directory = await mkdtemp(join(tmpdir(), 'tributary-fleet-'))
+  })
+  afterEach(async () => rm(directory, { recursive: true, force: true }))
+
+  /** All agents fail with messages of 512 characters, each of which takes three bytes. */
+  async function failingModel(): Promise<Model> {
+    const model = await Model.create(directory, checkModelPlan(modelPlan({ servingNodes: NODES })))
+    const failure = { failureReason: 'ModelNotLoadable', failureMessage: '不'.repeat(512), failedVersion: 2 }
+    const loaded = { version: 1, digest: `sha256:${'0'.repeat(64)}`, lastReportMs: 1_700_000_000_000 }
+    for (const name of NODES) model.agents.report({ node: name, ...loaded, ...failure })
+    return model
+  }
+
+  it('that all fail fit into messages of 512 KiB, and fifty of them say why', async () => {
+    const model = await failingModel()
+    const models = { get: () => model } as Partial<Models> as Models
+    const hub = new StatesAndPlans({
+      instance: 'hub',
+      models,
+      campaigns: {} as Partial<Campaigns> as Campaigns,
+      stateOf: () => CampaignState.fromPartial({}),
+    })
+    const first = hub.changes({ kind: Kind.MODEL, uid: MODEL, version: '' })
+    const sizes = piecesOf(StateChanges.encode(first).finish()).map(
+      (piece) => Piece.encode(piece).finish().byteLength,
+    )
+    expect(Math.max(...sizes)).toBeLessThan(512 * KIB)
+    const told = first.model?.agents ?? []
+    expect(told).toHaveLength(NODES.length)
+    expect(told.filter(({ failureMessage }) => failureMessage !== '').map((agent) => agent.node)).toEqual(
+      NODES.slice(0, 50),
+    )
+    // An operator of an older release gets all of it at once.
+    expect(ModelState.encode(model.state()).finish().byteLength).toBeLessThan(3 * KIB * KIB)
+    // Agents that repeat themselves are no news.
+    for (const { lastReportUnixMs, ...agent } of model.agents.all())
+      expect(model.agents.report({ ...agent, lastReportMs: lastReportUnixMs + 30_000 })).toBe('nothing')
+    const second = hub.changes({ kind: Kind.MODEL, uid: MODEL, version: first.version })
+    expect(StateChanges.encode(second).finish().byteLength).toBeLessThan(KIB)
+  })
+
+  it('that all take part are planned in messages of 512 KiB', () => {
+    const round = {
+      round: 1,
+      attempt: 1,
+      participants: NODES,
+      minimumUpdates: 2,
+      deadlineSeconds: 60,
+      rounds: 3,
+      population: 2,
+    }
+    const value = campaignPlan({
+      round,
+      participants: NODES.map((name) => ({ node: name, pod: `traffic-${name}` })),
+    })
+    const plan = Plan.encode({ kind: { $case: 'campaign', value } }).finish()
+    const sizes = piecesOf(plan).map((piece) => Piece.encode(piece).finish().byteLength)
+    expect(sizes.length).toBeGreaterThan(1)
+    expect(Math.max(...sizes)).toBeLessThan(512 * KIB)
+  })
+})

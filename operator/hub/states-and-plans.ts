@@ -1,0 +1,121 @@
+// The operator's calls whose messages grow with the fleet: states, of which it gets what changed, and plans, which are applied once all of
+// their bytes have come.
+import { digestOf } from '#federation/wire/digest.ts'
+import {
+  Change_Kind,
+  Plan,
+  type AgentState,
+  type CampaignState,
+  type ParticipantState,
+  type Piece,
+  type StateChanges,
+  type StateRequest,
+} from '#federation/wire/generated/tributary.ts'
+import { joined } from '#federation/wire/pieces.ts'
+import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
+import { RequestError } from '#federation/coordinator/errors.ts'
+import type { Campaigns } from '#federation/coordinator/hub/campaigns.ts'
+import { unknownCampaign } from '#federation/coordinator/hub/report.ts'
+import { checkCampaignPlan, checkModelPlan } from '#federation/coordinator/plan/plans.ts'
+import { unknownModel, type Model } from './model.ts'
+import type { Models } from './models.ts'
+import { Told } from './told.ts'
+
+interface Context {
+  readonly models: Models
+  readonly campaigns: Campaigns
+  /** A name that no other hub process has. */
+  readonly instance: string
+  readonly stateOf: (campaign: Campaign) => CampaignState
+}
+
+const UNKNOWN = { version: '', whole: true, gone: [], plan: '', model: undefined, campaign: undefined }
+
+export class StatesAndPlans {
+  readonly #context: Context
+  readonly #told: Told
+  /** Digests of the plans that were applied last: the operator does not send them again. */
+  readonly #plans = new WeakMap<Model | Campaign, string>()
+
+  constructor(context: Context) {
+    this.#context = context
+    this.#told = new Told(context.instance)
+  }
+
+  changes({ kind, uid, version }: StateRequest): StateChanges {
+    switch (kind) {
+      case Change_Kind.MODEL:
+        return this.#ofModel(uid, version)
+      case Change_Kind.CAMPAIGN:
+        return this.#ofCampaign(uid, version)
+      default:
+        throw new RequestError('invalid', 'KindUnknown', `kind ${kind} is neither MODEL nor CAMPAIGN`)
+    }
+  }
+
+  async apply(pieces: AsyncIterable<Piece>): Promise<void> {
+    const bytes = await joined(pieces).catch((error: unknown) => {
+      throw new RequestError(
+        'invalid',
+        'PlanIncomplete',
+        error instanceof Error ? error.message : String(error),
+      )
+    })
+    const { kind } = Plan.decode(bytes)
+    if (!kind)
+      throw new RequestError('invalid', 'PlanMissing', 'the plan is for neither a model nor a campaign')
+    const { models, campaigns } = this.#context
+    const planned =
+      kind.$case === 'model'
+        ? await models.apply(checkModelPlan(kind.value))
+        : await campaigns.apply(checkCampaignPlan(kind.value))
+    this.#plans.set(planned, digestOf(bytes))
+  }
+
+  /** An operator of an older release has applied another plan. */
+  forgetPlan(planned: Model | Campaign): void {
+    this.#plans.delete(planned)
+  }
+
+  #ofModel(uid: string, version: string): StateChanges {
+    const model = this.#context.models.get(uid)
+    if (!model) return { ...UNKNOWN, model: unknownModel(uid) }
+    const state = model.state()
+    const {
+      changed,
+      asked: _,
+      ...changes
+    } = this.#told.since(model, version, { states: state.agents.map(ofAgent) })
+    const plan = this.#plans.get(model) ?? ''
+    return { ...changes, plan, model: { ...state, agents: changed }, campaign: undefined }
+  }
+
+  #ofCampaign(uid: string, version: string): StateChanges {
+    const campaign = this.#context.campaigns.get(uid)
+    if (!campaign) return { ...UNKNOWN, campaign: unknownCampaign(uid) }
+    const { participants, current, ...state } = this.#context.stateOf(campaign)
+    const all = { states: participants.map(ofParticipant), asked: current?.participants }
+    const { changed, asked, ...changes } = this.#told.since(campaign, version, all)
+    const shown = current && { ...current, participants: [...asked] }
+    const answer = {
+      ...changes,
+      plan: this.#plans.get(campaign) ?? '',
+      model: undefined,
+      campaign: { ...state, participants: changed, current: shown },
+    }
+    if (!campaign.plan.finished) return answer
+    // Hardly anyone asks again: neither side keeps the nodes in memory.
+    this.#told.forget(campaign)
+    return { ...answer, version: '' }
+  }
+}
+
+/** An agent repeats itself every 30 s: that is no news. */
+function ofAgent(state: AgentState): AgentState {
+  return { ...state, lastReportUnixMs: 0 }
+}
+
+/** Without what changes while a node trains: the operator does not use it. */
+function ofParticipant(state: ParticipantState): ParticipantState {
+  return { ...state, lastSeenUnixMs: 0, steps: 0, totalSteps: 0 }
+}

@@ -1,0 +1,13 @@
+// What a collector reports, for tests to change one thing in.
+import { CollectorReport, SensorReport } from '#federation/wire/generated/tributary.ts'
+
+export const PROFILE = 'f0000000-0000-4000-8000-0000000000d1'
+
+/** Of a collector with one sensor. */
+export function collectorReport(
+  sensor: Partial<SensorReport> = {},
+  changes: Partial<CollectorReport> = {},
+): CollectorReport {
+  const sensors = [SensorReport.fromPartial({ name: 'segments', ...sensor })]
+  return CollectorReport.fromPartial({ profile: PROFILE, softwareVersion: 'test', sensors, ...changes })
+}
