@@ -2,7 +2,8 @@
 import { setFinalizer } from '#operator/finalizers.ts'
 import type { HubClient } from '#operator/hub-client/hub-client.ts'
 import type { KubeClient } from '#operator/kube/api.ts'
-import { edgeModels } from '#operator/resources.ts'
+import { ensureCreated } from '#operator/kube/apply.ts'
+import { edgeModels, federatedRounds } from '#operator/resources.ts'
 import type { Action, Observation } from './decision.ts'
 
 export async function act(
@@ -19,5 +20,16 @@ export async function act(
       return
     case 'deleteModel':
       return context.hub.deleteModel(action.uid)
+    case 'createCampaign':
+      // Created, never applied: the API server refuses a second one of this name.
+      await ensureCreated(context.client, federatedRounds, action.campaign)
+      return
+    case 'deleteCampaign':
+      await context.client.delete(
+        federatedRounds,
+        { namespace: model.namespace, name: action.name },
+        { uid: action.uid },
+      )
+      return
   }
 }

@@ -55,6 +55,7 @@ function aSight(state: Partial<ModelState> | 'silent', changes: Partial<Observat
     now: T0 + SECOND,
     model: aModel(),
     nodes: [aNode('a'), aNode('b'), aNode('elsewhere', { labels: {} })],
+    campaigns: [],
     agentPods: { serving: new Map(), fetching: new Map() },
     hub:
       state === 'silent'

@@ -1,13 +1,21 @@
 // What to do about an EdgeModel: a pure function of one observation. The hub admits the file, keeps its versions and
 // hears the agents; this decides what it is told and what people are told.
+import type { EdgeModelStatus } from '#crds/edge-model.ts'
 import { FINALIZER } from '#crds/names.ts'
 import type { ModelPlan } from '#federation/wire/generated/tributary.ts'
+import { selectedNodes } from '#operator/nodes.ts'
 import type { EdgeModel, NodeView } from '#operator/objects.ts'
-import { matches } from '#operator/selector.ts'
 import { dataOf } from './data.ts'
 import type { Decision, Observation } from './decision.ts'
+import { isPublishingUnanswered, publishingPlan } from './published.ts'
+import { retrainingOf } from './retraining.ts'
+import { rolloutPlan } from './rollout-plan.ts'
 import { mayFallSilent } from './rollout.ts'
+import { isUnanswered } from './staged.ts'
 import { statusOf } from './status.ts'
+
+/** Phases in which nothing happens until something changes. */
+const AT_REST = ['Ready', 'Refused', 'RolledBack']
 
 /** How soon to look again while something is still to happen; the hub's change stream is usually faster. */
 const LOOK_AGAIN_MS = 15_000
@@ -19,30 +27,34 @@ export function decide(seen: Observation): Decision {
     return { actions: held ? [{ kind: 'deleteModel', uid: model.uid }, { kind: 'removeFinalizer' }] : [] }
   }
   const serving = servingNodes(model, seen.nodes)
-  const status = statusOf(seen, serving)
+  const retraining = retrainingOf(seen, serving.length)
+  const status = statusOf(seen, serving, retraining)
   const isChanging = seen.hub.kind === 'known' && mayFallSilent(seen.hub.state, serving, seen)
-  const settled = !isChanging && (status.phase === 'Ready' || status.phase === 'Refused')
+  const isUnheard = isUnanswered(seen) || isPublishingUnanswered(seen)
+  const settled = !isChanging && !isUnheard && AT_REST.includes(status.phase ?? '')
+  const againMs = Math.min(settled ? Infinity : LOOK_AGAIN_MS, retraining?.againMs ?? Infinity)
   return {
     actions: [
       ...(held ? [] : [{ kind: 'addFinalizer' as const }]),
       // A hub that has just not answered would not answer this either.
       ...(seen.hub.kind === 'known'
-        ? [{ kind: 'applyModel' as const, plan: modelPlan(model, serving) }]
+        ? [{ kind: 'applyModel' as const, plan: modelPlan(model, serving, status) }]
         : []),
+      ...(retraining?.actions ?? []),
     ],
     status,
-    ...(settled ? {} : { requeueAfterMs: LOOK_AGAIN_MS }),
+    ...(againMs < Infinity && { requeueAfterMs: againMs }),
   }
 }
 
 /** Nodes whose agent should serve the model, sorted by name; none without spec.serving. */
-export function servingNodes(model: EdgeModel, nodes: NodeView[]): NodeView[] {
-  const selector = model.spec.serving?.nodeSelector
-  if (!selector) return []
-  return nodes.filter((node) => matches(selector, node.labels)).sort((a, b) => (a.name < b.name ? -1 : 1))
+function servingNodes({ spec }: EdgeModel, nodes: readonly NodeView[]): readonly NodeView[] {
+  return spec.serving ? selectedNodes(spec.serving.nodeSelector, nodes) : []
 }
 
-function modelPlan(model: EdgeModel, serving: NodeView[]): ModelPlan {
+function modelPlan(model: EdgeModel, serving: readonly NodeView[], status: EdgeModelStatus): ModelPlan {
+  const rollout = rolloutPlan(model, serving)
+  const publishing = publishingPlan(model, status)
   return {
     uid: model.uid,
     namespace: model.namespace,
@@ -51,5 +63,7 @@ function modelPlan(model: EdgeModel, serving: NodeView[]): ModelPlan {
     digest: model.spec.source.digest ?? '',
     servingNodes: serving.map((node) => node.name),
     data: dataOf(model.spec),
+    ...(rollout && { rollout }),
+    ...(publishing && { publishing }),
   }
 }

@@ -3,12 +3,25 @@ import type { EdgeModelStatus } from '#crds/edge-model.ts'
 import type { ModelPlan, ModelState } from '#federation/wire/generated/tributary.ts'
 import type { FromHub } from '#operator/hub-client/from-hub.ts'
 import type { AgentPods } from '#operator/installation.ts'
-import type { EdgeModel, NodeView } from '#operator/objects.ts'
+import type { Applied } from '#operator/kube/types.ts'
+import type { EdgeModel, FederatedRound, NodeView } from '#operator/objects.ts'
+import type { FederatedRoundResource } from '#operator/resources.ts'
+
+export interface CampaignView extends Pick<
+  FederatedRound,
+  'name' | 'uid' | 'createdAt' | 'deleting' | 'spec'
+> {
+  hasEnded: boolean
+  /** Why this EdgeModel made it; undefined when somebody else did. */
+  copiedFor: string | undefined
+}
 
 export interface Observation {
   now: number
   model: EdgeModel
-  nodes: NodeView[]
+  nodes: readonly NodeView[]
+  /** Of the namespace; none are read without spec.retraining. */
+  campaigns: readonly CampaignView[]
   agentPods: AgentPods
   hub: FromHub<ModelState>
 }
@@ -18,6 +31,8 @@ export type Action =
   | { kind: 'removeFinalizer' }
   | { kind: 'applyModel'; plan: ModelPlan }
   | { kind: 'deleteModel'; uid: string }
+  | { kind: 'createCampaign'; campaign: Applied<FederatedRoundResource> }
+  | { kind: 'deleteCampaign'; name: string; uid: string }
 
 export interface Decision {
   actions: Action[]

@@ -1,16 +1,19 @@
 // Reads everything that a decision about an EdgeModel needs: from the caches, and from the hub.
+import { REASON_ANNOTATION } from '#crds/names.ts'
 import { ask } from '#operator/hub-client/from-hub.ts'
 import type { HubClient } from '#operator/hub-client/hub-client.ts'
 import type { ReadonlyCache } from '#operator/kube/cache.ts'
 import type { Node, Pod } from '#operator/kube/resources.ts'
 import { agentPodsOf } from '#operator/installation.ts'
 import type { ObjectRef } from '#operator/kube/types.ts'
-import type { EdgeModelResource } from '#operator/resources.ts'
-import { nodeView, observedOf } from '#operator/views.ts'
-import type { Observation } from './decision.ts'
+import type { EdgeModelResource, FederatedRoundResource } from '#operator/resources.ts'
+import { hasEnded, nodeViews, observedOf } from '#operator/views.ts'
+import type { EdgeModel } from '#operator/objects.ts'
+import type { CampaignView, Observation } from './decision.ts'
 
 export interface Sources {
   models: ReadonlyCache<EdgeModelResource>
+  campaigns: ReadonlyCache<FederatedRoundResource>
   nodes: ReadonlyCache<Node>
   ownPods: ReadonlyCache<Pod>
   hub: HubClient
@@ -21,7 +24,24 @@ export async function observe(sources: Sources, ref: ObjectRef): Promise<Observa
   const resource = sources.models.get(ref)
   if (!resource) return undefined
   const model = observedOf(resource)
-  const nodes = sources.nodes.list().map(nodeView)
+  const nodes = nodeViews(sources.nodes.list())
+  // Before the hub: it knows the version of a campaign that has ended.
+  const campaigns = campaignsOf(sources, model)
   const hub = await ask(() => sources.hub.getModel(model.uid))
-  return { now: sources.now(), model, nodes, agentPods: agentPodsOf(sources.ownPods), hub }
+  return { now: sources.now(), model, nodes, campaigns, agentPods: agentPodsOf(sources.ownPods), hub }
+}
+
+function campaignsOf({ campaigns }: Sources, model: EdgeModel): CampaignView[] {
+  if (!model.spec.retraining) return []
+  return [...campaigns.values()]
+    .filter(({ metadata }) => metadata.namespace === model.namespace)
+    .map((campaign) => {
+      const { ownerReferences = [], annotations = {} } = campaign.metadata
+      const isCopy = ownerReferences.some(({ uid }) => uid === model.uid)
+      return {
+        ...observedOf(campaign),
+        hasEnded: hasEnded(campaign),
+        copiedFor: isCopy ? (annotations[REASON_ANNOTATION] ?? '') : undefined,
+      }
+    })
 }

@@ -41,7 +41,7 @@ const silent = (node: string, changes: Partial<AgentState> = {}): AgentState => 
 function judged(agents: AgentState[], changes: Partial<Observation> = {}) {
   const state = ModelState.fromPartial({ uid: 'uid-model', phase: Phase.READY, versions: [V2], agents })
   const seen: Observation = {
-    ...{ now: T0 + 10 * MINUTE, model, nodes: [aNode('a'), aNode('b')], agentPods: NONE },
+    ...{ now: T0 + 10 * MINUTE, model, nodes: [aNode('a'), aNode('b')], campaigns: [], agentPods: NONE },
     hub: { kind: 'known', state },
     ...changes,
   }
@@ -153,6 +153,22 @@ describe('a fetcher that does not run', () => {
   })
 })
 
+describe('a fleet that fails', () => {
+  it('has fifty agents in its status, and the others counted by their reason', () => {
+    const names = Array.from({ length: 100 }, (_, i) => `node-${100 + i}`)
+    const failure = { failureReason: 'ModelNotLoadable', failureMessage: 'x', failedVersion: 2 }
+    const agents = names.map((node, i) =>
+      i < 90 ? { ...heard(node), version: 1, digest: 'sha256:1', ...failure } : silent(node, { version: 1 }),
+    )
+    const { message, agents: listed } = judged(agents, { nodes: names.map((name) => aNode(name)) })
+    expect(listed).toHaveLength(50)
+    expect(message).toBe(
+      '0 of 100 agents have loaded version 2; status.agents says why others have not; ' +
+        '50 not in status.agents: 40 ModelNotLoadable, 10 NotConnected',
+    )
+  })
+})
+
 describe('kstatus', () => {
   it.each([
     { name: 'a refused model', phase: Phase.REFUSED, want: 'Failed' },
@@ -162,7 +178,7 @@ describe('kstatus', () => {
   ])('takes $name for $want', ({ phase, want }) => {
     const state = ModelState.fromPartial({ phase, versions: [V2], agents: [heard('a')] })
     const { status } = decide({
-      ...{ now: T0, model, nodes: [aNode('a')], agentPods: NONE },
+      ...{ now: T0, model, nodes: [aNode('a')], campaigns: [], agentPods: NONE },
       hub: { kind: 'known', state },
     })
     expect(kstatusOf({ ...model, status })).toBe(want)

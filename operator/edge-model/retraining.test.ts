@@ -1,0 +1,278 @@
+import { describe, expect, it } from 'vitest'
+import { EdgeModelSpec } from '#crds/edge-model.ts'
+import { FederatedRoundSpec } from '#crds/federated-round.ts'
+import { minimalModel, minimalRound } from '#crds/testing/manifests.ts'
+import { ModelState, ModelState_Phase as Phase } from '#federation/wire/generated/tributary.ts'
+import type { DriftState } from '#federation/wire/generated/tributary.ts'
+import { aCampaign, aNode, T0 } from '#operator/testing/builders.ts'
+import { copyName } from './campaign-copy.ts'
+import { decide } from './decide.ts'
+import type { Action, CampaignView, Observation } from './decision.ts'
+import { transitions } from './status.ts'
+
+const HOUR = 3_600_000
+const at = (text: string): number => Date.parse(text)
+
+const campaign = (name: string, changes: Partial<CampaignView> = {}): CampaignView => ({
+  ...aCampaign({}, { name, uid: `uid-${name}` }),
+  ...{ hasEnded: true, copiedFor: undefined },
+  ...changes,
+})
+
+/** An EdgeModel that trains again at two in the morning, and whatever its status says of that. */
+function sight(
+  now: string,
+  changes: { retraining?: object; campaigns?: CampaignView[]; status?: object } = {},
+) {
+  const { retraining, campaigns = [campaign('digits')], status } = changes
+  const spec = { federatedRoundRef: { name: 'digits' }, schedule: '0 2 * * *', ...retraining }
+  const seen: Observation = {
+    now: at(now),
+    model: {
+      ...aCampaign(),
+      ...{ uid: 'uid-model', spec: EdgeModelSpec.parse(minimalModel({ retraining: spec }).spec) },
+      status: { retraining: status },
+    },
+    nodes: [],
+    campaigns,
+    agentPods: { serving: new Map(), fetching: new Map() },
+    hub: {
+      kind: 'known',
+      state: ModelState.fromPartial({ phase: Phase.READY, versions: [{ version: 1 }] }),
+    },
+  }
+  return seen
+}
+
+const AWAITED = { nextTime: '2026-01-10T02:00:00Z' }
+const LATE = '2026-01-10T02:00:05Z'
+const COPY = 'digits-20260110-0200'
+const REASON = 'schedule "0 2 * * *" in UTC'
+
+const made = (actions: Action[]) =>
+  actions.flatMap((action) => (action.kind === 'createCampaign' ? [action.campaign] : []))
+const deleted = (actions: Action[]) =>
+  actions.flatMap((action) => (action.kind === 'deleteCampaign' ? [action.name] : []))
+
+describe('an EdgeModel with a schedule', () => {
+  it('awaits its next time first, however long it has been there', () => {
+    const { actions, status, requeueAfterMs } = decide(sight('2026-01-10T01:30:00Z'))
+    expect(made(actions)).toEqual([])
+    expect(status?.retraining).toEqual(AWAITED)
+    expect(requeueAfterMs).toBe(HOUR / 2)
+  })
+
+  it('copies the campaign when it is due, with its spec, its reason and its owner', () => {
+    const original = campaign('digits', {
+      spec: FederatedRoundSpec.parse(minimalRound({ rounds: 7, suspend: true }).spec),
+    })
+    const { actions, status } = decide(sight(LATE, { status: AWAITED, campaigns: [original] }))
+    expect(made(actions)).toEqual([
+      {
+        apiVersion: 'tributary.dev/v1alpha1',
+        kind: 'FederatedRound',
+        metadata: {
+          name: COPY,
+          namespace: 'city',
+          labels: { 'tributary.dev/copy-of': 'digits' },
+          annotations: { 'tributary.dev/reason': REASON },
+          ownerReferences: [
+            {
+              ...{ apiVersion: 'tributary.dev/v1alpha1', kind: 'EdgeModel', name: 'digits' },
+              ...{ uid: 'uid-model', controller: true, blockOwnerDeletion: false },
+            },
+          ],
+        },
+        spec: { ...original.spec, suspend: false },
+      },
+    ])
+    expect(status?.retraining).toEqual(AWAITED)
+  })
+
+  it('awaits the time after it once the copy is there, and says so once', () => {
+    const copy = campaign(COPY, { createdAt: at(LATE), hasEnded: false, copiedFor: REASON })
+    const seen = sight(LATE, { status: AWAITED, campaigns: [campaign('digits'), copy] })
+    const { actions, status } = decide(seen)
+    const retraining = {
+      nextTime: '2026-01-11T02:00:00Z',
+      last: { time: LATE, federatedRound: COPY, message: REASON },
+    }
+    expect(made(actions)).toEqual([])
+    expect(status?.retraining).toEqual(retraining)
+    const events = transitions(seen.model.status, status!)
+    expect(events).toContainEqual({
+      ...{ type: 'Normal', reason: 'RetrainingStarted', note: `${COPY}: ${REASON}` },
+    })
+    const again = decide({ ...seen, model: { ...seen.model, status } })
+    expect(again.status?.retraining).toEqual(retraining)
+    expect(transitions(status, again.status!)).toEqual([])
+  })
+
+  it.each([
+    { name: 'the original', running: campaign('digits', { hasEnded: false }) },
+    { name: 'a copy', running: campaign('digits-20260109-0200', { hasEnded: false, copiedFor: REASON }) },
+    { name: 'another campaign of the model', running: campaign('by-hand', { hasEnded: false }) },
+  ])('leaves the time out while $name has not ended, and says so', ({ running }) => {
+    const campaigns = [running, campaign('digits')]
+    const seen = sight(LATE, { status: AWAITED, campaigns })
+    const { actions, status } = decide(seen)
+    expect(made(actions)).toEqual([])
+    const message = `FederatedRound "${running.name}" has not ended`
+    expect(status?.retraining).toEqual({
+      nextTime: '2026-01-11T02:00:00Z',
+      last: { time: AWAITED.nextTime, message },
+    })
+    expect(transitions(seen.model.status, status!)).toContainEqual({
+      ...{ type: 'Normal', reason: 'RetrainingSkipped' },
+      note: `no campaign at ${AWAITED.nextTime}: ${message}`,
+    })
+  })
+
+  it.each([
+    { name: 'one that is being deleted', other: campaign('gone', { hasEnded: false, deleting: true }) },
+    {
+      name: 'one of another model',
+      other: campaign('other', { ...aCampaign({ modelRef: { name: 'other' } }), name: 'x', hasEnded: false }),
+    },
+  ])('does not wait for $name', ({ other }) => {
+    const { actions } = decide(sight(LATE, { status: AWAITED, campaigns: [campaign('digits'), other] }))
+    expect(made(actions)).toHaveLength(1)
+  })
+
+  it('makes one copy for all the times that passed while nobody looked', () => {
+    const first = sight('2026-01-20T12:00:00Z', { status: AWAITED })
+    const [copy] = made(decide(first).actions)
+    expect(copy?.metadata.name).toBe(COPY)
+    const campaigns = [campaign('digits'), campaign(COPY, { copiedFor: REASON })]
+    expect(decide({ ...first, campaigns }).status?.retraining?.nextTime).toBe('2026-01-21T02:00:00Z')
+  })
+
+  it('forgets the time of an earlier schedule', () => {
+    const seen = sight(LATE, { status: AWAITED, retraining: { schedule: '0 5 * * *' } })
+    const { actions, status } = decide(seen)
+    expect(made(actions)).toEqual([])
+    expect(status?.retraining?.nextTime).toBe('2026-01-10T05:00:00Z')
+  })
+
+  it('follows its time zone', () => {
+    const seen = sight('2026-01-10T00:30:00Z', { retraining: { timeZone: 'Europe/Vienna' } })
+    expect(decide(seen).status?.retraining?.nextTime).toBe('2026-01-10T01:00:00Z')
+  })
+
+  it('keeps its last three ended copies, and what it copies', () => {
+    const copies = [1, 2, 3, 4, 5, 6].map((day) =>
+      campaign(`copy-${day}`, {
+        ...{ createdAt: T0 + day * 24 * HOUR, copiedFor: REASON },
+        ...{ hasEnded: day !== 6, deleting: day === 1 },
+      }),
+    )
+    const campaigns = [campaign('digits'), campaign('by-hand', { createdAt: 0 }), ...copies]
+    expect(deleted(decide(sight('2026-01-10T00:30:00Z', { campaigns })).actions)).toEqual(['copy-2'])
+    const retraining = { federatedRoundRef: { name: 'copy-2' } }
+    expect(deleted(decide(sight('2026-01-10T00:30:00Z', { campaigns, retraining })).actions)).toEqual([])
+  })
+
+  it.each([
+    {
+      name: 'no campaign',
+      changes: { campaigns: [] },
+      says: 'CampaignNotFound: there is no FederatedRound "digits"',
+    },
+    {
+      name: 'a campaign of another model',
+      changes: {
+        campaigns: [{ ...campaign('digits'), ...{ spec: aCampaign({ modelRef: { name: 'cars' } }).spec } }],
+      },
+      says: 'CampaignOfOtherModel: FederatedRound "digits" trains the EdgeModel "cars"',
+    },
+    {
+      name: 'a day that no month has',
+      changes: { retraining: { schedule: '0 0 30 2 *' } },
+      says: 'ScheduleUnusable: schedule "0 0 30 2 *" in UTC never comes',
+    },
+    {
+      name: 'a time zone that does not exist',
+      changes: { retraining: { timeZone: 'Europe/Vienne' } },
+      says: 'ScheduleUnusable: schedule "0 2 * * *" in time zone "Europe/Vienne"',
+    },
+  ])('says what is wrong with $name, and makes nothing', ({ changes, says }) => {
+    const { actions, status } = decide(sight(LATE, { status: AWAITED, ...changes }))
+    const told = status?.conditions?.find(({ type }) => type === 'RetrainingReady')
+    expect(`${told?.reason ?? ''}: ${told?.message ?? ''}`).toContain(says)
+    expect(told?.status).toBe('False')
+    expect(made(actions)).toEqual([])
+  })
+})
+
+describe('an EdgeModel that trains again when its answers have changed', () => {
+  const retraining = { schedule: undefined, drift: { nodesPercent: 20 } }
+  const NOON = '2026-01-10T12:00:00Z'
+  const TODAY = 'digits-20260110-0000'
+  const TOLD = '2 of 10 nodes answer unlike on the first day of version 5'
+
+  /** Ten nodes should serve it. */
+  function drifting(drift: DriftState | 'silent' | undefined, campaigns?: CampaignView[]): Observation {
+    const seen = sight(NOON, { retraining, ...(campaigns && { campaigns }) })
+    const serving = { nodeSelector: { matchLabels: { site: 'north' } } }
+    return {
+      ...seen,
+      model: { ...seen.model, spec: { ...seen.model.spec, serving } },
+      nodes: Array.from({ length: 10 }, (_, index) => aNode(`node-${index}`)),
+      hub:
+        drift === 'silent'
+          ? { kind: 'unreachable', message: 'refused' }
+          : { kind: 'known', state: ModelState.fromPartial({ phase: Phase.READY, drift }) },
+    }
+  }
+  const enough = { version: 5, judged: 4, drifted: 2 }
+
+  it.each([
+    { drift: enough, want: `True Drifted: ${TOLD}`, copies: 1 },
+    {
+      drift: { ...enough, drifted: 1 },
+      want: 'False NotDrifted: 1 of 10 nodes answer unlike on the first day of version 5',
+      copies: 0,
+    },
+    { drift: { version: 5, judged: 0, drifted: 0 }, want: 'Unknown NotEnoughData: no node has', copies: 0 },
+    { drift: undefined, want: 'Unknown NotEnoughData: no node has', copies: 0 },
+    { drift: 'silent' as const, want: 'Unknown HubUnreachable: the hub does not', copies: 0 },
+  ])('says $want', ({ drift, want, copies }) => {
+    const { actions, status } = decide(drifting(drift))
+    const told = status?.conditions?.find(({ type }) => type === 'Drifted')
+    expect(`${told?.status ?? ''} ${told?.reason ?? ''}: ${told?.message ?? ''}`).toContain(want)
+    expect(made(actions)).toHaveLength(copies)
+  })
+
+  it('names the figure on the copy, in an event and in the status', () => {
+    const [copy] = made(decide(drifting(enough)).actions)
+    expect(copy?.metadata).toMatchObject({ name: TODAY, annotations: { 'tributary.dev/reason': TOLD } })
+    const there = campaign(TODAY, { createdAt: at(NOON), copiedFor: TOLD })
+    const seen = drifting(enough, [campaign('digits'), there])
+    const { status } = decide(seen)
+    expect(status?.retraining).toEqual({
+      driftedNodes: 2,
+      last: { time: NOON, federatedRound: TODAY, message: TOLD },
+    })
+    expect(transitions(seen.model.status, status!)).toContainEqual({
+      ...{ type: 'Normal', reason: 'RetrainingStarted', note: `${TODAY}: ${TOLD}` },
+    })
+  })
+
+  it.each([
+    { name: 'a second time on one day', other: campaign(TODAY, { copiedFor: TOLD }), copies: 0 },
+    { name: 'while a campaign runs', other: campaign('by-hand', { hasEnded: false }), copies: 0 },
+    {
+      name: 'again the day after',
+      other: campaign('digits-20260109-0000', { copiedFor: TOLD }),
+      copies: 1,
+    },
+  ])('starts $copies campaigns $name', ({ other, copies }) => {
+    expect(made(decide(drifting(enough, [campaign('digits'), other])).actions)).toHaveLength(copies)
+  })
+})
+
+it('names copies within the 63 characters of a FederatedRound, each after its original', () => {
+  const names = ['a', 'b'].map((last) => copyName(`${'long-'.repeat(12)}${last}`, T0))
+  for (const name of names) expect(name).toMatch(/^(long-)+[0-9a-f]{8}-20260101-0000$/)
+  expect(new Set(names.map((name) => name.length <= 63 && name)).size).toBe(2)
+})

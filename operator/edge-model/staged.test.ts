@@ -1,0 +1,264 @@
+// What the hub is told of spec.rollout, and what people are told of how far a version has come.
+import { describe, expect, it } from 'vitest'
+import { EdgeModelSpec } from '#crds/edge-model.ts'
+import {
+  AgentState,
+  ModelState,
+  ModelState_Phase as Phase,
+  ModelVersion,
+  RolloutState,
+} from '#federation/wire/generated/tributary.ts'
+import type { EdgeModel } from '#operator/objects.ts'
+import { aNode, SECOND, T0 } from '#operator/testing/builders.ts'
+import { kstatusOf } from '#operator/testing/kstatus.ts'
+import { decide } from './decide.ts'
+import type { Observation } from './decision.ts'
+import { transitions } from './status.ts'
+
+const [V4, V5] = [4, 5].map((version) =>
+  ModelVersion.fromPartial({
+    ...{ version, digest: `sha256:${version}`, createdUnixMs: T0 },
+    metrics: { accuracy: version / 10 },
+  }),
+) as [ModelVersion, ModelVersion]
+
+const CANARY = { matchLabels: { canary: 'yes' } }
+const STEPS = [{ nodes: 1, nodeSelector: CANARY }, { nodes: '50%' }]
+const [EDGE, HELD] = [{ site: 'north' }, { site: 'north', 'tributary.dev/hold': '' }]
+
+const modelWith = (rollout: object | undefined, changes: Partial<EdgeModel> = {}): EdgeModel => ({
+  ...{ namespace: 'city', name: 'digits', uid: 'uid-model', resourceVersion: '1', generation: 1 },
+  ...{ createdAt: T0, deleting: false, finalizers: [], status: { observedGeneration: 1 } },
+  spec: EdgeModelSpec.parse({
+    source: { storageUri: 'configmap://digits/model.onnx' },
+    serving: { nodeSelector: { matchLabels: EDGE } },
+    ...(rollout && { rollout }),
+  }),
+  ...changes,
+})
+
+const agent = (node: string, version: ModelVersion, changes: Partial<AgentState> = {}) =>
+  AgentState.fromPartial({
+    node,
+    version: version.version,
+    digest: version.digest,
+    connected: true,
+    ...changes,
+  })
+
+const MEASURING = {
+  ...{ stable: 4, candidate: 5, step: 2, steps: 2, chosen: 2, updated: 4, stepSinceUnixMs: T0 },
+  ...{ reason: 'Measuring', message: 'two gates have not decided' },
+}
+
+/** Nodes a to d, of which a and b answer with version 5. */
+function sight(rollout: Partial<RolloutState> | undefined, changes: Partial<Observation> = {}): Observation {
+  const agents = [agent('a', V5), agent('b', V5), agent('c', V4), agent('d', V4)]
+  const state = ModelState.fromPartial({
+    ...{ uid: 'uid-model', phase: Phase.READY, versions: [V5, V4], agents },
+    ...(rollout && { rollout: RolloutState.fromPartial(rollout) }),
+  })
+  return {
+    ...{ now: T0 + SECOND, model: modelWith({ steps: STEPS }), hub: { kind: 'known', state } },
+    nodes: ['a', 'b', 'c', 'd'].map((name) => aNode(name)),
+    campaigns: [],
+    agentPods: { serving: new Map(), fetching: new Map() },
+    ...changes,
+  }
+}
+
+function shown(seen: Observation) {
+  const { status, requeueAfterMs } = decide(seen)
+  const condition = (type: string) => status?.conditions?.find((each) => each.type === type)
+  const [ready, rolledOut, gates] = ['Ready', 'RolledOut', 'GatesPassed'].map(condition)
+  const { latestVersion = '', phase = '', updated = '', metric = '', rollout } = status ?? {}
+  return {
+    row: [latestVersion, phase, updated, metric, rollout?.step ?? '', ready?.reason].join(' '),
+    ready: ready?.status,
+    rolledOut: `${rolledOut?.status ?? ''} ${rolledOut?.reason ?? ''}: ${rolledOut?.message ?? ''}`,
+    gates: gates && `${gates.status} ${gates.reason}: ${gates.message}`,
+    agents: status?.agents?.map(({ node, reason, message }) => `${node} ${reason}: ${message}`),
+    looksAgain: requeueAfterMs !== undefined,
+  }
+}
+
+const planOf = (seen: Observation) =>
+  decide(seen).actions.flatMap((action) => (action.kind === 'applyModel' ? [action.plan] : []))[0]
+
+describe('the hub is told', () => {
+  it('the rollout as it is, the nodes that steps select, and those that a label holds', () => {
+    const nodes = [
+      aNode('a', { labels: { ...EDGE, canary: 'yes' } }),
+      aNode('b', { labels: HELD }),
+      aNode('c', { labels: { ...EDGE, 'tributary.dev/hold': 'false' } }),
+      aNode('elsewhere', { labels: { canary: 'yes', 'tributary.dev/hold': 'yes' } }),
+    ]
+    const seen = sight(MEASURING, { nodes })
+    expect(planOf(seen)?.rollout).toEqual({
+      rollout: JSON.stringify(seen.model.spec.rollout),
+      steps: [{ step: 0, nodes: ['a'] }],
+      heldNodes: ['b'],
+    })
+  })
+
+  it('nothing new of a model without rollout', () => {
+    const nodes = [aNode('a', { labels: HELD })]
+    expect(Object.keys(planOf(sight(undefined, { model: modelWith(undefined), nodes })) ?? {})).toEqual([
+      ...['uid', 'namespace', 'name', 'storageUri', 'digest', 'servingNodes', 'data'],
+    ])
+  })
+})
+
+describe('a version on its way', () => {
+  it('has its own line, with the nodes that answer with it', () => {
+    expect(shown(sight(MEASURING))).toEqual({
+      ...{ row: 'v5 RollingOut 2/4 0.500 2/2 Measuring', ready: 'False' },
+      ...{ rolledOut: 'False Measuring: two gates have not decided', gates: undefined },
+      ...{ agents: [], looksAgain: true },
+    })
+  })
+
+  it.each([
+    ['RollingOut', 'RollingOut'],
+    ['AwaitingPin', 'RollingOut'],
+    ['Paused', 'Paused'],
+    ['RollingBack', 'RollingBack'],
+    ['VersionNotFound', 'Waiting'],
+    ['DiskFull', 'Waiting'],
+    ['AReasonOfALaterHub', 'RollingOut'],
+  ])('is not ready while the hub says %s: it is %s', (reason, phase) => {
+    const { row, ready } = shown(sight({ ...MEASURING, reason }))
+    expect({ phase: row.split(' ')[1], ready }).toEqual({ phase, ready: 'False' })
+  })
+
+  it.each([
+    { reason: 'AllAgentsUpdated', rollout: { stable: 5 }, row: 'v5 Ready 2/4 0.500  AllAgentsUpdated' },
+    { reason: 'Pinned', rollout: { stable: 4 }, row: 'v4 Ready 2/4 0.400  Pinned' },
+    {
+      reason: 'RolledBack',
+      rollout: { stable: 4, refused: [5] },
+      row: 'v4 RolledBack 2/4 0.400  RolledBack',
+    },
+  ])('has ended, and the model is ready, when the hub says $reason', ({ reason, rollout, row }) => {
+    expect(shown(sight({ ...rollout, reason }))).toMatchObject({ row, ready: 'True', looksAgain: false })
+  })
+
+  it('shows who holds it back, since when, and how many do', () => {
+    const seen = sight(MEASURING, {
+      nodes: ['a', 'b', 'c', 'd'].map((name) => aNode(name, { labels: name === 'd' ? HELD : EDGE })),
+    })
+    if (seen.hub.kind === 'known') {
+      seen.hub.state.agents = [
+        ...[agent('a', V5, { heldSinceUnixMs: T0 }), agent('b', V5)],
+        ...[agent('c', V4, { heldSinceUnixMs: T0 }), agent('d', V4)],
+      ]
+    }
+    expect(shown(seen).agents).toEqual([
+      'c Held: held on the node since 2026-01-01T00:00:00Z; version 4 answers',
+      'd Held: held by the label tributary.dev/hold; version 4 answers',
+    ])
+    expect(decide(seen).status?.rollout?.heldNodes).toBe(3)
+  })
+
+  it('shows agents that cannot load it, and those with neither version', () => {
+    const seen = sight(MEASURING)
+    if (seen.hub.kind === 'known') {
+      const failure = { failureReason: 'ModelNotLoadable', failureMessage: 'x', failedVersion: 5 }
+      seen.hub.state.agents = [
+        ...[agent('a', V5), agent('b', V4, failure), agent('c', V4)],
+        agent('d', { ...V4, version: 3 }),
+      ]
+    }
+    expect(shown(seen).agents).toEqual([
+      'b ModelNotLoadable: x',
+      'd NotLoadedYet: has loaded version 3, version 5 is on its way',
+    ])
+  })
+
+  it('comes back the same when somebody has wiped the status', () => {
+    const seen = sight({ ...MEASURING, gates: [aGate('Passed')] })
+    const before = decide(seen).status
+    const wiped = { ...seen, model: modelWith({ steps: STEPS }, { status: { observedGeneration: -1 } }) }
+    expect(decide(wiped).status).toEqual(before)
+  })
+})
+
+const aGate = (verdict: string, total = 100, metric = 'errorRate') => ({
+  ...{ metric, verdict, total },
+  ...{ low: 0.012345, high: 0.0456789 },
+})
+
+describe('gates', () => {
+  it.each([
+    {
+      gates: [aGate('Passed'), aGate('Passed', 9, 'accuracy')],
+      says: 'True GatesPassed: passed: errorRate, accuracy',
+    },
+    {
+      gates: [aGate('Undecided'), aGate('Failed', 9, 'accuracy')],
+      says: 'False GateFailed: worse than allowed: accuracy',
+    },
+    {
+      gates: [aGate('Undecided'), aGate('Undecided', 0, 'accuracy')],
+      says: 'Unknown NoMeasurements: no answer was counted for accuracy',
+    },
+    {
+      gates: [aGate('Undecided'), aGate('Passed', 9, 'accuracy')],
+      says: 'Unknown NotEnoughData: too few answers to decide on errorRate',
+    },
+  ])('are a condition: $says', ({ gates, says }) => {
+    expect(shown(sight({ ...MEASURING, gates })).gates).toBe(says)
+  })
+
+  it('are shown so that not every answer makes a new status', () => {
+    const statusWith = (low: number) =>
+      decide(sight({ ...MEASURING, gates: [{ ...aGate('Passed', low * 1e6), low }] })).status
+    expect(statusWith(0.012345)?.rollout?.gates).toEqual([
+      { metric: 'errorRate', verdict: 'Passed', low: 0.012, high: 0.046 },
+    ])
+    expect(statusWith(0.01234)).toEqual(statusWith(0.012345))
+  })
+})
+
+describe('a hub that does not speak of the rollout', () => {
+  it('has not been told yet, or is of an older release', () => {
+    const fresh = modelWith({ steps: STEPS }, { generation: 2 })
+    expect(shown(sight(undefined, { model: fresh }))).toMatchObject({
+      row: 'v5 RollingOut 2/4 0.500  RollingOut',
+      looksAgain: true,
+    })
+    expect(shown(sight(undefined))).toMatchObject({
+      row: 'v5 Waiting 2/4 0.500  HubOutdated',
+      ready: 'Unknown',
+      looksAgain: true,
+    })
+  })
+})
+
+it('a hub that has just started, and has not looked at the fleet yet, changes nothing', () => {
+  const before = decide(sight(MEASURING)).status
+  const seen = sight({}, { model: modelWith({ steps: STEPS }, { status: before }) })
+  expect(decide(seen)).toMatchObject({ status: before, requeueAfterMs: 15_000 })
+})
+
+it('events say when a person is needed, and warn of a version that failed', () => {
+  const events = (reason: string) => {
+    const [before, after] = [MEASURING, { ...MEASURING, reason, message: 'why' }].map(
+      (rollout) => decide(sight(rollout)).status,
+    )
+    return transitions(before, after ?? {}).map(({ type, reason: said, note }) => `${type} ${said}: ${note}`)
+  }
+  expect(events('Soaking')).toEqual([])
+  expect(events('AwaitingPin')).toEqual(['Normal AwaitingPin: why'])
+  expect(events('RollingBack')).toEqual(['Warning RollingBack: why'])
+  expect(events('DiskFull')).toEqual(['Warning DiskFull: why'])
+})
+
+it.each([
+  ['Measuring', 'InProgress'],
+  ['VersionNotFound', 'Failed'],
+  ['RolledBack', 'Current'],
+])('kstatus takes a rollout that is %s for %s', (reason, want) => {
+  const seen = sight({ ...MEASURING, reason })
+  expect(kstatusOf({ ...seen.model, status: decide(seen).status })).toBe(want)
+})
