@@ -1,6 +1,11 @@
 import { describe, expect, it } from 'vitest'
-import { aNode, aProfile, SECOND, T0 } from '#operator/testing/builders.ts'
+import { PROBLEMS } from '#edge-agent/collect/problems.ts'
+import type { CollectorProblem } from '#federation/wire/generated/tributary.ts'
+import type { DaemonSet } from '#operator/kube/resources.ts'
+import { aNode, aPod, aProfile, SECOND, T0 } from '#operator/testing/builders.ts'
 import { decide, transitions } from './decide.ts'
+import type { Observation } from './observe.ts'
+import { aCollection, aListeningProfile, modelOf } from './testing/listening.ts'
 
 describe('decide on a DeviceProfile', () => {
   it('counts the nodes that match and those that are Ready', () => {
@@ -29,5 +34,132 @@ describe('decide on a DeviceProfile', () => {
       nodes: [aNode('a')],
     }).status
     expect(again).toEqual(first)
+  })
+})
+
+describe('the collectors of a DeviceProfile', () => {
+  const seen = (changes: Partial<Observation> = {}): Observation => ({
+    ...{ now: T0, profile: aListeningProfile(), nodes: [aNode('a')], collection: aCollection() },
+    ...changes,
+  })
+  const known = (owner: string): DaemonSet => {
+    const ownerReferences = [{ apiVersion: 'x', kind: 'DeviceProfile', name: 'gateway', uid: owner }]
+    const metadata = { name: 'gateway-collector', uid: 'uid-set', ownerReferences }
+    return { apiVersion: 'apps/v1', kind: 'DaemonSet', metadata }
+  }
+  const withSet = (owner: string) => aCollection({}, { daemonSet: known(owner) })
+  const gone = { kind: 'delete', name: 'gateway-collector', uid: 'uid-set' }
+
+  it.each<{ name: string; change: Partial<Observation>; want: object[] }>([
+    { name: 'made', change: {}, want: [{ kind: 'apply', desired: { kind: 'DaemonSet' } }] },
+    { name: 'kept', change: { collection: withSet('uid-profile') }, want: [{ kind: 'apply' }] },
+    {
+      name: 'removed first if they are of an earlier profile',
+      change: { collection: withSet('old') },
+      want: [gone],
+    },
+    {
+      name: 'removed with the sensors',
+      change: { profile: aProfile(), collection: withSet('uid-profile') },
+      want: [gone],
+    },
+    { name: 'none without sensors', change: { profile: aProfile() }, want: [] },
+    { name: 'none where nobody collects', change: { collection: undefined }, want: [] },
+  ])('are $name', ({ change, want }) => {
+    expect(decide(seen(change)).actions).toMatchObject(want)
+  })
+
+  const problem = (node: string, reason: string): CollectorProblem => ({
+    ...{ node, source: 'segments', reason, message: 'no answer' },
+  })
+  const reports = (...problems: CollectorProblem[]) => ({
+    collection: aCollection({ problems, collectors: 9, troubled: problems.length }),
+  })
+  const failing = aPod('a', { reason: 'ImagePullBackOff', message: 'no such image' })
+
+  it.each<{ change: Partial<Observation>; want: [string, string, string] }>([
+    { change: {}, want: ['True', 'Collecting', 'devices are heard'] },
+    { change: { nodes: [] }, want: ['False', 'NoNodesMatched', 'spec.nodeSelector'] },
+    {
+      change: { collection: aCollection({}, { models: new Map() }) },
+      want: ['False', 'ModelNotFound', 'actuator signals: there is no EdgeModel traffic in namespace city'],
+    },
+    {
+      change: { collection: aCollection({}, { models: new Map([['traffic', modelOf('speed', 'lane')]]) }) },
+      want: ['False', 'ModelMismatch', 'takes lane, which sensor segments has not'],
+    },
+    {
+      change: { collection: aCollection({}, { models: new Map([['traffic', {}]]) }) },
+      want: ['False', 'ModelMismatch', 'EdgeModel traffic has no inputs'],
+    },
+    {
+      change: { collection: aCollection({}, { pods: [failing] }) },
+      want: ['False', 'CollectorsFailing', 'a: ImagePullBackOff: no such image'],
+    },
+    {
+      change: { nodes: [aNode('a', { ready: 'Unknown' })], collection: aCollection({}, { pods: [failing] }) },
+      want: ['True', 'Collecting', ''],
+    },
+    {
+      change: { collection: aCollection({}, { hub: { kind: 'unreachable', message: 'UNAVAILABLE' } }) },
+      want: ['Unknown', 'HubUnreachable', 'the hub does not answer: UNAVAILABLE'],
+    },
+    {
+      change: { collection: aCollection({}, { hub: { kind: 'known', state: undefined } }) },
+      want: ['Unknown', 'HubOutdated', 'older release'],
+    },
+    {
+      change: reports(
+        problem('a', 'DiskFull'),
+        problem('b', 'SecretNotFound'),
+        problem('c', 'SecretNotFound'),
+      ),
+      want: ['False', 'SecretNotFound', '3 of 9 collectors: b: segments: no answer; c: segments: no answer'],
+    },
+    {
+      change: reports(problem('a', 'OfTomorrow')),
+      want: ['False', 'CollectorsFailing', 'OfTomorrow: 1 of 9 collectors: a: segments: no answer'],
+    },
+    {
+      change: { nodes: [aNode('a'), aNode('b')] },
+      want: ['Unknown', 'CollectorsStarting', '1 of 2 collectors have reached the hub'],
+    },
+    {
+      change: {
+        nodes: [aNode('a'), aNode('b', { taints: [{ key: 'dedicated', effect: 'NoSchedule' }] })],
+      },
+      want: ['True', 'Collecting', ''],
+    },
+    {
+      change: { collection: aCollection({ devices: 0 }) },
+      want: ['False', 'NoReadings', 'no device has sent anything'],
+    },
+  ])('Collecting is $want.0, $want.1: $want.2', ({ change, want: [status, reason, message] }) => {
+    const { conditions } = decide(seen(change)).status
+    expect(conditions?.[1]).toMatchObject({ type: 'Collecting', status, reason })
+    expect(conditions?.[1]?.message).toContain(message)
+  })
+
+  it.each(PROBLEMS)('Collecting shows the reason %s that collectors report', (reason) => {
+    const { conditions } = decide(seen(reports(problem('a', reason)))).status
+    expect(conditions?.[1]?.reason).toBe(reason)
+  })
+
+  it('are left as they are when the profile says more than a pod can be told', () => {
+    const properties = Array.from({ length: 256 }, (_, place) => ({ name: `${'n'.repeat(60)}${place}` }))
+    const mqtt = { address: 'mqtt://127.0.0.1', topic: 'a' }
+    const sensors = Array.from({ length: 6 }, (_, place) => ({ name: `sensor-${place}`, mqtt, properties }))
+    const profile = aListeningProfile({ sensors, datasets: [], actuators: [] })
+    const { actions, status } = decide(seen({ profile }))
+    expect(actions).toEqual([])
+    expect(status.conditions?.[1]?.message).toContain('divide them among several DeviceProfiles')
+  })
+
+  it('are counted, with their devices, also while the hub is silent', () => {
+    const { status } = decide(seen())
+    expect(status).toMatchObject({ collectors: 1, devices: 3 })
+    const silent = aCollection({}, { hub: { kind: 'unreachable', message: 'UNAVAILABLE' } })
+    const later = decide(seen({ profile: aListeningProfile({}, { status }), collection: silent }))
+    expect(later.status).toMatchObject({ collectors: 1, devices: 3 })
   })
 })

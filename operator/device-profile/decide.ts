@@ -1,45 +1,88 @@
-// What to say about a DeviceProfile: how many nodes match. It changes nothing in the world.
+// What to say about a DeviceProfile, and which collectors it needs.
 import type { DeviceProfileStatus } from '#crds/device-profile.ts'
-import { commonStatus, type Verdict } from '#operator/conditions.ts'
+import { commonStatus, type ConditionFacts, type Verdict } from '#operator/conditions.ts'
 import type { EventFact } from '#operator/events.ts'
 import { conditionEvents } from '#operator/events.ts'
+import type { DaemonSet } from '#operator/kube/resources.ts'
+import type { Applied } from '#operator/kube/types.ts'
+import { selectedNodes } from '#operator/nodes.ts'
 import { isReady } from '#operator/objects.ts'
 import type { DeviceProfile, NodeView } from '#operator/objects.ts'
-import { matches } from '#operator/selector.ts'
+import { collecting } from './collecting.ts'
+import { lengthTrouble, textOfCollection } from './collection.ts'
+import { daemonSet } from './daemon-set.ts'
+import type { Collection, Observation } from './observe.ts'
 
-export interface Observation {
-  now: number
-  profile: DeviceProfile
-  nodes: NodeView[]
-}
+export type Action =
+  { kind: 'apply'; desired: Applied<DaemonSet> } | { kind: 'delete'; name: string; uid: string | undefined }
 
 export interface Decision {
   status: DeviceProfileStatus
+  actions: Action[]
 }
 
-export function decide({ now, profile, nodes }: Observation): Decision {
-  const matching = nodes.filter((node) => matches(profile.spec.nodeSelector, node.labels))
-  const ready = matching.filter(isReady).length
-  const fact: Verdict =
-    matching.length > 0
-      ? { status: 'True', reason: 'NodesMatched', message: `${matching.length} nodes match` }
-      : {
-          status: 'False',
-          reason: 'NoNodesMatched',
-          message: 'no node has the labels that spec.nodeSelector asks for',
-        }
+export function decide(seen: Observation): Decision {
+  const { now, profile, nodes } = seen
+  const matching = selectedNodes(profile.spec.nodeSelector, nodes)
+  const wanted = wantedCollection(seen)
+  const conditions: ConditionFacts[] = [{ type: 'Ready', ...matched(matching) }]
+  if (wanted) conditions.push({ type: 'Collecting', ...collecting(profile, matching, wanted) })
   return {
     status: {
-      ...commonStatus(profile, [{ type: 'Ready', ...fact }], now),
+      ...commonStatus(profile, conditions, now),
       matchedNodes: matching.length,
-      readyNodes: ready,
+      readyNodes: matching.filter(isReady).length,
+      ...(wanted && heard(profile, wanted)),
     },
+    actions: actionsFor(seen),
   }
+}
+
+/** Undefined where the profile has no sensors, or nobody collects. */
+function wantedCollection({ profile, collection }: Observation): Collection | undefined {
+  return profile.spec.sensors?.length ? collection : undefined
+}
+
+function matched({ length }: readonly NodeView[]): Verdict {
+  return length > 0
+    ? { status: 'True', reason: 'NodesMatched', message: `${length} nodes match` }
+    : {
+        status: 'False',
+        reason: 'NoNodesMatched',
+        message: 'no node has the labels that spec.nodeSelector asks for',
+      }
+}
+
+/** As before while the hub is silent. */
+function heard(
+  { status }: DeviceProfile,
+  { hub }: Collection,
+): Pick<DeviceProfileStatus, 'collectors' | 'devices'> {
+  const { collectors, devices } = (hub?.kind === 'known' ? hub.state : status) ?? {}
+  return { ...(collectors !== undefined && { collectors }), ...(devices !== undefined && { devices }) }
+}
+
+function actionsFor(seen: Observation): Action[] {
+  const { profile, collection } = seen
+  const known = collection?.daemonSet
+  const isOwn = known?.metadata.ownerReferences?.some(({ uid }) => uid === profile.uid)
+  const wanted = wantedCollection(seen)
+  // One of a profile that was deleted and made anew goes first: its end wakes this profile.
+  if (known && !(isOwn && wanted)) {
+    const { name, uid } = known.metadata
+    return [{ kind: 'delete', name, uid }]
+  }
+  if (!wanted) return []
+  const collected = textOfCollection(profile, wanted.models)
+  // What runs goes on.
+  if (lengthTrouble(collected) !== undefined) return []
+  return [{ kind: 'apply', desired: daemonSet(profile, collected, wanted.settings) }]
 }
 
 export function transitions(
   before: DeviceProfileStatus | undefined,
   after: DeviceProfileStatus,
 ): EventFact[] {
-  return conditionEvents(before?.conditions, after.conditions, { warnWhenFalse: ['Ready'] })
+  const rules = { warnWhenFalse: ['Ready', 'Collecting'], sayWhenTrue: ['Collecting'] }
+  return conditionEvents(before?.conditions, after.conditions, rules)
 }

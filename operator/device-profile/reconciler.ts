@@ -1,33 +1,39 @@
-// A DeviceProfile's parts, put together for the shared frame. There is nothing to act on.
+// A DeviceProfile's parts, put together for the shared frame.
 import type { DeviceProfileStatus } from '#crds/device-profile.ts'
-import type { ReadonlyCache } from '#operator/kube/cache.ts'
-import type { Node } from '#operator/kube/resources.ts'
+import type { KubeClient } from '#operator/kube/api.ts'
+import { ensureObject } from '#operator/kube/apply.ts'
+import { daemonSets } from '#operator/kube/resources.ts'
 import type { Reconciler } from '#operator/reconcile.ts'
 import { deviceProfiles } from '#operator/resources.ts'
-import type { DeviceProfileResource } from '#operator/resources.ts'
-import { nodeView, observedOf } from '#operator/views.ts'
+import type { CollectorPods } from './daemon-set.ts'
 import { decide, transitions } from './decide.ts'
-import type { Observation } from './decide.ts'
+import type { Action } from './decide.ts'
+import { observe } from './observe.ts'
+import type { Observation, Sources } from './observe.ts'
 
-export interface Sources {
-  profiles: ReadonlyCache<DeviceProfileResource>
-  nodes: ReadonlyCache<Node>
-  now: () => number
+export interface ActContext {
+  client: KubeClient
+  /** Absent where nobody collects. */
+  collectors?: CollectorPods | undefined
 }
 
 export function deviceProfileReconciler(
   sources: Sources,
-): Reconciler<Observation, DeviceProfileStatus, never> {
+  { client, collectors }: ActContext,
+): Reconciler<Observation, DeviceProfileStatus, Action> {
   return {
     type: deviceProfiles,
-    observe: (ref) => {
-      const resource = sources.profiles.get(ref)
-      const nodes = sources.nodes.list().map(nodeView)
-      return Promise.resolve(resource && { now: sources.now(), profile: observedOf(resource), nodes })
-    },
+    observe: (ref) => observe(sources, collectors, ref),
     subject: (seen) => seen.profile,
     decide,
     transitions,
-    act: () => Promise.resolve(),
+    act: async (action, { profile: { namespace }, collection }) => {
+      if (action.kind === 'apply') {
+        await ensureObject(client, daemonSets, { desired: action.desired, observed: collection?.daemonSet })
+        return
+      }
+      const { name, uid } = action
+      await client.delete(daemonSets, { namespace, name }, { uid, propagationPolicy: 'Background' })
+    },
   }
 }

@@ -1,0 +1,57 @@
+// What the operator writes is what collectors read.
+import { describe, expect, it } from 'vitest'
+import { CollectionConfiguration } from '#edge-agent/collect/configuration.ts'
+import { textOfCollection } from './collection.ts'
+import { listeningProfile } from '#crds/testing/manifests.ts'
+import { aListeningProfile, modelOf } from './testing/listening.ts'
+
+const models = new Map([['traffic', modelOf('speed', 'service')]])
+
+const told = (spec: Record<string, unknown> = {}, known = models): CollectionConfiguration =>
+  CollectionConfiguration.parse(JSON.parse(textOfCollection(aListeningProfile(spec), known)))
+
+describe('collectors are told', () => {
+  it('where sensors are, what a row has, and what of it is kept', () => {
+    expect(told().sensors).toMatchObject([
+      {
+        name: 'segments',
+        mqtt: { address: 'mqtts://10.0.0.5:8883', topic: 'traffic/{device}/minute', secret: 'broker' },
+        stepSeconds: 60,
+        properties: [{ name: 'speed', maximum: 1, scale: 1 }, { name: 'service' }],
+        retentionSeconds: 2_592_000,
+        maximumBytes: 2 ** 30,
+      },
+    ])
+  })
+
+  it('what an actuator does with the answers of its model, and what that is asked', () => {
+    expect(told().actuators).toEqual([
+      {
+        name: 'signals',
+        mqtt: { address: 'mqtts://10.0.0.5:8883', topic: 'signals/{device}/plan', secret: 'broker' },
+        model: 'city.traffic',
+        sensor: 'segments',
+        input: { columns: ['speed', 'service'], rows: 10, maximumGapSeconds: 60 },
+        on: { level: 2, payload: 'relief' },
+        off: { level: 2, payload: 'normal' },
+        holdSeconds: 60,
+        failSafe: { afterSeconds: 180, payload: 'normal' },
+      },
+    ])
+  })
+
+  it('of a model that is not there yet only its name', () => {
+    const [actuator] = told({}, new Map()).actuators
+    expect([actuator?.model, actuator?.input]).toEqual(['city.traffic', undefined])
+  })
+
+  it('of a PLC what is read and written there', () => {
+    const opcua = { address: 'opc.tcp://10.0.0.9:4840/plant' }
+    const sensors = [{ name: 'segments', opcua, properties: [{ name: 'speed', field: 'ns=2;s=Speed' }] }]
+    const [actuator] = listeningProfile().spec['actuators'] as object[]
+    const target = { opcua: { ...opcua, nodeId: 'ns=2;s=Valve' }, mqtt: undefined }
+    const { sensors: heard, actuators } = told({ sensors, actuators: [{ ...actuator, ...target }] })
+    expect(heard[0]?.opcua).toEqual({ ...opcua, security: 'SignAndEncrypt' })
+    expect(actuators[0]?.opcua).toEqual({ ...opcua, security: 'SignAndEncrypt', nodeId: 'ns=2;s=Valve' })
+  })
+})

@@ -1,0 +1,90 @@
+// What collectors are told of sensors and actuators. edge-agent/collect/configuration.ts reads it.
+import type { Actuator } from '#crds/actuators.ts'
+import type { EdgeModelSpec } from '#crds/edge-model.ts'
+import { parseQuantity } from '#crds/quantity.ts'
+import type { Sensor } from '#crds/sensors.ts'
+import type { DeviceProfile } from '#operator/objects.ts'
+
+/** EdgeModels in the namespace of the profile, by name. */
+export type Models = ReadonlyMap<string, Pick<EdgeModelSpec, 'inputs'>>
+
+/** Linux starts no program with a longer variable. */
+const MOST_BYTES = 130_000
+
+/** Why collectors could not be told; undefined when they can. */
+export function lengthTrouble(text: string): string | undefined {
+  const bytes = Buffer.byteLength(text)
+  if (bytes <= MOST_BYTES) return undefined
+  return `sensors and actuators take ${bytes} bytes, and a pod is told at most ${MOST_BYTES}: divide them among several DeviceProfiles`
+}
+
+/** The same profile and models give the same text: another one starts all collectors anew. */
+export function textOfCollection({ namespace, spec }: DeviceProfile, models: Models): string {
+  const { sensors = [], actuators = [], datasets } = spec
+  const told = actuators.map((actuator) => {
+    const sensor = sensorOf(actuator, { sensors, datasets })
+    return actuatorPart(actuator, { namespace, sensor, model: models.get(actuator.model) })
+  })
+  return JSON.stringify({ sensors: sensors.map(sensorPart), actuators: told })
+}
+
+/** Whose rows the actuator sees. */
+export function sensorOf(
+  { dataset }: Actuator,
+  { sensors, datasets }: Pick<DeviceProfile['spec'], 'sensors' | 'datasets'>,
+): Sensor | undefined {
+  const { sensor } = datasets.find(({ name }) => name === dataset) ?? {}
+  return sensors?.find(({ name }) => name === sensor)
+}
+
+function sensorPart({ mqtt, opcua, maximumSize, ...others }: Sensor): object {
+  return { ...others, ...connectionPart({ mqtt, opcua }), maximumBytes: parseQuantity(maximumSize) }
+}
+
+interface Surroundings {
+  readonly namespace: string
+  readonly sensor: Sensor | undefined
+  readonly model: Pick<EdgeModelSpec, 'inputs'> | undefined
+}
+
+function actuatorPart(actuator: Actuator, { namespace, sensor, model }: Surroundings): object {
+  const { name, mqtt, opcua, switchOn, switchOff, holdSeconds, failSafe } = actuator
+  const [input] = model?.inputs ?? []
+  return {
+    name,
+    ...connectionPart({ mqtt, opcua }),
+    model: `${namespace}.${actuator.model}`,
+    sensor: sensor?.name,
+    input: input && inputPart(input, sensor?.stepSeconds),
+    on: switchOn && { level: switchOn.atLeast, payload: switchOn.payload },
+    off: switchOff && { level: switchOff.below, payload: switchOff.payload },
+    holdSeconds,
+    failSafe,
+  }
+}
+
+/** As training pods cut samples: federated-round/model-part.ts. */
+function inputPart(
+  { columns, window }: NonNullable<EdgeModelSpec['inputs']>[number],
+  stepSeconds: number | undefined,
+): object {
+  return {
+    columns: columns.map(({ name }) => name),
+    ...(window && { rows: window.rows, maximumGapSeconds: window.maximumGapSeconds ?? stepSeconds }),
+  }
+}
+
+interface Secured {
+  readonly secretRef?: { readonly name: string } | undefined
+}
+
+function connectionPart({
+  mqtt,
+  opcua,
+}: {
+  mqtt?: Secured | undefined
+  opcua?: Secured | undefined
+}): object {
+  const part = ({ secretRef, ...connection }: Secured): object => ({ ...connection, secret: secretRef?.name })
+  return { mqtt: mqtt && part(mqtt), opcua: opcua && part(opcua) }
+}

@@ -1,0 +1,96 @@
+import { describe, expect, it } from 'vitest'
+import { CollectSettings, readSettings } from '#edge-agent/environment.ts'
+import { testCertificate } from '#federation/wire/testing/certificate.ts'
+import type { PodSpec } from '#operator/kube/resources.ts'
+import { daemonSet } from './daemon-set.ts'
+import type { CollectorPods } from './daemon-set.ts'
+import { aListeningProfile, settings } from './testing/listening.ts'
+
+function podOf(spec: Record<string, unknown> = {}, changes: Partial<CollectorPods> = {}): PodSpec {
+  const { spec: made } = daemonSet(aListeningProfile(spec), '{}', { ...settings, ...changes })
+  return made?.template?.spec as PodSpec
+}
+
+describe('the pod of a collector', () => {
+  it('has the settings that the program reads', async () => {
+    const { authority } = await testCertificate()
+    const { containers } = podOf({}, { pods: { ...settings.pods, hubCertificateAuthority: authority } })
+    const fields: Record<string, string> = { 'status.hostIP': '192.0.2.7', 'spec.nodeName': 'edge-a' }
+    const environment = Object.fromEntries(
+      (containers[0]?.env ?? []).map(({ name, value, valueFrom }) => [
+        name,
+        value ?? fields[valueFrom?.fieldRef?.fieldPath ?? ''] ?? 'uid',
+      ]),
+    )
+    expect(readSettings(CollectSettings, environment)).toMatchObject({
+      TRIBUTARY_PROFILE: 'uid-profile',
+      TRIBUTARY_NODE_ADDRESS: '192.0.2.7',
+      TRIBUTARY_AGENT_PORT: 8000,
+    })
+  })
+
+  it('writes to the folder of its profile alone, which a first container prepares', () => {
+    const { initContainers, volumes, containers } = podOf()
+    const path = '/var/lib/tributary-readings/city_gateway'
+    expect(volumes).toContainEqual({ name: 'readings', hostPath: { path, type: 'DirectoryOrCreate' } })
+    expect(initContainers?.[0]).toMatchObject({
+      args: ['prepare-folder', '--owner=65532', '--folder=/readings'],
+      volumeMounts: [{ name: 'readings', mountPath: '/readings' }],
+    })
+    const writable = containers[0]?.volumeMounts?.filter(({ readOnly }) => !readOnly)
+    expect(writable?.map(({ mountPath }) => mountPath)).toEqual(['/readings', '/tmp'])
+    expect(containers[0]?.ports).toBeUndefined()
+  })
+
+  it('keeps the key for OPC UA where training pods do not see it', () => {
+    const opcua = { address: 'opc.tcp://10.0.0.9:4840' }
+    const properties = [{ name: 'speed', field: 'ns=2;s=Speed' }]
+    const sensors = [...(aListeningProfile().spec.sensors ?? []), { name: 'press', opcua, properties }]
+    const { initContainers, volumes, containers } = podOf({ sensors })
+    const path = '/var/lib/tributary-readings/city_gateway_certificates'
+    expect(volumes).toContainEqual({ name: 'certificates', hostPath: { path, type: 'DirectoryOrCreate' } })
+    expect(initContainers?.map(({ name, args }) => [name, args?.at(-1)])).toEqual([
+      ['prepare-folder', '--folder=/readings'],
+      ['prepare-certificates', '--folder=/certificates'],
+    ])
+    expect(containers[0]?.volumeMounts).toContainEqual({ name: 'certificates', mountPath: '/certificates' })
+  })
+
+  it('gets each Secret once, also one that is not there yet', () => {
+    const [sensor] = aListeningProfile().spec.sensors ?? []
+    const other = { ...sensor, name: 'other', mqtt: { ...sensor?.mqtt, secretRef: { name: 'site' } } }
+    const { volumes, containers } = podOf({ sensors: [sensor, other] })
+    expect(volumes?.flatMap(({ secret }) => secret ?? [])).toEqual([
+      { secretName: 'broker', optional: true },
+      { secretName: 'site', optional: true },
+    ])
+    expect(containers[0]?.volumeMounts).toContainEqual({
+      ...{ name: 'secret-1', mountPath: '/secrets/site', readOnly: true },
+    })
+  })
+
+  const required = (...matchExpressions: object[]) => ({
+    nodeAffinity: {
+      requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms: [{ matchExpressions }] },
+    },
+  })
+
+  it.each([
+    { name: 'an empty selector', selector: {}, want: undefined },
+    {
+      name: 'labels',
+      selector: { matchLabels: { site: 'north' } },
+      want: required({ key: 'site', operator: 'In', values: ['north'] }),
+    },
+    {
+      name: 'labels and expressions',
+      selector: {
+        matchLabels: { edge: '' },
+        matchExpressions: [{ key: 'old', operator: 'DoesNotExist' }],
+      },
+      want: required({ key: 'edge', operator: 'In', values: [''] }, { key: 'old', operator: 'DoesNotExist' }),
+    },
+  ])('runs on the nodes of the profile: $name', ({ selector, want }) => {
+    expect(podOf({ nodeSelector: selector }).affinity).toEqual(want)
+  })
+})

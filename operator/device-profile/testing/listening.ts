@@ -1,0 +1,50 @@
+// A DeviceProfile that listens and acts, and what the operator knows of its collectors, for tests to change one thing in.
+import { DeviceProfileSpec } from '#crds/device-profile.ts'
+import { EdgeModelSpec } from '#crds/edge-model.ts'
+import { listeningProfile, minimalModel } from '#crds/testing/manifests.ts'
+import { CollectionState } from '#federation/wire/generated/tributary.ts'
+import { CollectorSettings } from '#operator/collector-settings.ts'
+import type { DeviceProfile } from '#operator/objects.ts'
+import { aProfile } from '#operator/testing/builders.ts'
+import type { CollectorPods } from '../daemon-set.ts'
+import type { Collection } from '../observe.ts'
+
+export function aListeningProfile(
+  spec: Record<string, unknown> = {},
+  changes: Partial<DeviceProfile> = {},
+): DeviceProfile {
+  return { ...aProfile(), spec: DeviceProfileSpec.parse(listeningProfile(spec).spec), ...changes }
+}
+
+export const settings: CollectorPods = {
+  pods: {
+    image: 'tributary/edge-agent:test',
+    imagePullPolicy: 'Never',
+    hubAddress: '192.0.2.1:30843',
+    hubCertificateAuthority: 'PEM',
+  },
+  collector: CollectorSettings.parse({}),
+  agentPort: 8000,
+}
+
+export const modelOf = (...columns: string[]): EdgeModelSpec =>
+  EdgeModelSpec.parse(
+    minimalModel({
+      inputs: [{ columns: columns.map((name) => ({ name })), window: { rows: 10, order: 'RowsFirst' } }],
+    }).spec,
+  )
+
+/** All is well: one node collects. */
+export function aCollection(
+  said: Partial<CollectionState> = {},
+  changes: Partial<Collection> = {},
+): Collection {
+  return {
+    settings,
+    models: new Map([['traffic', modelOf('speed', 'service')]]),
+    daemonSet: undefined,
+    pods: [],
+    hub: { kind: 'known', state: CollectionState.fromPartial({ collectors: 1, devices: 3, ...said }) },
+    ...changes,
+  }
+}
