@@ -4,7 +4,7 @@ import { Command } from 'commander'
 import { pino } from 'pino'
 import { collectDefaultMetrics, Registry } from 'prom-client'
 import { runOwnRole } from '#federation/process/role.ts'
-import { outboundFetch } from './hub/outbound.ts'
+import { outboundFetch, outboundSend } from './hub/outbound.ts'
 import { LOG_FORMAT } from '#federation/log.ts'
 import { createClock } from './kube/clock.ts'
 import { HUB_ROLES } from './roles.ts'
@@ -36,7 +36,8 @@ program
     const environment = hubEnvironment(process.env)
     const parts = processParts(environment.TRIBUTARY_LOG_LEVEL)
     const compilerEntry = new URL(import.meta.url)
-    const hub = await startHub(environment, { ...parts, compilerEntry, fetch: outboundFetch(process.env) })
+    const outbound = { fetch: outboundFetch(process.env), send: outboundSend(process.env) }
+    const hub = await startHub(environment, { ...parts, compilerEntry, ...outbound })
     onSignal(() => hub.close())
   })
 

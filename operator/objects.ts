@@ -2,6 +2,7 @@
 import type { z } from 'zod'
 import type { DeviceProfileSpec, DeviceProfileStatus } from '#crds/device-profile.ts'
 import type { EdgeModelSpec, EdgeModelStatus } from '#crds/edge-model.ts'
+import type { FilesSpec } from '#crds/readings.ts'
 import type { FederatedRoundSpec, FederatedRoundStatus } from '#crds/federated-round.ts'
 import type { Taint } from './kube/resources.ts'
 
@@ -27,6 +28,8 @@ export interface Observed<Spec, Status> extends ObjectIdentity {
 export type FederatedRound = Observed<FederatedRoundSpec, z.output<typeof FederatedRoundStatus>>
 export type EdgeModel = Observed<EdgeModelSpec, z.output<typeof EdgeModelStatus>>
 export type DeviceProfile = Observed<DeviceProfileSpec, z.output<typeof DeviceProfileStatus>>
+/** As training pods see it: all data sets are files. */
+export type DataProfile = Observed<FilesSpec, z.output<typeof DeviceProfileStatus>>
 
 export interface NodeView {
   name: string

@@ -9,6 +9,7 @@ import type { EventRecorder } from './kube/events.ts'
 import type { KubeObject, ObjectRef, ResourceType } from './kube/types.ts'
 import { refOf } from './kube/types.ts'
 import type { ObjectIdentity } from './objects.ts'
+import { sideBySide } from './side-by-side.ts'
 
 export interface Outcome<Status, Action> {
   actions?: Action[]
@@ -27,12 +28,19 @@ export interface Reconciler<Seen, Status, Action> {
   act: (action: Action, seen: Seen) => Promise<void>
   /** Actions whose failure does not stop those after them; the pass fails all the same, and comes again. */
   isOptional?: (action: Action) => boolean
+  /** Optional ones that need nothing of each other: where they follow each other they are done side by side. */
+  isIndependent?: (action: Action) => boolean
 }
 
 export interface ReconcileContext {
   client: KubeClient
   events: EventRecorder
 }
+
+/** Actions that are done side by side. */
+const AT_ONCE = 16
+/** After so many actions the pass ends and the next one begins: news does not wait until thousands of pods are made. */
+const MOST_ACTIONS = 256
 
 /** One pass over one key. */
 export async function reconcile<Seen, Status extends object, Action>(
@@ -44,9 +52,11 @@ export async function reconcile<Seen, Status extends object, Action>(
   if (!seen) return {}
   const { actions = [], status, requeueAfterMs } = reconciler.decide(seen)
   const failures: unknown[] = []
+  let done = 0
   const attempt = async (work: () => Promise<void>, goOn: (error: unknown) => boolean): Promise<void> => {
     try {
       await work()
+      done += 1
     } catch (error) {
       if (!isConflict(error)) tellFailure(reconciler, context, seen, messageOf(error))
       if (!goOn(error)) throw error
@@ -57,14 +67,33 @@ export async function reconcile<Seen, Status extends object, Action>(
     const write = () => writeStatus(reconciler, context, reconciler.subject(seen), status)
     await attempt(write, isInvalid)
   }
-  for (const action of actions) {
-    await attempt(
+  const { isOptional = () => false, isIndependent = () => false } = reconciler
+  const act = (action: Action): Promise<void> =>
+    attempt(
       () => reconciler.act(action, seen),
-      () => reconciler.isOptional?.(action) ?? false,
+      () => isOptional(action) || isIndependent(action),
     )
-  }
+  // Those that failed do not count: they would keep others from their turn.
+  const limits = { atOnce: AT_ONCE, enough: () => done >= MOST_ACTIONS }
+  let isWhole = true
+  for (const group of groupsOf(actions, isIndependent)) isWhole &&= await sideBySide(group, act, limits)
   if (failures.length > 0) throw failures[0]
-  return { requeueAfterMs }
+  return { requeueAfterMs: isWhole ? requeueAfterMs : 0 }
+}
+
+/** Independent actions that follow each other are one group. Any other action is a group by itself. */
+function groupsOf<Action>(
+  actions: readonly Action[],
+  isIndependent: (action: Action) => boolean,
+): Action[][] {
+  const groups: Action[][] = []
+  let open: Action[] | undefined
+  for (const action of actions) {
+    if (!open || !isIndependent(action)) groups.push((open = []))
+    open.push(action)
+    if (!isIndependent(action)) open = undefined
+  }
+  return groups
 }
 
 /** A status that the API server will never take must not stop the work that it tells of. */

@@ -32,3 +32,27 @@ describe('the lease of the operator', () => {
     expect(() => operatorEnvironment({ ...required, ...set })).toThrow(says)
   })
 })
+
+describe('what the chart says of collectors', () => {
+  const read = (text?: string) => {
+    const given = text === undefined ? {} : { TRIBUTARY_COLLECTOR: text }
+    return operatorEnvironment({ ...required, ...given }).TRIBUTARY_COLLECTOR
+  }
+
+  it.each([undefined, 'null', '{}'])(
+    'has its defaults where the values are of an older chart: %s',
+    (text) => {
+      expect(read(text)).toMatchObject({ storePath: '/var/lib/tributary-readings', hostNetwork: true })
+    },
+  )
+
+  it('is taken as it is', () => {
+    expect(read('{"hostNetwork":false,"tolerations":[]}')).toMatchObject({
+      ...{ hostNetwork: false, tolerations: [] },
+    })
+  })
+
+  it.each(['{', '{"storePath":"../x"}', '{"ports":[80]}'])('is refused where it is wrong: %s', (text) => {
+    expect(() => read(text)).toThrow('TRIBUTARY_COLLECTOR')
+  })
+})

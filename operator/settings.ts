@@ -1,6 +1,8 @@
 // The settings that the chart puts into the environment, read and checked once. Errors name the variable, what it
 // holds and what would be right.
 import { z } from 'zod'
+import { HOST_PATH } from '#crds/kubernetes.ts'
+import { CollectorSettings } from './collector-settings.ts'
 
 const LOG_LEVELS = ['trace', 'debug', 'info', 'warn', 'error'] as const
 
@@ -16,6 +18,16 @@ const shared = {
   TRIBUTARY_HEALTH_PORT: port.default(8080),
   /** A kubeconfig for running outside of a cluster; absent: the pod's service account. */
   KUBECONFIG: z.string().optional(),
+}
+
+/** The values of an older chart have none: null. */
+function jsonOf(text: string, context: z.RefinementCtx): unknown {
+  try {
+    return (JSON.parse(text) as unknown) ?? {}
+  } catch {
+    context.addIssue({ code: 'custom', message: 'expected JSON' })
+    return z.NEVER
+  }
 }
 
 const seconds = z.coerce.number().int().min(1).max(3600)
@@ -34,8 +46,12 @@ const OperatorSettings = z.object({
   TRIBUTARY_EDGE_AGENT_PULL_POLICY: z.enum(['Always', 'IfNotPresent', 'Never']).default('IfNotPresent'),
   TRIBUTARY_CAMPAIGNS_FOLDER: z
     .string()
-    .regex(/^(\/[A-Za-z0-9_-][A-Za-z0-9._-]*)+$/, 'expected an absolute path on edge nodes')
+    .regex(HOST_PATH, 'expected an absolute path on edge nodes')
     .default('/var/lib/tributary-campaigns'),
+  /** Of the agents, on their nodes. */
+  TRIBUTARY_AGENT_PORT: port.default(8000),
+  /** The chart's values `collector`. */
+  TRIBUTARY_COLLECTOR: z.string().default('{}').transform(jsonOf).pipe(CollectorSettings),
   TRIBUTARY_DEPLOYMENT_NAME: z.string().default('tributary-operator'),
   TRIBUTARY_TOKEN_FILE: z.string().default('/var/run/secrets/tributary/token'),
   TRIBUTARY_REQUEST_TIMEOUT_SECONDS: seconds.default(60),
@@ -69,6 +85,8 @@ const HubEnvironment = z.object({
   TRIBUTARY_TLS_FOLDER: z.string(),
   TRIBUTARY_SIGNING_FOLDER: z.string(),
   TRIBUTARY_DATA_FOLDER: z.string(),
+  /** Credentials of the servers that versions are copied to. */
+  TRIBUTARY_PUBLISHING_FOLDER: z.string().optional(),
   /** Not TRIBUTARY_HUB_PORT: Kubernetes sets that one for the Service tributary-hub. */
   TRIBUTARY_LISTEN_PORT: port.default(8443),
 })

@@ -10,8 +10,12 @@ import { memoryKills } from '#federation/process/memory.ts'
 import { TOKEN_AUDIENCE } from '#federation/wire/names.ts'
 import { startModelCompiler } from './hub/compiler-worker.ts'
 import { runHub } from './hub/hub.ts'
+import { HubMemory } from './hub/memory.ts'
 import { modelSource } from './hub/model-source.ts'
-import type { Fetch } from './hub/outbound.ts'
+import type { Fetch, Send } from './hub/outbound.ts'
+import type { Publisher } from './hub/publishing/copied.ts'
+import { mountedCredentials } from './hub/publishing/credentials.ts'
+import { publisher } from './hub/publishing/publisher.ts'
 import type { ReviewedIdentity } from '#federation/coordinator/server/identity.ts'
 import type { RunningHub } from './hub/options.ts'
 import { createKubeClient } from './kube/client.ts'
@@ -28,13 +32,15 @@ export interface HubProcess {
   compilerEntry: URL
   /** To https servers that hold models. */
   fetch: Fetch
+  /** To servers that versions are copied to. */
+  send: Send
 }
 
 export async function startHub(
   environment: HubEnvironment,
   process: Process & HubProcess,
 ): Promise<RunningHub> {
-  const { registry, log, clock } = process
+  const { registry, log, clock, random } = process
   const client = createKubeClient(loadKubeConfig(environment.KUBECONFIG), {
     metrics: createKubeMetrics(registry),
     userAgent: 'tributary-hub',
@@ -46,7 +52,9 @@ export async function startHub(
   const account = (name: string): string => `system:serviceaccount:${environment.POD_NAMESPACE}:${name}`
   const directory = environment.TRIBUTARY_DATA_FOLDER
   const journal = await Journal.open(join(directory, 'journal'), () => clock.now(), memoryKills)
+  const memory = new HubMemory()
   const hub = await runHub({
+    instance: String(random()),
     directory,
     tls: {
       key: await file(environment.TRIBUTARY_TLS_FOLDER, 'tls.key'),
@@ -64,7 +72,14 @@ export async function startHub(
       readConfigMap: (...names) => readConfigMap(client, ...names),
       fetch: process.fetch,
     }),
-    compiler: startModelCompiler({ entry: process.compilerEntry, folder: directory, journal }),
+    publisher: publisherOf(environment.TRIBUTARY_PUBLISHING_FOLDER, process),
+    compiler: startModelCompiler({
+      entry: process.compilerEntry,
+      folder: directory,
+      journal,
+      memoryBytes: () => memory.bytesForJobs,
+    }),
+    memory,
     kernels,
     clock,
     logger: log,
@@ -79,6 +94,14 @@ export async function startHub(
       await hub.close()
     },
   }
+}
+
+function publisherOf(
+  folder: string | undefined,
+  { send, clock }: Process & HubProcess,
+): Publisher | undefined {
+  if (folder === undefined) return undefined
+  return publisher({ credentials: mountedCredentials(folder), send, now: () => clock.now() })
 }
 
 /** Only what the API server vouches for, for our audience: a token for another audience is nobody's. */

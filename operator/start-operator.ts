@@ -4,6 +4,7 @@ import type { Registry } from 'prom-client'
 import { parseHubAddress } from '#federation/wire/endpoint.ts'
 import { tokenFromFile } from '#federation/wire/token.ts'
 import { ensureTrust } from './bootstrap/trust.ts'
+import type { PodSettings } from './federated-round/pod.ts'
 import { createControlClient } from './hub-client/hub-client.ts'
 import { whyHubIsAway } from './installation.ts'
 import { createKubeClient } from './kube/client.ts'
@@ -13,8 +14,10 @@ import { loadKubeConfig } from './kube/kube-config.ts'
 import { startLeaderElection } from './kube/lease.ts'
 import { createKubeMetrics } from './kube/metrics.ts'
 import type { Logger, OwnerReference, Random } from './kube/types.ts'
-import { allOf, lead, startCaches } from './run-operator.ts'
-import type { Caches, OperatorCaches, OperatorOptions } from './run-operator.ts'
+import { allOf, startCaches } from './caches.ts'
+import type { Caches, OperatorCaches } from './caches.ts'
+import { lead } from './run-operator.ts'
+import type { OperatorOptions } from './run-operator.ts'
 import type { OperatorEnvironment } from './settings.ts'
 
 export interface Process {
@@ -74,13 +77,10 @@ export async function startOperator(
     registry,
     instance: environment.POD_NAME,
     installation: { namespace, ownerReferences: trust.owner },
-    podSettings: {
-      image: environment.TRIBUTARY_EDGE_AGENT_IMAGE,
-      imagePullPolicy: environment.TRIBUTARY_EDGE_AGENT_PULL_POLICY,
-      hubAddress: environment.TRIBUTARY_HUB_ADDRESS,
-      proxy: environment.TRIBUTARY_EDGE_PROXY,
-      hubCertificateAuthority: trust.hubAuthority,
-      campaignsFolder: environment.TRIBUTARY_CAMPAIGNS_FOLDER,
+    podSettings: podSettings(environment, trust.hubAuthority),
+    collectors: {
+      collector: environment.TRIBUTARY_COLLECTOR,
+      agentPort: environment.TRIBUTARY_AGENT_PORT,
     },
   }
   const watches = startCaches(options)
@@ -137,6 +137,17 @@ async function elect(
       options.hub.close()
       client.close()
     },
+  }
+}
+
+function podSettings(environment: OperatorEnvironment, hubCertificateAuthority: string): PodSettings {
+  return {
+    image: environment.TRIBUTARY_EDGE_AGENT_IMAGE,
+    imagePullPolicy: environment.TRIBUTARY_EDGE_AGENT_PULL_POLICY,
+    hubAddress: environment.TRIBUTARY_HUB_ADDRESS,
+    proxy: environment.TRIBUTARY_EDGE_PROXY,
+    hubCertificateAuthority,
+    campaignsFolder: environment.TRIBUTARY_CAMPAIGNS_FOLDER,
   }
 }
 

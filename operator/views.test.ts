@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import type { ContainerStatus, Node, Pod } from './kube/resources.ts'
-import { nodeView, podView, smallNode } from './views.ts'
+import { nodeView, podView, smallNode, smallResource } from './views.ts'
 
 const waiting = (name: string, reason: string, message?: string): ContainerStatus => ({
   name,
@@ -80,6 +80,32 @@ describe('what stands in the way of a pod', () => {
     },
   ])('is $name', ({ status, want }) => {
     expect(viewOf(status)).toEqual(want)
+  })
+})
+
+describe('what stays in memory', () => {
+  const beat = (status: 'True' | 'False', heartbeat: string): Node => ({
+    ...{ apiVersion: 'v1', kind: 'Node', metadata: { name: 'a', resourceVersion: heartbeat } },
+    status: { conditions: [{ type: 'Ready', status, lastTransitionTime: '2026-01-01T00:00:00Z' }] },
+  })
+
+  it('is the same node until more than its heartbeat changes', () => {
+    const known = smallNode(beat('True', '1'))
+    expect(smallNode(beat('True', '2'), known)).toBe(known)
+    expect(nodeView(smallNode(beat('False', '3'), known)).ready).toBe('False')
+  })
+
+  it('is the same spec until its generation changes', () => {
+    const round = (generation: number, phase: string) => ({
+      ...{ apiVersion: 'v1', kind: 'FederatedRound', metadata: { name: 'a', generation, managedFields: [] } },
+      ...{ spec: { rounds: generation }, status: { phase } },
+    })
+    const known = smallResource(round(1, 'Waiting'))
+    expect(known.metadata).toEqual({ name: 'a', generation: 1 })
+    const later = smallResource(round(1, 'Training'), known)
+    expect(later.spec).toBe(known.spec)
+    expect(later.status).toEqual({ phase: 'Training' })
+    expect(smallResource(round(2, 'Training'), later).spec).toEqual({ rounds: 2 })
   })
 })
 

@@ -1,9 +1,20 @@
 // From Kubernetes objects to the small views that decisions read, pure.
-import { LABELS } from '#crds/names.ts'
-import { profilePartOf } from './federated-round/profile-part.ts'
-import type { ContainerStatus, Node, Pod, Taint } from './kube/resources.ts'
-import type { EdgeControllerView, NodeView, Observed, PodView } from './objects.ts'
-import type { CustomResource } from './resources.ts'
+import { COMPONENTS, LABELS } from '#crds/names.ts'
+import { withFiles } from '#crds/readings.ts'
+import { isTrue } from './conditions.ts'
+import { madeOf, profilePartOf } from './federated-round/profile-part.ts'
+import { equalValues } from './kube/compare.ts'
+import { withoutManagedFields } from './kube/informer.ts'
+import type { ContainerStatus, DaemonSet, Node, Pod, Taint } from './kube/resources.ts'
+import type { DataProfile, EdgeControllerView, NodeView, Observed, PodView } from './objects.ts'
+import { once } from './once.ts'
+import type { CustomResource, DeviceProfileResource, FederatedRoundResource } from './resources.ts'
+
+/** What stays of our kinds in memory. A spec stays the same object until somebody changes it: so does what was made of it. */
+export function smallResource<T extends CustomResource<unknown, unknown>>(resource: T, known?: T): T {
+  const isSame = known !== undefined && known.metadata.generation === resource.metadata.generation
+  return { ...withoutManagedFields(resource), ...(isSame && { spec: known.spec }) }
+}
 
 export function observedOf<Spec, Status>(resource: CustomResource<Spec, Status>): Observed<Spec, Status> {
   const { metadata, spec, status } = resource
@@ -22,7 +33,17 @@ export function observedOf<Spec, Status>(resource: CustomResource<Spec, Status>)
   }
 }
 
-export function nodeView(node: Node): NodeView {
+/** @param readingsFolder where collectors keep what sensors say */
+export function dataProfileOf(resource: DeviceProfileResource, readingsFolder?: string): DataProfile {
+  const profile = observedOf(resource)
+  return { ...profile, spec: withFiles(profile, readingsFolder) }
+}
+
+export function hasEnded({ status }: FederatedRoundResource): boolean {
+  return isTrue(status?.conditions, 'Complete') || isTrue(status?.conditions, 'Failed')
+}
+
+export const nodeView = once((node: Node): NodeView => {
   const ready = node.status?.conditions?.find((condition) => condition.type === 'Ready')
   return {
     name: node.metadata.name,
@@ -32,7 +53,10 @@ export function nodeView(node: Node): NodeView {
     unschedulable: node.spec?.unschedulable ?? false,
     taints: taintsOf(node) ?? [],
   }
-}
+})
+
+/** Of all nodes: the same array until one of them changes. */
+export const nodeViews = once((nodes: readonly Node[]): readonly NodeView[] => nodes.map(nodeView))
 
 /** Kubernetes sets these by the node's condition and removes them a moment later than that is well again. */
 const TAINTS_OF_CONDITION = new Set(
@@ -48,8 +72,9 @@ function taintsOf(node: Node): Taint[] | undefined {
   return taints.map(({ key, value, effect }) => ({ key, value, effect }))
 }
 
-/** What stays of a Node in memory: a heartbeat changes nothing of it but the resourceVersion. */
-export function smallNode(node: Node): Node {
+/** What stays of a Node in memory. Heartbeats change nothing of that. */
+export function smallNode(node: Node, known?: Node): Node {
+  if (known && isSameNode(known, node)) return known
   const ready = node.status?.conditions?.filter((condition) => condition.type === 'Ready')
   const { name, uid, resourceVersion, labels } = node.metadata
   return {
@@ -67,7 +92,7 @@ export function smallNode(node: Node): Node {
   }
 }
 
-export function sameNode(a: Node, b: Node): boolean {
+function isSameNode(a: Node, b: Node): boolean {
   return JSON.stringify(nodeView(a)) === JSON.stringify(nodeView(b))
 }
 
@@ -93,7 +118,24 @@ export function smallPod(pod: Pod): Pod {
   }
 }
 
-export function podView(pod: Pod): PodView {
+/** Of a pod that the operator made. A fleet's healthy collectors would only take memory. */
+export function madePod(pod: Pod): Pod | undefined {
+  const isCollector = pod.metadata.labels?.[LABELS.component] === COMPONENTS.collector
+  return isCollector && podView(pod).reason === '' ? undefined : smallPod(pod)
+}
+
+/** Without its status, which changes with each of its pods: the same object until the rest changes. */
+export function smallDaemonSet(daemonSet: DaemonSet, known?: DaemonSet): DaemonSet {
+  const { apiVersion, kind, metadata, spec } = daemonSet
+  const { name, namespace, uid, labels, annotations, ownerReferences } = metadata
+  const kept = { name, namespace, uid, labels, annotations, ownerReferences }
+  const small = { apiVersion, kind, metadata: kept, spec }
+  if (known && equalValues(small, { ...known, metadata: { ...known.metadata, resourceVersion: undefined } }))
+    return known
+  return { ...small, metadata: { ...kept, resourceVersion: metadata.resourceVersion } }
+}
+
+export const podView = once((pod: Pod): PodView => {
   const trouble = containerTrouble(pod) ?? schedulingTrouble(pod)
   return {
     name: pod.metadata.name,
@@ -106,7 +148,9 @@ export function podView(pod: Pod): PodView {
     reason: trouble?.reason ?? pod.status?.reason ?? '',
     message: trouble?.message ?? pod.status?.message ?? '',
   }
-}
+})
+
+export const trainingPodView = once((pod: Pod): PodView => ({ ...podView(pod), madeOf: madeOf(pod) }))
 
 /** The pod of an edge controller: whose it is stands in its labels, which nobody changes. */
 export function edgeControllerView(pod: Pod): EdgeControllerView {

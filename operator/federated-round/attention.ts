@@ -7,7 +7,7 @@ import type { NodeView, PodView } from '#operator/objects.ts'
 import type { Observation } from './decision.ts'
 import { compareNames } from './participants.ts'
 import { isBuffered } from './plan.ts'
-import { poolOf } from './situation.ts'
+import { hinderedOf, nodeNamed, poolByName } from './pool.ts'
 import { obstaclesIn, whyPending } from './usable.ts'
 import type { Cause } from './usable.ts'
 
@@ -17,33 +17,39 @@ type Attention = NonNullable<FederatedRoundStatus['participants']>[number]
 const MAXIMUM = 50
 
 export function attention(seen: Observation): Attention[] {
-  const current = seen.hub.kind === 'known' ? seen.hub.state.current : undefined
-  const states = new Map(
-    (seen.hub.kind === 'known' ? seen.hub.state.participants : []).map((state) => [state.node, state]),
-  )
+  const { current, participants = [] } = seen.hub.kind === 'known' ? seen.hub.state : {}
+  const states = new Map(participants.map((state) => [state.node, state]))
   const pods = new Map(seen.pods.map((pod) => [pod.node, pod]))
-  const pool = poolOf(seen).map(({ node }) => node)
-  // Without a profile nobody knows which nodes match; those of the round train on.
-  const nodes = new Map(
-    (seen.missingProfiles.length > 0 ? seen.nodes : pool).map((node) => [node.name, node]),
-  )
-  const names = [...new Set([...pool.map(({ name }) => name), ...(current?.participants ?? [])])].sort()
-  const obstacleTo = obstaclesIn(seen)
   const asked = new Set(current?.participants)
-  return names
-    .flatMap((name) => {
-      const node = nodes.get(name)
-      const cause = causeOf({
-        node,
-        obstacle: node && obstacleTo(node),
-        pod: pods.get(name),
-        state: states.get(name),
-        round: asked.has(name) ? current : undefined,
-        buffered: isBuffered(seen.campaign.spec),
-      })
-      return cause ? [{ node: name, reason: cause.reason, message: truncate(cause.message, 512) }] : []
+  const obstacleTo = obstaclesIn(seen)
+  const found: Attention[] = []
+  for (const name of suspects(seen, participants, asked)) {
+    const node = nodeOf(seen, name)
+    const cause = causeOf({
+      node,
+      obstacle: node && obstacleTo(node),
+      pod: pods.get(name),
+      state: states.get(name),
+      round: asked.has(name) ? current : undefined,
+      buffered: isBuffered(seen.campaign.spec),
     })
-    .slice(0, MAXIMUM)
+    if (cause) found.push({ node: name, reason: cause.reason, message: truncate(cause.message, 512) })
+    if (found.length === MAXIMUM) break
+  }
+  return found
+}
+
+/** Nodes that there may be something to say of, sorted by name. Of a large fleet they are few. */
+function suspects(seen: Observation, states: ParticipantState[], asked: ReadonlySet<string>): string[] {
+  const pool = poolByName(seen)
+  const odd = states.filter(({ node, otherColumns }) => otherColumns && pool.has(node))
+  const hindered = hinderedOf(seen).map(({ node }) => node.name)
+  return [...new Set([...asked, ...hindered, ...odd.map(({ node }) => node)])].sort(compareNames)
+}
+
+/** Undefined when it does not match. Without a profile nobody knows which nodes match; those of the round train on. */
+function nodeOf(seen: Observation, name: string): NodeView | undefined {
+  return seen.missingProfiles.length > 0 ? nodeNamed(seen, name) : poolByName(seen).get(name)?.node
 }
 
 /** Reasons that the operator sees itself, also while the hub is silent. */

@@ -71,6 +71,12 @@ function progressingFact({ campaign: { spec }, hub }: Observation, situation: Si
         reason: 'RoundRunning',
         message: `round ${situation.round.round} is being published${because(situation.round)}`,
       }
+    case 'hubOutdated':
+      return {
+        status: 'False',
+        reason: 'HubOutdated',
+        message: `round ${situation.round.round} is not published: the hub is of an older release that does not know spec.rollout of the EdgeModel; upgrade it`,
+      }
     case 'planning':
       return { status: 'True', reason: 'RoundPlanned', message: describePlan(situation.plan, hub) }
   }

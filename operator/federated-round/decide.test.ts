@@ -204,6 +204,16 @@ const ROWS: Row[] = [
     wantActions: ['publishVersion'],
   },
   {
+    name: 'publishes nothing through a hub that would send it to all nodes at once',
+    given: {
+      hub: aHubState({ current: done(3) }),
+      model: { uid: 'uid-model', admitted: 'Yes', message: '', agents: [], ignoresRollout: true },
+    },
+    wantPhase: 'Waiting',
+    wantReason: 'HubOutdated',
+    wantActions: [],
+  },
+  {
     name: 'is complete when the last round is published; its pods go',
     given: {
       hub: aHubState({ current: done(3), publishedRound: 3, publishedVersion: 2 }),

@@ -7,10 +7,12 @@ import { deleteAllPods, deletePods, deletion } from './deletion.ts'
 import type { Action, Decision, Observation } from './decision.ts'
 import type { Candidate } from './participants.ts'
 import { podName } from './participants.ts'
+import { idlePods } from './idle-pods.ts'
 import { campaignPlan, planOfRunning } from './plan.ts'
+import { poolByName, poolOf } from './pool.ts'
 import { wouldBeMadeOf } from './profile-part.ts'
 import type { Situation } from './situation.ts'
-import { assess, poolOf } from './situation.ts'
+import { assess } from './situation.ts'
 import { statusOf } from './status.ts'
 import { rollOutEnd } from './edge-controllers/roll-out.ts'
 import { edgeControllerPlans } from './edge-controllers/plan.ts'
@@ -53,12 +55,11 @@ interface Tree {
 
 function actionsFor(seen: Observation, situation: Situation, tree: Tree): Action[] {
   const { placed } = tree
-  const pool = poolOf(seen)
   switch (situation.kind) {
     case 'running':
-      return runRound(seen, { pool, placed }, planOfRunning(seen, situation.round, pool.length))
+      return runRound(seen, placed, planOfRunning(seen, situation.round, poolOf(seen).length))
     case 'planning':
-      return runRound(seen, { pool, placed }, situation.plan)
+      return runRound(seen, placed, situation.plan)
     case 'publishing': {
       const request = {
         modelUid: seen.model?.uid ?? '',
@@ -74,6 +75,7 @@ function actionsFor(seen: Observation, situation: Situation, tree: Tree): Action
     case 'waiting':
     case 'backingOff':
     case 'hubUnreachable':
+    case 'hubOutdated':
       return []
   }
 }
@@ -87,32 +89,35 @@ function withdrawFirstRound(seen: Observation, placed: Placement[]): Action[] {
   return [{ kind: 'applyCampaign', plan }]
 }
 
-/** Pods first: the round's deadline runs from the moment the hub has the plan. */
-function runRound(
-  seen: Observation,
-  { pool, placed }: { pool: Candidate[]; placed: Placement[] },
-  round: RoundPlan,
-): Action[] {
-  const matching = new Map(pool.map((candidate) => [candidate.node.name, candidate]))
+/**
+ * Nodes whose pods run begin at once, before the missing pods are made. A round none of whose pods runs yet gets them first: its deadline
+ * begins when the hub has the plan.
+ */
+function runRound(seen: Observation, placed: Placement[], round: RoundPlan): Action[] {
+  const matching = poolByName(seen)
   const asked = new Set(round.participants)
   // Whoever replaces a profile deletes it for a moment. Its nodes train on.
   const isEligible = (node: string): boolean => matching.has(node) || seen.missingProfiles.length > 0
-  const wanted = pool.filter((candidate) => asked.has(candidate.node.name))
+  const wanted = round.participants.flatMap((node) => matching.get(node) ?? [])
   const kept = seen.pods.filter((pod) => isEligible(pod.node)).map((pod) => pod.node)
   const nodes = [...new Set([...asked, ...kept])].sort()
   const tiers = edgeControllerPlans(seen, placed, round.participants)
+  const mustGo = (pod: PodView): boolean =>
+    !isEligible(pod.node) ||
+    isSpent(pod, seen.now) ||
+    (seen.model !== undefined && isOutdated(pod, matching.get(pod.node)))
+  const canBegin = seen.pods.some(
+    (pod) => asked.has(pod.node) && pod.phase === 'Running' && !pod.deleting && !mustGo(pod),
+  )
+  const begin: Action = { kind: 'applyCampaign', plan: campaignPlan(seen, { round, nodes, tiers }) }
   return [
-    ...deletePods(
-      seen.pods,
-      (pod) =>
-        !isEligible(pod.node) ||
-        isSpent(pod, seen.now) ||
-        (seen.model && isOutdated(pod, matching.get(pod.node))) === true,
-    ),
+    ...deletePods(seen.pods, mustGo),
     ...deletePods(superseded(seen, placed)),
     ...createEdgeControllers(seen, placed),
+    ...(canBegin ? [begin] : []),
     ...createPods(seen, wanted),
-    { kind: 'applyCampaign', plan: campaignPlan(seen, { round, nodes, tiers }) },
+    ...(canBegin ? [] : [begin]),
+    ...deletePods(idlePods(seen, round), (pod) => !mustGo(pod)),
   ]
 }
 
@@ -127,7 +132,7 @@ function isOutdated({ madeOf }: PodView, candidate: Candidate | undefined): bool
   return madeOf !== undefined && candidate !== undefined && madeOf !== wouldBeMadeOf(candidate)
 }
 
-function createPods(seen: Observation, wanted: Candidate[]): Action[] {
+function createPods(seen: Observation, wanted: readonly Candidate[]): Action[] {
   const present = new Set(seen.pods.map((pod) => pod.node))
   return wanted
     .filter((candidate) => !present.has(candidate.node.name))

@@ -8,13 +8,7 @@ import type {
   SurveyPlan,
 } from '#federation/wire/generated/tributary.ts'
 import type { FromHub } from '#operator/hub-client/from-hub.ts'
-import type {
-  EdgeControllerView,
-  DeviceProfile,
-  FederatedRound,
-  NodeView,
-  PodView,
-} from '#operator/objects.ts'
+import type { EdgeControllerView, DataProfile, FederatedRound, NodeView, PodView } from '#operator/objects.ts'
 import type { DatasetPart, ModelPart } from './model-part.ts'
 
 export interface ModelView {
@@ -23,6 +17,8 @@ export interface ModelView {
   message: string
   /** What the nodes that serve the model have loaded; undefined while the hub is silent. */
   agents: AgentState[] | undefined
+  /** The hub is of an older release, and would send a new version to all nodes at once, though the EdgeModel says otherwise. */
+  ignoresRollout?: boolean
   data?: ModelPart
   /** What a survey is of. */
   survey?: Pick<SurveyPlan, 'columns' | 'classes'>
@@ -32,9 +28,9 @@ export interface Observation {
   now: number
   campaign: FederatedRound
   model: ModelView | undefined
-  profiles: DeviceProfile[]
+  profiles: DataProfile[]
   missingProfiles: string[]
-  nodes: NodeView[]
+  nodes: readonly NodeView[]
   /** Training pods. */
   pods: PodView[]
   /** Pods of edge controllers, of earlier epochs too. */

@@ -7,6 +7,7 @@ import { commonStatus, timestamp } from '#operator/conditions.ts'
 import type { ConditionFacts } from '#operator/conditions.ts'
 import type { PodView } from '#operator/objects.ts'
 import type { Action, Decision, Observation } from './decision.ts'
+import { nodeNamed } from './pool.ts'
 
 /** The time between two passes at most. */
 const LOOK_AGAIN_MS = 15_000
@@ -93,11 +94,10 @@ function givenUp(seen: Observation): ConditionFacts {
 }
 
 function awaited(seen: Observation): string {
-  const ready = new Map(seen.nodes.map((node) => [node.name, node]))
   const names = allPods(seen)
     .sort((a, b) => (a.node < b.node ? -1 : 1))
     .map((pod) => {
-      const node = ready.get(pod.node)
+      const node = nodeNamed(seen, pod.node)
       const where = node && node.ready !== 'True' ? `, unreachable since ${node.readySince}` : ''
       return `${pod.name} (node ${pod.node}${where})`
     })

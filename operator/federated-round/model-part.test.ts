@@ -1,5 +1,7 @@
 import { expect, it } from 'vitest'
+import { DeviceProfileSpec } from '#crds/device-profile.ts'
 import { EdgeModelSpec } from '#crds/edge-model.ts'
+import { withFiles } from '#crds/readings.ts'
 import { datasetPart, modelPart } from './model-part.ts'
 
 const source = { storageUri: 'configmap://model/model.onnx' }
@@ -33,4 +35,31 @@ it.each([
 ])('nodes are told the label where $name', ({ labelColumns, outputs, want }) => {
   const described = labelColumns ? { ...dataset, labelColumns } : dataset
   expect(datasetPart(described, partOf({ outputs }))).toMatchObject({ labelColumns: want })
+})
+
+it('nodes are told where labels are that come later, and that rows of a sensor are no files of people', () => {
+  const spec = DeviceProfileSpec.parse({
+    nodeSelector: {},
+    sensors: ['vibration', 'inspections'].map((name) => ({
+      name,
+      mqtt: { address: 'mqtt://192.0.2.20:1883', topic: `press/{device}/${name}` },
+      properties: [{ name: 'fault' }],
+    })),
+    datasets: [
+      { name: 'bearing', sensor: 'vibration' },
+      { name: 'findings', sensor: 'inspections' },
+    ],
+  })
+  const { datasets } = withFiles({ namespace: 'plant', name: 'presses', spec })
+  const later = { dataset: 'findings', withinSeconds: 28_800, otherwise: '0' }
+  expect(datasetPart(datasets[0]!, partOf({ outputs: [{ column: 'fault', later }] }), datasets)).toEqual({
+    hostPath: '/var/lib/tributary-readings/plant_presses/vibration.sqlite',
+    sqlite: { table: 'readings' },
+    time: { column: 'time', format: 'Milliseconds', timeZone: 'UTC' },
+    groupBy: ['device'],
+    reread: 'EachRound',
+    collected: true,
+    labelColumns: ['fault'],
+    labelsFrom: { file: 'inspections.sqlite', withinSeconds: 28_800, otherwise: '0' },
+  })
 })

@@ -1,8 +1,10 @@
 // What an EdgeModel says of the data that it learns from.
-import type { Dataset } from '#crds/dataset.ts'
+import { basename } from 'node:path'
+import type { FileDataset } from '#crds/readings.ts'
 import type { EdgeModelSpec } from '#crds/edge-model.ts'
 import { isLearnt } from '#crds/model-inputs.ts'
 import type { SurveyPlan } from '#federation/wire/generated/tributary.ts'
+import { once } from '#operator/once.ts'
 
 type Output = NonNullable<EdgeModelSpec['outputs']>[number]
 
@@ -21,11 +23,13 @@ export interface ModelPart {
   labelLimits?: readonly number[]
   /** The label is that of so many rows after the input's last. */
   ahead?: number
+  /** The label is in another data set, about the same device. */
+  later?: NonNullable<Output['later']>
   /** Several rows make a sample; absent: one does. */
   window?: NonNullable<EdgeModelSpec['inputs']>[number]['window']
 }
 
-export function modelPart({ inputs, outputs }: Pick<EdgeModelSpec, 'inputs' | 'outputs'>): ModelPart {
+export const modelPart = once(({ inputs, outputs }: Pick<EdgeModelSpec, 'inputs' | 'outputs'>): ModelPart => {
   const columns = inputs?.flatMap((input) => input.columns)
   const optional = columns?.filter(({ missing }) => missing && missing.type !== 'Refuse') ?? []
   const [window] = inputs?.map((input) => input.window) ?? []
@@ -39,23 +43,48 @@ export function modelPart({ inputs, outputs }: Pick<EdgeModelSpec, 'inputs' | 'o
     ...(window && { window }),
     ...(output && labelPart(output)),
   }
-}
+})
 
 /** What a node is told of its data set: as its DeviceProfile describes it, and what the EdgeModel takes of it. */
-export type DatasetPart = Omit<Dataset, 'name' | 'labelColumns'> & ModelPart & { labelColumns: string[] }
+export type DatasetPart = Omit<FileDataset, 'name' | 'labelColumns' | 'stepSeconds'> &
+  Omit<ModelPart, 'later'> & { labelColumns: string[]; labelsFrom?: LabelsFrom }
+
+/** A file beside the data set, with the labels that came later. */
+interface LabelsFrom {
+  file: string
+  withinSeconds: number
+  otherwise?: string | undefined
+}
 
 /** Where neither names the label the node says so. */
 export function datasetPart(
-  { name: _name, labelColumns = [], ...described }: Dataset,
-  model: ModelPart,
+  { name: _name, labelColumns = [], stepSeconds, ...described }: FileDataset,
+  { later, ...model }: ModelPart,
+  datasets: readonly FileDataset[] = [],
 ): DatasetPart {
-  return { ...described, labelColumns, ...model }
+  const { window } = model
+  return {
+    // Keep the order: see textOfDataset.
+    ...{ ...described, labelColumns, ...model },
+    // A step without a row is a gap, which no window spans.
+    ...(window && stepSeconds !== undefined && { window: { maximumGapSeconds: stepSeconds, ...window } }),
+    ...(later && labelsFrom(later, datasets)),
+  }
 }
 
-function labelPart({ column, ahead, classes, below }: Output): ModelPart {
+function labelsFrom(
+  { dataset, ...others }: NonNullable<ModelPart['later']>,
+  datasets: readonly FileDataset[],
+): Pick<DatasetPart, 'labelsFrom'> {
+  const found = datasets.find(({ name }) => name === dataset)
+  return found ? { labelsFrom: { file: basename(found.hostPath), ...others } } : {}
+}
+
+function labelPart({ column, ahead, classes, below, later }: Output): ModelPart {
   return {
     ...(column !== undefined && { labelColumns: [column] }),
     ...(ahead !== undefined && { ahead }),
+    ...(later && { later }),
     // With limits the classes are names of what nodes make of numbers.
     ...(below ? { labelLimits: below } : classes && { labelClasses: classes }),
   }

@@ -10,11 +10,10 @@ import { COMPONENTS, LABELS } from '#crds/names.ts'
 import { ModelState_Phase as Phase } from '#federation/wire/generated/tributary.ts'
 import type { ModelState } from '#federation/wire/generated/tributary.ts'
 import type { DeviceProfileResource, EdgeModelResource, FederatedRoundResource } from '#operator/resources.ts'
-import { edgeControllerView, nodeView, observedOf, podView } from '#operator/views.ts'
+import { dataProfileOf, edgeControllerView, nodeViews, observedOf, trainingPodView } from '#operator/views.ts'
 import type { FederatedRound } from '#operator/objects.ts'
 import type { ModelView, Observation } from './decision.ts'
 import { modelPart, surveyOf } from './model-part.ts'
-import { madeOf } from './profile-part.ts'
 
 export interface Sources {
   campaigns: ReadonlyCache<FederatedRoundResource>
@@ -25,6 +24,8 @@ export interface Sources {
   /** Pods as the API server has them now. */
   listPods: (selection: Selection) => Promise<Pod[]>
   hub: HubClient
+  /** Of the chart's value collector.storePath. */
+  readingsFolder?: string | undefined
   now: () => number
 }
 
@@ -46,12 +47,12 @@ export async function observe(sources: Sources, ref: ObjectRef): Promise<Observa
     now: sources.now(),
     campaign,
     model: model && !model.metadata.deletionTimestamp ? await modelView(sources.hub, model) : undefined,
-    profiles: named.flatMap(({ profile }) => (profile ? [observedOf(profile)] : [])),
+    profiles: named.flatMap(({ profile }) =>
+      profile ? [dataProfileOf(profile, sources.readingsFolder)] : [],
+    ),
     missingProfiles: named.filter(({ profile }) => !profile).map(({ name }) => name),
-    nodes: sources.nodes.list().map(nodeView),
-    pods: pods
-      .filter((pod) => !isEdgeController(pod))
-      .map((pod) => ({ ...podView(pod), madeOf: madeOf(pod) })),
+    nodes: nodeViews(sources.nodes.list()),
+    pods: pods.filter((pod) => !isEdgeController(pod)).map(trainingPodView),
     edgeControllers: [...controllers, ...others].map(edgeControllerView),
     hub: await ask(() => sources.hub.getCampaign(campaign.uid)),
   }
@@ -81,7 +82,10 @@ async function modelView(hub: HubClient, model: EdgeModelResource): Promise<Mode
   if (answer.kind === 'unreachable')
     return { ...shared, admitted: 'NotYet', message: answer.message, agents: undefined }
   const { state } = answer
-  return { ...shared, admitted: admittedOf(state), message: messageOf(state), agents: state.agents }
+  return {
+    ...{ ...shared, admitted: admittedOf(state), message: messageOf(state), agents: state.agents },
+    ignoresRollout: model.spec.rollout !== undefined && state.rollout === undefined,
+  }
 }
 
 function admittedOf(state: ModelState): ModelView['admitted'] {

@@ -1,8 +1,8 @@
 // Which nodes may train, and which of them are drawn for a round. Pure: the draw depends on the campaign's UID, seed,
 // round and attempt only, so that a restarted operator draws the same nodes from the same fleet.
-import { createHash } from 'node:crypto'
+import { hash } from 'node:crypto'
 import type { ParticipantState } from '#federation/wire/generated/tributary.ts'
-import type { DeviceProfile, FederatedRound, NodeView } from '#operator/objects.ts'
+import type { DataProfile, FederatedRound, NodeView } from '#operator/objects.ts'
 import { parseQuantity } from '#crds/quantity.ts'
 import { LEAST_BYTES_PER_SECOND } from '#federation/wire/pacer.ts'
 import { matches } from '#operator/selector.ts'
@@ -18,56 +18,59 @@ export interface Candidate {
 /** Nodes that have the data set, sorted by name. If several profiles match a node, the first that names the data set counts. */
 export function candidates(
   campaign: FederatedRound,
-  profiles: DeviceProfile[],
-  nodes: NodeView[],
+  profiles: readonly DataProfile[],
+  nodes: readonly NodeView[],
   data: ModelPart = {},
 ): Candidate[] {
-  const inOrder = campaign.spec.participants.profiles.flatMap((name) =>
-    profiles.filter((profile) => profile.name === name),
-  )
+  const { participants, dataset } = campaign.spec
+  const offers = participants.profiles
+    .flatMap((name) => profiles.filter((profile) => profile.name === name))
+    .flatMap((profile) => {
+      const held = holds(profile.spec, dataset)
+      if (!held) return []
+      const part = { dataset: datasetPart(held, data, profile.spec.datasets), ...rateOf(campaign, profile) }
+      return [{ selector: profile.spec.nodeSelector, part, isUsable: !isLinkUnknown(campaign, profile) }]
+    })
   const found: Candidate[] = []
   for (const node of nodes) {
-    if (!matches(campaign.spec.participants.nodeSelector, node.labels)) continue
-    const profile = inOrder.find(
-      ({ spec }) => matches(spec.nodeSelector, node.labels) && holds(spec, campaign.spec.dataset),
-    )
-    const held = profile && holds(profile.spec, campaign.spec.dataset)
-    if (!profile || !held || isLinkUnknown(campaign, profile)) continue
-    found.push({ node, dataset: datasetPart(held, data), ...rateOf(campaign, profile) })
+    if (!matches(participants.nodeSelector, node.labels)) continue
+    const offer = offers.find(({ selector }) => matches(selector, node.labels))
+    if (offer?.isUsable) found.push({ node, ...offer.part })
   }
   return found.sort((a, b) => compareNames(a.node.name, b.node.name))
 }
 
 /** A share of the link needs its bandwidth. */
-export function isLinkUnknown({ spec }: FederatedRound, profile: DeviceProfile): boolean {
+export function isLinkUnknown({ spec }: FederatedRound, profile: DataProfile): boolean {
   const wanted = spec.transfer.linkFraction !== undefined && holds(profile.spec, spec.dataset) !== undefined
   return wanted && profile.spec.link === undefined
 }
 
-function rateOf({ spec }: FederatedRound, profile: DeviceProfile): { bytesPerSecond?: number } {
+function rateOf({ spec }: FederatedRound, profile: DataProfile): { bytesPerSecond?: number } {
   const bandwidth = parseQuantity(profile.spec.link?.bandwidth)
   const { linkFraction } = spec.transfer
   if (bandwidth === undefined || linkFraction === undefined) return {}
   return { bytesPerSecond: Math.max(LEAST_BYTES_PER_SECOND, Math.floor(bandwidth * linkFraction)) }
 }
 
-function holds({ datasets }: DeviceProfile['spec'], name: string) {
+function holds({ datasets }: DataProfile['spec'], name: string) {
   return datasets.find((entry) => entry.name === name)
 }
 
 /** Draws at most `perRound` nodes for one attempt. Those in `keep` always take part: they train, or the hub has their update. */
 export function draw(
   campaign: FederatedRound,
-  usable: Candidate[],
+  usable: readonly Candidate[],
   attempt: { round: number; attempt: number; keep: string[] },
 ): string[] {
-  const others = usable.map(({ node }) => node).filter(({ name }) => !attempt.keep.includes(name))
+  const kept = new Set(attempt.keep)
+  const others = usable.map(({ node }) => node).filter(({ name }) => !kept.has(name))
   const wanted = (campaign.spec.participants.perRound ?? Infinity) - attempt.keep.length
   const salt = `${campaign.uid}/${campaign.spec.training.seed}/${attempt.round}/${attempt.attempt}`
   const drawn = others
     .map((node) => ({
       name: node.name,
-      rank: createHash('sha256').update(`${salt}/${node.name}`).digest('hex'),
+      rank: hash('sha256', `${salt}/${node.name}`),
     }))
     .sort((a, b) => compareNames(a.rank, b.rank))
     .slice(0, Math.max(0, wanted))
@@ -79,7 +82,7 @@ export function draw(
  * With FedBuff, nodes that still train for an earlier round. They keep their places only while they are connected, so that a lost pod
  * does not block one.
  */
-export function trainingNodes(usable: Candidate[], states: ParticipantState[]): string[] {
+export function trainingNodes(usable: readonly Candidate[], states: ParticipantState[]): string[] {
   const trains = ({ connected, trainsFrom }: ParticipantState): boolean => connected && trainsFrom > 0
   const training = new Set(states.filter(trains).map(({ node }) => node))
   return usable.map(({ node }) => node.name).filter((name) => training.has(name))
@@ -87,8 +90,8 @@ export function trainingNodes(usable: Candidate[], states: ParticipantState[]): 
 
 /** Name of a node's training pod. It never changes, so the API server refuses a second one. */
 export function podName(campaign: { name: string; uid: string }, node: string): string {
-  const hash = createHash('sha256').update(`${campaign.uid}/${node}`).digest('hex').slice(0, 12)
-  return `${campaign.name.slice(0, 50).replace(/[-.]+$/, '')}-${hash}`
+  const digest = hash('sha256', `${campaign.uid}/${node}`).slice(0, 12)
+  return `${campaign.name.slice(0, 50).replace(/[-.]+$/, '')}-${digest}`
 }
 
 /** Byte order, the same on every machine. */

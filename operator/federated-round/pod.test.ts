@@ -1,6 +1,5 @@
 // What a training pod is made from: for how long it stays on a node that cannot be reached, and what it is told.
 import { describe, expect, it } from 'vitest'
-import { DeviceProfileSpec } from '#crds/device-profile.ts'
 import type { Pod } from '#operator/kube/resources.ts'
 import { aNode, aProfile, aCampaign, aSight } from '#operator/testing/builders.ts'
 import { smallPod } from '#operator/views.ts'
@@ -180,7 +179,7 @@ describe('what a pod is told', () => {
 
 describe("the share of a node's link", () => {
   const profile = (name: string, link: object = {}) =>
-    aProfile({ name, spec: DeviceProfileSpec.parse({ ...aProfile().spec, ...link }) })
+    aProfile({ name, spec: { ...aProfile().spec, ...link } })
   const limited = (linkFraction: number, profiles = ['gateway']) =>
     aCampaign({ transfer: { linkFraction }, participants: { profiles } })
 

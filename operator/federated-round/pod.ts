@@ -2,22 +2,23 @@
 // hostPaths: the data set, read-only, and the campaign's folder, which outlives the pod. Its first container prepares that folder as
 // root.
 import { API_VERSION, COMPONENTS, LABELS } from '#crds/names.ts'
-import { EDGE_TOKEN_SECONDS, TOKEN_AUDIENCE } from '#federation/wire/names.ts'
+import { EDGE_TOKEN_SECONDS } from '#federation/wire/names.ts'
+import {
+  containerSecurity,
+  hubEnvironment,
+  podSecurity,
+  preparation,
+  TOKEN_FOLDER,
+  tokenVolume,
+} from '#operator/edge-pod.ts'
+import type { EdgePodSettings } from '#operator/edge-pod.ts'
 import type { FederatedRound } from '#operator/objects.ts'
 import type { Container, EnvironmentVariable, Pod, Toleration, Volume } from '#operator/kube/resources.ts'
 import type { Applied } from '#operator/kube/types.ts'
 import type { TrainingPod } from './decision.ts'
 import { DATA_FOLDER, DATA_VOLUME, dataFolder, profileEnvironment } from './profile-part.ts'
 
-export interface PodSettings {
-  image: string
-  imagePullPolicy: 'Always' | 'IfNotPresent' | 'Never'
-  /** host:port under which edge nodes reach the hub. */
-  hubAddress: string
-  /** HTTP proxy on the way there; none when it is absent or empty. */
-  proxy?: string | undefined
-  /** PEM of the CA that signed the hub's certificate. */
-  hubCertificateAuthority: string
+export interface PodSettings extends EdgePodSettings {
   /** Folder on edge nodes with a folder for each campaign. */
   campaignsFolder: string
   /** UIDs of deleted campaigns, whose folders can go. */
@@ -26,24 +27,6 @@ export interface PodSettings {
 
 export const WORK_FOLDER = '/work'
 const CAMPAIGNS_FOLDER = '/campaigns'
-/** User and group that the image runs as. */
-const USER = 65532
-export const TOKEN_FOLDER = '/var/run/secrets/tributary'
-
-/** For all containers but the first. */
-export const podSecurity = {
-  runAsNonRoot: true,
-  runAsUser: USER,
-  runAsGroup: USER,
-  fsGroup: USER,
-  seccompProfile: { type: 'RuntimeDefault' },
-}
-
-export const containerSecurity = {
-  allowPrivilegeEscalation: false,
-  readOnlyRootFilesystem: true,
-  capabilities: { drop: ['ALL'] },
-}
 
 export function trainingPod(campaign: FederatedRound, pod: TrainingPod, settings: PodSettings): Applied<Pod> {
   const { tolerations, imagePullSecrets, priorityClassName } = campaign.spec.template
@@ -63,9 +46,13 @@ export function trainingPod(campaign: FederatedRound, pod: TrainingPod, settings
       ...(imagePullSecrets ? { imagePullSecrets } : {}),
       ...(priorityClassName === undefined ? {} : { priorityClassName }),
       securityContext: podSecurity,
-      initContainers: [preparation(campaign, settings)],
+      initContainers: [campaignPreparation(campaign, settings)],
       containers: [
-        container(campaign, [...hubEnvironment(campaign, settings), ...profileEnvironment(pod)], settings),
+        container(
+          campaign,
+          [...campaignEnvironment(campaign, settings), ...profileEnvironment(pod)],
+          settings,
+        ),
       ],
       volumes: volumes(campaign, dataFolder(pod), settings),
     },
@@ -106,44 +93,27 @@ function container(campaign: FederatedRound, env: EnvironmentVariable[], setting
 }
 
 /**
- * Gives the campaign's folder, which the kubelet creates for root, to the user that trains, and removes folders of deleted campaigns.
- * It is root with the two capabilities for this. It sees only the campaigns' folders, not the data set, and has no token.
+ * Prepares the campaign's folder, and removes folders of deleted campaigns. It sees only the campaigns' folders, not the data set.
  */
-export function preparation(campaign: FederatedRound, settings: PodSettings): Container {
+export function campaignPreparation(campaign: FederatedRound, settings: PodSettings): Container {
   const { deletedCampaigns: deleted = [] } = settings
-  return {
-    name: 'prepare-folder',
-    image: settings.image,
-    imagePullPolicy: settings.imagePullPolicy,
-    args: ['prepare-folder', `--owner=${USER}`],
+  return preparation(settings, {
     env: [
-      { name: 'TRIBUTARY_CAMPAIGN', value: campaign.uid },
+      campaignVariable(campaign),
       ...(deleted.length === 0 ? [] : [{ name: 'TRIBUTARY_DELETED_CAMPAIGNS', value: deleted.join(',') }]),
     ],
     resources: campaign.spec.template.resources,
-    terminationMessagePolicy: 'FallbackToLogsOnError',
-    securityContext: {
-      runAsNonRoot: false,
-      runAsUser: 0,
-      runAsGroup: 0,
-      allowPrivilegeEscalation: false,
-      readOnlyRootFilesystem: true,
-      capabilities: { drop: ['ALL'], add: ['CHOWN', 'DAC_OVERRIDE'] },
-    },
     volumeMounts: [{ name: 'campaigns', mountPath: CAMPAIGNS_FOLDER }],
-  }
+  })
 }
 
-/** The token that tells the hub which pod calls. */
-export function tokenVolume({ spec }: FederatedRound): Volume {
-  const expirationSeconds = tokenSeconds(spec.maxOfflineSeconds)
-  const token = { audience: TOKEN_AUDIENCE, expirationSeconds, path: 'token' }
-  return { name: 'token', projected: { sources: [{ serviceAccountToken: token }] } }
+export function campaignToken({ spec }: FederatedRound): Volume {
+  return tokenVolume(tokenSeconds(spec.maxOfflineSeconds))
 }
 
 function volumes(campaign: FederatedRound, folder: string, { campaignsFolder }: PodSettings): Volume[] {
   return [
-    tokenVolume(campaign),
+    campaignToken(campaign),
     // DirectoryOrCreate: without the folder the pod starts and reports DatasetUnreadable, instead of hanging in ContainerCreating.
     { name: DATA_VOLUME, hostPath: { path: folder, type: 'DirectoryOrCreate' } },
     { name: 'campaigns', hostPath: { path: campaignsFolder, type: 'DirectoryOrCreate' } },
@@ -175,14 +145,10 @@ export function onlyOn(node: string): object {
   }
 }
 
-/** Where the hub is, and who asks. */
-export function hubEnvironment(campaign: FederatedRound, settings: PodSettings): EnvironmentVariable[] {
-  return [
-    { name: 'TRIBUTARY_HUB_ADDRESS', value: settings.hubAddress },
-    { name: 'TRIBUTARY_HUB_CA', value: settings.hubCertificateAuthority },
-    ...(settings.proxy ? [{ name: 'HTTPS_PROXY', value: settings.proxy }] : []),
-    { name: 'TRIBUTARY_CAMPAIGN', value: campaign.uid },
-    { name: 'TRIBUTARY_NODE_NAME', valueFrom: { fieldRef: { fieldPath: 'spec.nodeName' } } },
-    { name: 'TRIBUTARY_POD_UID', valueFrom: { fieldRef: { fieldPath: 'metadata.uid' } } },
-  ]
+const campaignVariable = ({ uid }: FederatedRound): EnvironmentVariable => ({
+  ...{ name: 'TRIBUTARY_CAMPAIGN', value: uid },
+})
+
+export function campaignEnvironment(campaign: FederatedRound, settings: PodSettings): EnvironmentVariable[] {
+  return hubEnvironment(campaignVariable(campaign), settings)
 }

@@ -1,6 +1,7 @@
 // What a training pod takes from its DeviceProfile: where the data set lies, and the limit on transfers. When somebody corrects the
 // profile, the operator replaces the pod.
 import type { EnvironmentVariable, Pod, PodSpec } from '#operator/kube/resources.ts'
+import { once } from '#operator/once.ts'
 import type { TrainingPod } from './decision.ts'
 
 type ProfilePart = Pick<TrainingPod, 'dataset' | 'bytesPerSecond'>
@@ -25,14 +26,16 @@ export function dataFolder({ dataset }: Pick<TrainingPod, 'dataset'>): string {
 }
 
 export function profileEnvironment({ dataset, bytesPerSecond }: ProfilePart): EnvironmentVariable[] {
+  return [{ name: DATASET, value: textOfDataset(dataset) }, ...rateEnvironment(bytesPerSecond)]
+}
+
+/** All nodes of a profile have the same one. */
+const textOfDataset = once((dataset: ProfilePart['dataset']): string => {
   const { hostPath: _path, files: _files, labelColumns, ...others } = dataset
   const path = `${DATA_FOLDER}/${placeOf(dataset).name}`
-  return [
-    // Keep the order: the operator compares this text with that of pods which an older release made.
-    { name: DATASET, value: JSON.stringify({ labelColumns, path, ...others }) },
-    ...rateEnvironment(bytesPerSecond),
-  ]
-}
+  // Keep the order: the operator compares this text with that of pods which an older release made.
+  return JSON.stringify({ labelColumns, path, ...others })
+})
 
 /** What transfers may take of the node's link. */
 export function rateEnvironment(bytesPerSecond: number | undefined): EnvironmentVariable[] {

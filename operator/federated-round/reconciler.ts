@@ -22,9 +22,9 @@ export function federatedRoundReconciler(
     transitions,
     act: (action, seen) => act(context, action, seen),
     // If the API server refuses one node's pod (a quota, Pod Security), the others still train.
+    isIndependent: ({ kind }) => ['createPod', 'createEdgeController', 'deletePod'].includes(kind),
     // If the hub does not hear that a campaign is over, its pods go all the same.
     isOptional: (action) =>
-      ['createPod', 'createEdgeController', 'deletePod', 'rememberDeletion'].includes(action.kind) ||
-      (action.kind === 'applyCampaign' && action.plan.finished),
+      action.kind === 'rememberDeletion' || (action.kind === 'applyCampaign' && action.plan.finished),
   }
 }

@@ -8,12 +8,11 @@ import type { Reason } from '#crds/reasons.ts'
 import type { ParticipantState, RoundPlan, RoundState } from '#federation/wire/generated/tributary.ts'
 import { RoundState_Phase as Phase } from '#federation/wire/generated/tributary.ts'
 import { isTrue, timestamp } from '#operator/conditions.ts'
-import { candidates, draw, trainingNodes } from './participants.ts'
-import type { Candidate } from './participants.ts'
+import { draw, trainingNodes } from './participants.ts'
 import type { Observation } from './decision.ts'
 import { isBuffered } from './plan.ts'
+import { poolOf, usableOf } from './pool.ts'
 import { whatIsUndeclared } from './undeclared.ts'
-import { usableOf } from './usable.ts'
 
 export type Situation =
   | { kind: 'ended'; outcome: 'Complete' | 'Failed'; reason: Reason; message: string }
@@ -23,6 +22,7 @@ export type Situation =
   | { kind: 'backingOff'; round: RoundState; until: number }
   | { kind: 'running'; round: RoundState }
   | { kind: 'publishing'; round: RoundState }
+  | { kind: 'hubOutdated'; round: RoundState }
   | { kind: 'planning'; plan: RoundPlan; short: RoundState | undefined }
 
 /** Pause after the first attempt without a quorum; doubles with each further one. */
@@ -55,10 +55,6 @@ export function assess(seen: Observation): Situation {
     if (situation) return situation
   }
   return { kind: 'planning', plan: nextRound(seen), short: shortRound(seen) }
-}
-
-export function poolOf(seen: Observation): Candidate[] {
-  return candidates(seen.campaign, seen.profiles, seen.nodes, seen.model?.data)
 }
 
 /** The last round whose merged model exists and was evaluated. */
@@ -160,7 +156,8 @@ function publicationIsOwed(seen: Observation): Situation | undefined {
   const policy = seen.campaign.spec.publish
   if (!done || policy === 'Never' || publishedVersion(seen, done.round) !== undefined) return undefined
   const last = done.round >= seen.campaign.spec.rounds || targetReached(seen, done) !== undefined
-  return policy === 'EveryRound' || last ? { kind: 'publishing', round: done } : undefined
+  if (policy !== 'EveryRound' && !last) return undefined
+  return { kind: seen.model?.ignoresRollout ? 'hubOutdated' : 'publishing', round: done }
 }
 
 /** Newest version that this campaign published, of that round or a later one. */
@@ -214,11 +211,12 @@ function nodesAreMissing(seen: Observation): Situation | undefined {
 /** @param kept nodes that count even if they cannot train */
 export function countNodes(seen: Observation, kept: string[] = []): { isEnough: boolean; message: string } {
   const { minUpdates } = seen.campaign.spec.completion
-  const pool = poolOf(seen)
-  const usable = usableOf(seen, pool).map(({ node }) => node.name)
+  const usable = usableOf(seen)
+  const further = new Set(kept)
+  for (const { node } of usable) further.delete(node.name)
   return {
-    isEnough: new Set([...kept, ...usable]).size >= minUpdates,
-    message: `${usable.length} of ${pool.length} matching nodes can train, a round needs ${minUpdates}`,
+    isEnough: usable.length + further.size >= minUpdates,
+    message: `${usable.length} of ${poolOf(seen).length} matching nodes can train, a round needs ${minUpdates}`,
   }
 }
 
@@ -257,8 +255,7 @@ function nextRound(seen: Observation): RoundPlan {
   const round = short?.round ?? (lastDone(seen)?.round ?? 0) + 1
   const attempt = (short?.attempt ?? 0) + 1
   const { minUpdates, deadlineSeconds } = seen.campaign.spec.completion
-  const pool = poolOf(seen)
-  const usable = usableOf(seen, pool)
+  const usable = usableOf(seen)
   // Nodes that still train for a short attempt go on, but their places in the next one go to others.
   const isRepeated = short !== undefined && !isBuffered(seen.campaign.spec)
   const training = isRepeated ? [] : trainingNodes(usable, statesOf(seen))
@@ -271,7 +268,7 @@ function nextRound(seen: Observation): RoundPlan {
     minimumUpdates: minUpdates,
     deadlineSeconds,
     rounds: seen.campaign.spec.rounds,
-    population: Math.max(pool.length, participants.length),
+    population: Math.max(poolOf(seen).length, participants.length),
   }
 }
 

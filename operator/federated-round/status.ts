@@ -91,6 +91,7 @@ export function phaseOf(situation: Situation): string {
     case 'waiting':
     case 'backingOff':
     case 'hubUnreachable':
+    case 'hubOutdated':
       return 'Waiting'
   }
 }

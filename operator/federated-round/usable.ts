@@ -1,32 +1,29 @@
-// Which nodes can train in the next round, and why the others cannot. Pure. A node whose pod is connected to the hub can train, even if
+// Why nodes cannot train in the next round. Pure. A node whose pod is connected to the hub can train, even if
 // Kubernetes calls it not Ready: behind a bad link that may last for hours.
 import type { NodeView, PodView } from '#operator/objects.ts'
+import { once } from '#operator/once.ts'
 import { refusalOf } from '#operator/taints.ts'
 import type { Toleration } from '#operator/kube/resources.ts'
 import type { Observation } from './decision.ts'
-import type { Candidate } from './participants.ts'
 
 export interface Cause {
   reason: string
   message: string
 }
 
-export function usableOf(seen: Observation, pool: Candidate[]): Candidate[] {
-  const obstacleTo = obstaclesIn(seen)
-  return pool.filter(({ node }) => obstacleTo(node) === undefined)
-}
-
 /** What keeps a node from training; undefined when nothing does. */
-export function obstaclesIn({ hub, pods, campaign }: Observation): (node: NodeView) => Cause | undefined {
-  const states = hub.kind === 'known' ? hub.state.participants : []
-  const connected = new Set(states.filter((state) => state.connected).map((state) => state.node))
-  const present = new Map(pods.filter(({ deleting }) => !deleting).map((pod) => [pod.node, pod]))
-  return (node) => {
-    const pod = present.get(node.name)
-    if (pod && connected.has(node.name)) return undefined
-    return notReady(node) ?? placeless(node, pod, campaign.spec.template.tolerations)
-  }
-}
+export const obstaclesIn = once(
+  ({ hub, pods, campaign }: Observation): ((node: NodeView) => Cause | undefined) => {
+    const states = hub.kind === 'known' ? hub.state.participants : []
+    const connected = new Set(states.filter((state) => state.connected).map((state) => state.node))
+    const present = new Map(pods.filter(({ deleting }) => !deleting).map((pod) => [pod.node, pod]))
+    return (node) => {
+      const pod = present.get(node.name)
+      if (pod && connected.has(node.name)) return undefined
+      return notReady(node) ?? placeless(node, pod, campaign.spec.template.tolerations)
+    }
+  },
+)
 
 function notReady({ ready, readySince }: NodeView): Cause | undefined {
   if (ready === 'True') return undefined

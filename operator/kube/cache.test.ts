@@ -87,6 +87,32 @@ describe('the cache', () => {
     expect(cache.size).toBe(1)
   })
 
+  it('keeps quiet about a change that leaves nothing to hold', () => {
+    const { cache, changes } = aCache(anObject('a'))
+    const before = cache.get('n/a')
+    cache.receive({ type: 'applied', object: anObject('a', '2') }, (object, known) => known ?? object)
+    expect(changes).toEqual([])
+    expect(cache.get('n/a')).toBe(before)
+  })
+
+  it('does not take a successor for the object that it knew', () => {
+    const { cache, changes } = aCache(anObject('a'))
+    const keep = (object: KubeObject, known?: KubeObject): KubeObject => known ?? object
+    cache.receive({ type: 'applied', object: anObject('a', '2', 'uid-second') }, keep)
+    expect(changes).toEqual(['deleted n/a uid-a@1', 'added n/a uid-second@2'])
+  })
+
+  it('lists the same array until something changes', () => {
+    const { cache } = aCache(anObject('a'))
+    const before = cache.list()
+    relist(cache, anObject('a'))
+    expect(cache.list()).toBe(before)
+    cache.receive({ type: 'applied', object: anObject('b') }, whole)
+    expect(cache.list()).toHaveLength(2)
+    cache.receive({ type: 'deleted', object: anObject('a') }, whole)
+    expect(cache.list()).toEqual([anObject('b')])
+  })
+
   it('reports an object that is no longer of interest as deleted', () => {
     const { cache, changes } = aCache(anObject('a'))
     cache.receive({ type: 'applied', object: anObject('a', '2') }, () => undefined)

@@ -18,15 +18,23 @@ export interface ReadonlyCache<T extends KubeObject> {
   readonly size: number
   get(ref: ObjectRef | Key): T | undefined
   values(): IterableIterator<T>
-  list(filter?: (object: T) => boolean): T[]
+  /** Without a filter the same array until something changes. */
+  list(filter?: (object: T) => boolean): readonly T[]
   /** Tells about changes from now on; the returned function ends it. */
   subscribe(listener: (change: Change<T>) => void): () => void
   /** Resolves when synced; rejects with the signal's reason when that aborts first. */
   whenSynced(signal: AbortSignal): Promise<void>
 }
 
+/**
+ * Makes what is held out of what arrived; undefined: it is not of interest. To return the object that is held already says that nothing
+ * changed.
+ */
+export type Keep<T> = (object: T, known: T | undefined) => T | undefined
+
 export class Cache<T extends KubeObject> implements ReadonlyCache<T> {
   readonly #objects = new Map<Key, T>()
+  #list: readonly T[] | undefined
   readonly #listeners = new Set<(change: Change<T>) => void>()
   readonly #onListenerError: (error: unknown) => void
   readonly #waiting = new Set<() => void>()
@@ -54,9 +62,9 @@ export class Cache<T extends KubeObject> implements ReadonlyCache<T> {
     return this.#objects.values()
   }
 
-  list(filter?: (object: T) => boolean): T[] {
-    const all = [...this.#objects.values()]
-    return filter ? all.filter(filter) : all
+  list(filter?: (object: T) => boolean): readonly T[] {
+    this.#list ??= [...this.#objects.values()]
+    return filter ? this.#list.filter(filter) : this.#list
   }
 
   subscribe(listener: (change: Change<T>) => void): () => void {
@@ -81,8 +89,7 @@ export class Cache<T extends KubeObject> implements ReadonlyCache<T> {
     })
   }
 
-  /** `keep` makes what is held out of what arrived; undefined means: not of interest. */
-  receive(output: WatchOutput<T>, keep: (object: T) => T | undefined): void {
+  receive(output: WatchOutput<T>, keep: Keep<T>): void {
     switch (output.type) {
       case 'restarted':
         this.#seen = new Set()
@@ -105,15 +112,16 @@ export class Cache<T extends KubeObject> implements ReadonlyCache<T> {
     }
   }
 
-  #put(arrived: T, keep: (object: T) => T | undefined): void {
+  #put(arrived: T, keep: Keep<T>): void {
     const key = keyOf(arrived.metadata)
-    const object = keep(arrived)
     const previous = this.#objects.get(key)
-    if (previous && (!object || previous.metadata.uid !== arrived.metadata.uid)) this.#drop(key, previous)
-    if (!object) return
-    const known = this.#objects.get(key)
+    const known = previous?.metadata.uid === arrived.metadata.uid ? previous : undefined
+    const object = keep(arrived, known)
+    if (previous && (!object || !known)) this.#drop(key, previous)
+    if (!object || object === known) return
     if (known && known.metadata.resourceVersion === arrived.metadata.resourceVersion) return
     this.#objects.set(key, object)
+    this.#list = undefined
     this.#tell(known ? { type: 'modified', key, object, previous: known } : { type: 'added', key, object })
   }
 
@@ -135,6 +143,7 @@ export class Cache<T extends KubeObject> implements ReadonlyCache<T> {
 
   #drop(key: Key, object: T): void {
     this.#objects.delete(key)
+    this.#list = undefined
     this.#tell({ type: 'deleted', key, object })
   }
 

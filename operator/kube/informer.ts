@@ -2,7 +2,7 @@
 // only what `keep` returns.
 
 import { Cache } from './cache.ts'
-import type { ReadonlyCache } from './cache.ts'
+import type { Keep, ReadonlyCache } from './cache.ts'
 import type { KubeClient, Selection } from './api.ts'
 import type { Clock } from './clock.ts'
 import { messageOf } from './errors.ts'
@@ -16,10 +16,10 @@ export interface InformerOptions<T extends KubeObject> extends Selection {
   client: KubeClient
   type: ResourceType<T>
   /**
-   * Makes the small object that stays in memory out of the one that arrived; undefined leaves it out. Name,
-   * namespace, uid and resourceVersion must stay. Unless told, all stays but `managedFields`.
+   * Makes the small object that stays in memory. Name, namespace, uid and resourceVersion must stay. Unless told, all stays but
+   * `managedFields`.
    */
-  keep?: ((object: T) => T | undefined) | undefined
+  keep?: Keep<T> | undefined
   clock: Clock
   random: Random
   log: Logger
@@ -82,11 +82,11 @@ function sourceOf<T extends KubeObject>(
 }
 
 /** A `keep` that throws concerns one object: it is left out and said so, the watch goes on. */
-function keeper<T extends KubeObject>(options: InformerOptions<T>): (object: T) => T | undefined {
+function keeper<T extends KubeObject>(options: InformerOptions<T>): Keep<T> {
   const keep = options.keep ?? withoutManagedFields
-  return (object) => {
+  return (object, known) => {
     try {
-      return keep(object)
+      return keep(object, known)
     } catch (error) {
       const fields = { resource: options.type.plural, key: keyOf(object.metadata), message: messageOf(error) }
       options.log.error(fields, 'object left out of the cache')
@@ -95,7 +95,7 @@ function keeper<T extends KubeObject>(options: InformerOptions<T>): (object: T) 
   }
 }
 
-function withoutManagedFields<T extends KubeObject>(object: T): T {
+export function withoutManagedFields<T extends KubeObject>(object: T): T {
   const metadata: T['metadata'] & { managedFields?: unknown } = { ...object.metadata }
   delete metadata.managedFields
   return { ...object, metadata }

@@ -4,9 +4,12 @@ import { createWorkQueue } from './queue.ts'
 import type { WorkQueue } from './queue.ts'
 import { ManualClock, settle } from './testing/manual-clock.ts'
 
-function aQueue(random = 1): { queue: WorkQueue; clock: ManualClock } {
+function aQueue(random = 1, longestRestMs = 0): { queue: WorkQueue; clock: ManualClock } {
   const clock = new ManualClock()
-  const queue = createWorkQueue({ clock, random: () => random, backOffMinMs: 100, backOffMaxMs: 1000 })
+  const queue = createWorkQueue({
+    ...{ clock, random: () => random, longestRestMs },
+    ...{ backOffMinMs: 100, backOffMaxMs: 1000 },
+  })
   return { queue, clock }
 }
 
@@ -140,6 +143,45 @@ describe('the work queue', () => {
     expect([queue.size, queue.depth, clock.timers]).toEqual([0, 0, 0])
   })
 
+  it.each([
+    { name: 'news during the flight', newsAt: 5, flightMs: 10, wantAt: 50 },
+    { name: 'news while it rests', newsAt: 20, flightMs: 10, wantAt: 50 },
+    { name: 'news after the rest', newsAt: 60, flightMs: 10, wantAt: 60 },
+    { name: 'news after a long flight', newsAt: 500, flightMs: 400, wantAt: 600 },
+  ])('lets a key rest four times as long as its flight took, but not for long: $name', async (given) => {
+    const { newsAt, flightMs, wantAt } = given
+    const { queue, clock } = aQueue(1, 200)
+    queue.add('a')
+    await queue.take()
+    clock.after(flightMs, () => {
+      queue.done('a')
+    })
+    clock.after(newsAt, () => {
+      queue.add('a')
+    })
+    await clock.advance(wantAt - 1)
+    const early = queue.depth
+    await clock.advance(1)
+    expect([early, queue.depth]).toEqual([0, 1])
+  })
+
+  it('forgets a key that has rested, and one that rests when it stops', async () => {
+    const { queue, clock } = aQueue(1, 200)
+    const flight = async (key: string): Promise<void> => {
+      queue.add(key)
+      await queue.take()
+      await clock.advance(10)
+      queue.done(key)
+    }
+    await flight('a')
+    expect(queue.size).toBe(1)
+    await clock.advance(40)
+    expect(queue.size).toBe(0)
+    await flight('b')
+    queue.stop()
+    expect([queue.size, clock.timers]).toEqual([0, 0])
+  })
+
   it('refuses to end a flight that is none', () => {
     const { queue } = aQueue()
     expect(() => {
@@ -154,8 +196,8 @@ describe('the work queue', () => {
       ms: fc.nat(500),
     })
     await fc.assert(
-      fc.asyncProperty(fc.array(action, { maxLength: 60 }), async (actions) => {
-        const { queue, clock } = aQueue()
+      fc.asyncProperty(fc.array(action, { maxLength: 60 }), fc.nat(300), async (actions, restMs) => {
+        const { queue, clock } = aQueue(1, restMs)
         const flying = new Set<string>()
         const owed = new Set<string>()
         const take = async (): Promise<void> => {

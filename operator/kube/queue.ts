@@ -1,5 +1,6 @@
 // A work queue of keys. Per key: in the queue at most once, in flight at most once, woken at the earliest moment
-// that anybody asked for, slowed down after failures. A key that is idle leaves nothing behind.
+// that anybody asked for, slowed down after failures. A busy key rests between its flights. A key that is idle leaves nothing
+// behind.
 
 import { backoffMs } from '#federation/wire/backoff.ts'
 import type { Clock } from './clock.ts'
@@ -12,7 +13,11 @@ export interface QueueOptions {
   backOffMinMs?: number | undefined
   /** 5 minutes unless told. */
   backOffMaxMs?: number | undefined
+  /** After a flight a key rests four times as long as that took, at most so long; not at all unless told. */
+  longestRestMs?: number | undefined
 }
+
+const REST = 4
 
 export interface WorkQueue {
   /** Keys that are ready and wait for a worker. */
@@ -35,7 +40,8 @@ export interface WorkQueue {
 type Entry = { failures: number } & (
   | { phase: 'waiting'; dueAt: number; cancel: () => void }
   | { phase: 'ready' }
-  | { phase: 'active'; againAt?: number }
+  | { phase: 'active'; sinceMs: number; againAt?: number }
+  | { phase: 'resting'; untilMs: number; cancel: () => void }
 )
 
 export function createWorkQueue(options: QueueOptions): WorkQueue {
@@ -46,13 +52,21 @@ class KeyQueue implements WorkQueue {
   readonly #clock: Clock
   readonly #random: Random
   readonly #backOff: { readonly initialMs: number; readonly maximumMs: number }
+  readonly #longestRestMs: number
   readonly #entries = new Map<Key, Entry>()
   /** In the order in which they became ready. */
   readonly #ready = new Set<Key>()
   readonly #takers: ((key: Key | undefined) => void)[] = []
   #stopped = false
 
-  constructor({ clock, random, backOffMinMs = 500, backOffMaxMs = 300_000 }: QueueOptions) {
+  constructor({
+    clock,
+    random,
+    backOffMinMs = 500,
+    backOffMaxMs = 300_000,
+    longestRestMs = 0,
+  }: QueueOptions) {
+    this.#longestRestMs = longestRestMs
     this.#clock = clock
     this.#random = random
     this.#backOff = { initialMs: backOffMinMs, maximumMs: backOffMaxMs }
@@ -75,7 +89,10 @@ class KeyQueue implements WorkQueue {
     const dueAt = this.#clock.monotonic() + Math.max(0, delayMs)
     const entry = this.#entries.get(key)
     if (!entry) this.#schedule(key, dueAt, 0)
-    else if (entry.phase === 'active') entry.againAt = Math.min(entry.againAt ?? Infinity, dueAt)
+    else if (entry.phase === 'resting') {
+      entry.cancel()
+      this.#schedule(key, Math.max(dueAt, entry.untilMs), 0)
+    } else if (entry.phase === 'active') entry.againAt = Math.min(entry.againAt ?? Infinity, dueAt)
     else if (entry.phase === 'waiting' && dueAt < entry.dueAt) {
       entry.cancel()
       this.#schedule(key, dueAt, entry.failures)
@@ -91,8 +108,11 @@ class KeyQueue implements WorkQueue {
   }
 
   done(key: Key): void {
-    const { againAt } = this.#land(key)
-    if (againAt !== undefined) this.#schedule(key, againAt, 0)
+    const { sinceMs, againAt } = this.#land(key)
+    const now = this.#clock.monotonic()
+    const restMs = this.#stopped ? 0 : Math.min(this.#longestRestMs, REST * (now - sinceMs))
+    if (againAt !== undefined) this.#schedule(key, Math.max(againAt, now + restMs), 0)
+    else if (restMs > 0) this.#rest(key, restMs)
   }
 
   fail(key: Key, atLeastMs = 0): number {
@@ -109,7 +129,7 @@ class KeyQueue implements WorkQueue {
   stop(): void {
     this.#stopped = true
     for (const [key, entry] of this.#entries) {
-      if (entry.phase === 'waiting') entry.cancel()
+      if (entry.phase === 'waiting' || entry.phase === 'resting') entry.cancel()
       if (entry.phase !== 'active') this.#entries.delete(key)
     }
     this.#ready.clear()
@@ -121,6 +141,19 @@ class KeyQueue implements WorkQueue {
     if (entry?.phase !== 'active') throw new Error(`queue: "${key}" is not in flight`)
     this.#entries.delete(key)
     return entry
+  }
+
+  /** News that comes meanwhile waits for the end of it. */
+  #rest(key: Key, restMs: number): void {
+    const cancel = this.#clock.after(restMs, () => {
+      this.#entries.delete(key)
+    })
+    this.#entries.set(key, {
+      phase: 'resting',
+      untilMs: this.#clock.monotonic() + restMs,
+      cancel,
+      failures: 0,
+    })
   }
 
   #schedule(key: Key, dueAt: number, failures: number): void {
@@ -147,7 +180,8 @@ class KeyQueue implements WorkQueue {
       const resolve = this.#takers.shift()
       if (!resolve) return
       this.#ready.delete(key)
-      this.#entries.set(key, { phase: 'active', failures: this.#entries.get(key)?.failures ?? 0 })
+      const { failures = 0 } = this.#entries.get(key) ?? {}
+      this.#entries.set(key, { phase: 'active', sinceMs: this.#clock.monotonic(), failures })
       resolve(key)
     }
   }

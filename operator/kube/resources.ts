@@ -89,7 +89,7 @@ export interface Volume {
   emptyDir?: { medium?: string | undefined; sizeLimit?: string | undefined } | undefined
   hostPath?: { path: string; type?: string | undefined } | undefined
   projected?: { sources: ProjectedSource[]; defaultMode?: number | undefined } | undefined
-  secret?: { secretName: string } | undefined
+  secret?: { secretName: string; optional?: boolean | undefined } | undefined
 }
 
 export interface PodSpec {
@@ -168,6 +168,18 @@ export interface Deployment extends KubeObject {
   spec?: { replicas?: number | undefined } | undefined
 }
 
+export interface DaemonSet extends KubeObject {
+  spec?:
+    | {
+        selector: { matchLabels: Record<string, string> }
+        updateStrategy?:
+          | { type: 'RollingUpdate'; rollingUpdate?: { maxUnavailable: number | string } | undefined }
+          | undefined
+        template: { metadata: { labels: Record<string, string> }; spec: PodSpec }
+      }
+    | undefined
+}
+
 export interface Lease extends KubeObject {
   spec?:
     | {
@@ -221,6 +233,12 @@ export const deployments = resourceType<Deployment>({
   apiVersion: 'apps/v1',
   kind: 'Deployment',
   plural: 'deployments',
+  namespaced: true,
+})
+export const daemonSets = resourceType<DaemonSet>({
+  apiVersion: 'apps/v1',
+  kind: 'DaemonSet',
+  plural: 'daemonsets',
   namespaced: true,
 })
 export const leases = resourceType<Lease>({

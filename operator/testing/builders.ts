@@ -1,4 +1,5 @@
 // Small builders for tables of decisions: every field has a sensible value, a test names only what it is about.
+import { withFiles } from '#crds/readings.ts'
 import { DeviceProfileSpec } from '#crds/device-profile.ts'
 import { FederatedRoundSpec } from '#crds/federated-round.ts'
 import { FINALIZER } from '#crds/names.ts'
@@ -12,13 +13,7 @@ import type { Observation } from '#operator/federated-round/decision.ts'
 import { podName } from '#operator/federated-round/participants.ts'
 import { edgeControllerName } from '#operator/federated-round/edge-controllers/placement.ts'
 import type { ZoneStatus } from '#operator/federated-round/edge-controllers/placement.ts'
-import type {
-  EdgeControllerView,
-  DeviceProfile,
-  FederatedRound,
-  NodeView,
-  PodView,
-} from '#operator/objects.ts'
+import type { EdgeControllerView, DataProfile, FederatedRound, NodeView, PodView } from '#operator/objects.ts'
 
 /** 2026-01-01T00:00:00Z, the moment at which the tables' campaigns are created. */
 export const T0 = Date.UTC(2026, 0, 1)
@@ -37,13 +32,15 @@ export function aNode(name: string, changes: Partial<NodeView> = {}): NodeView {
   }
 }
 
-export function aProfile(changes: Partial<DeviceProfile> = {}): DeviceProfile {
+export function aProfile(changes: Partial<DataProfile> = {}): DataProfile {
+  const identified = identity('gateway', 'uid-profile')
+  const spec = DeviceProfileSpec.parse({
+    nodeSelector: { matchLabels: { site: 'north' } },
+    datasets: [{ name: 'digits', hostPath: '/srv/digits/samples.csv', labelColumns: ['label'] }],
+  })
   return {
-    ...identity('gateway', 'uid-profile'),
-    spec: DeviceProfileSpec.parse({
-      nodeSelector: { matchLabels: { site: 'north' } },
-      datasets: [{ name: 'digits', hostPath: '/srv/digits/samples.csv', labelColumns: ['label'] }],
-    }),
+    ...identified,
+    spec: withFiles({ ...identified, spec }),
     status: undefined,
     ...changes,
   }

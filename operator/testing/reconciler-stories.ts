@@ -10,12 +10,14 @@ import { ParticipantState, RoundState_Phase as Phase } from '#federation/wire/ge
 import type { KubeClient } from '#operator/kube/api.ts'
 import type { Clock } from '#operator/kube/clock.ts'
 import type { Leadership } from '#operator/kube/lease.ts'
-import { events, nodes, pods } from '#operator/kube/resources.ts'
+import { daemonSets, events, nodes, pods } from '#operator/kube/resources.ts'
 import type { Pod, Taint } from '#operator/kube/resources.ts'
 import { createHarness, until } from '#operator/kube/testing/harness.ts'
 import { deviceProfiles, edgeModels, federatedRounds } from '#operator/resources.ts'
 import type { FederatedRoundResource } from '#operator/resources.ts'
-import { lead, startCaches } from '#operator/run-operator.ts'
+import { startCaches } from '#operator/caches.ts'
+import { CollectorSettings } from '#operator/collector-settings.ts'
+import { lead } from '#operator/run-operator.ts'
 import type { OperatorOptions } from '#operator/run-operator.ts'
 import { ScriptedHub } from './scripted-hub.ts'
 
@@ -111,6 +113,7 @@ async function startOperator(
       hubCertificateAuthority: 'PEM',
       campaignsFolder: '/var/lib/tributary-campaigns',
     },
+    collectors: { collector: CollectorSettings.parse({}), agentPort: 8000 },
   }
   const watches = startCaches(options)
   const ended = new AbortController()
@@ -316,6 +319,42 @@ const CAMPAIGNS: Story[] = [
         await roundIsOpen(running, 2)
       }),
   },
+  {
+    name: 'train a model again when its schedule says so',
+    run: (world) => {
+      let aheadMs = 0
+      const story = async (running: Running): Promise<void> => {
+        const { apply, client, hub, namespace } = running
+        await startCampaign(running, { rounds: 1 })
+        await roundIsOpen(running)
+        hub.endRound(namespace)
+        await phaseIs(running, 'Completed')
+        const retraining = { federatedRoundRef: { name: 'digits' }, schedule: '* * * * *' }
+        await apply(placed(namespace, minimalModel({ retraining })))
+        const seen = async () => (await client.get(edgeModels, ref(namespace)))?.status?.retraining
+        await until('it awaits a time', async () => (await seen())?.nextTime !== undefined)
+        aheadMs = 60_000
+        await client.mergePatch(edgeModels, ref(namespace), { metadata: { labels: { touched: 'yes' } } })
+        await isTold(running, 'RetrainingStarted')
+        const name = (await seen())?.last?.federatedRound ?? ''
+        const copy = await client.get(federatedRounds, { namespace, name })
+        expect(copy?.spec).toEqual((await getRound(running))?.spec)
+        expect(copy?.metadata.ownerReferences?.[0]?.kind).toBe('EdgeModel')
+        // Operators of later stories see this namespace, too.
+        await client.delete(edgeModels, ref(namespace))
+        await until('the model is gone', async () => !(await client.get(edgeModels, ref(namespace))))
+        const left = async () =>
+          (await client.listAll(federatedRounds, { namespace })).map(({ metadata }) => metadata)
+        for (const each of await left()) await client.delete(federatedRounds, each)
+        await until('its campaigns are gone', async () => (await left()).length === 0)
+      }
+      return withOperator(world, story, (clock) => ({
+        now: () => clock.now() + aheadMs,
+        monotonic: () => clock.monotonic(),
+        after: (delayMs, callback) => clock.after(delayMs, callback),
+      }))
+    },
+  },
 ]
 
 const NODES: Story[] = [
@@ -419,6 +458,43 @@ const NODES: Story[] = [
   },
 ]
 
+const SENSORS: Story[] = [
+  {
+    name: 'make collectors for a profile with sensors, say what they hear, and remove them with the sensors',
+    run: (world) =>
+      withOperator(world, async (running) => {
+        const { apply, client, hub, namespace } = running
+        const nodeSelector = { matchLabels: { tier: 'edge' } }
+        const mqtt = { address: 'mqtt://127.0.0.1', topic: 'press/{device}', secretRef: { name: 'broker' } }
+        const sensors = [{ name: 'vibration', mqtt, properties: [{ name: 'rms' }] }]
+        await apply(placed(namespace, minimalProfile({ nodeSelector, sensors })))
+        const made = () => client.get(daemonSets, { namespace, name: 'gateway-collector' })
+        const gateway = () => client.get(deviceProfiles, { namespace, name: 'gateway' })
+        const isHeard = async (devices: number) => (await gateway())?.status?.devices === devices
+        await until('collectors', async () => (await made()) !== undefined && (await isHeard(0)))
+        const before = await made()
+        hub.collect((await gateway())?.metadata.uid ?? '', { collectors: 3, devices: 12 })
+        // The operator would look by itself a few seconds later.
+        await client.mergePatch(
+          deviceProfiles,
+          { namespace, name: 'gateway' },
+          { metadata: { labels: { touched: 'yes' } } },
+        )
+        await until('devices', () => isHeard(12))
+        await isTold(running, 'Collecting')
+        expect((await made())?.metadata.resourceVersion).toBe(before?.metadata.resourceVersion)
+        await client.mergePatch(daemonSets, before!.metadata, {
+          spec: { template: { spec: { tolerations: null } } },
+        })
+        const tolerations = async () => (await made())?.spec?.template.spec.tolerations?.length
+        await until('what somebody changed is as before', async () => (await tolerations()) === 1)
+        await apply(placed(namespace, minimalProfile({ nodeSelector })))
+        await until('no collectors', async () => (await made()) === undefined)
+        await until('no word of them', async () => !(await gateway())?.status?.conditions?.[1])
+      }),
+  },
+]
+
 const MEMORY: Story[] = [
   {
     name: 'have the hub drop a campaign whose FederatedRound vanished while nobody looked',
@@ -501,4 +577,4 @@ const MEMORY: Story[] = [
   },
 ]
 
-export const STORIES: readonly Story[] = [...NODES, ...CAMPAIGNS, ...MEMORY]
+export const STORIES: readonly Story[] = [...NODES, ...CAMPAIGNS, ...SENSORS, ...MEMORY]

@@ -3,6 +3,7 @@
 import {
   CampaignState,
   Change_Kind as ChangeKind,
+  CollectionState,
   ModelState,
   ModelState_Phase as Phase,
   ModelVersion,
@@ -10,7 +11,13 @@ import {
   RoundState_Phase,
   TierState,
 } from '#federation/wire/generated/tributary.ts'
-import type { CampaignPlan, Change, ModelPlan, PublishRequest } from '#federation/wire/generated/tributary.ts'
+import type {
+  CampaignPlan,
+  Change,
+  CollectionRequest,
+  ModelPlan,
+  PublishRequest,
+} from '#federation/wire/generated/tributary.ts'
 import type { HubClient, HubNews } from '#operator/hub-client/hub-client.ts'
 
 interface Campaign {
@@ -23,10 +30,11 @@ const NOBODY: HubNews = { changed: () => undefined, returned: () => undefined }
 export class ScriptedHub implements HubClient {
   readonly campaigns = new Map<string, Campaign>()
   readonly models = new Map<string, { plan: ModelPlan; state: ModelState }>()
+  readonly #collections = new Map<string, CollectionState>()
   silent = false
   #news: HubNews = NOBODY
 
-  applyModel(plan: ModelPlan): Promise<ModelState> {
+  applyModel(plan: ModelPlan): Promise<void> {
     return this.#answer(() => {
       const known = this.models.get(plan.uid)
       const state =
@@ -38,7 +46,6 @@ export class ScriptedHub implements HubClient {
         })
       this.models.set(plan.uid, { plan, state })
       if (!known) this.#tell(ChangeKind.MODEL, plan)
-      return state
     })
   }
 
@@ -55,7 +62,7 @@ export class ScriptedHub implements HubClient {
   }
 
   /** Opens the planned round; the same attempt again changes nothing. */
-  applyCampaign(plan: CampaignPlan): Promise<CampaignState> {
+  applyCampaign(plan: CampaignPlan): Promise<void> {
     return this.#answer(() => {
       const known = this.campaigns.get(plan.uid)
       const before =
@@ -68,7 +75,6 @@ export class ScriptedHub implements HubClient {
         plan.round && isNew ? { ...before, current: opened(plan.round), history: historyOf(before) } : before
       this.campaigns.set(plan.uid, { plan, state })
       if (isNew) this.#tell(ChangeKind.CAMPAIGN, plan)
-      return state
     })
   }
 
@@ -104,6 +110,10 @@ export class ScriptedHub implements HubClient {
       this.#tell(ChangeKind.MODEL, model.plan)
       return made
     })
+  }
+
+  readCollection({ profile }: CollectionRequest): Promise<CollectionState> {
+    return this.#answer(() => this.#collections.get(profile) ?? CollectionState.fromPartial({}))
   }
 
   watch(news: HubNews, signal: AbortSignal): Promise<void> {
@@ -156,6 +166,11 @@ export class ScriptedHub implements HubClient {
     if (!model) throw new Error(`the hub knows no model of ${namespace}`)
     model.state = { ...model.state, ...changes }
     this.#tell(ChangeKind.MODEL, model.plan)
+  }
+
+  /** What collectors say of the DeviceProfile. */
+  collect(uid: string, said: Partial<CollectionState>): void {
+    this.#collections.set(uid, CollectionState.fromPartial(said))
   }
 
   campaignOf(namespace: string): Campaign {

@@ -2,21 +2,12 @@
 // the node's address. It keeps accepted updates in a folder of the node (docs/threat-model.md).
 import { zonesOf } from '#crds/hierarchy.ts'
 import { COMPONENTS, LABELS } from '#crds/names.ts'
+import { containerSecurity, podSecurity, TOKEN_FOLDER } from '#operator/edge-pod.ts'
 import type { Container, EnvironmentVariable, Pod, Volume } from '#operator/kube/resources.ts'
 import type { Applied } from '#operator/kube/types.ts'
 import type { FederatedRound } from '#operator/objects.ts'
 import type { EdgeControllerPod } from '../decision.ts'
-import {
-  containerSecurity,
-  hubEnvironment,
-  metadataOf,
-  onlyOn,
-  podSecurity,
-  preparation,
-  stay,
-  TOKEN_FOLDER,
-  tokenVolume,
-} from '../pod.ts'
+import { campaignEnvironment, campaignPreparation, campaignToken, metadataOf, onlyOn, stay } from '../pod.ts'
 import type { PodSettings } from '../pod.ts'
 import { rateEnvironment } from '../profile-part.ts'
 
@@ -53,9 +44,9 @@ export function edgeControllerPod(
       ...(imagePullSecrets ? { imagePullSecrets } : {}),
       ...(priorityClassName === undefined ? {} : { priorityClassName }),
       securityContext: podSecurity,
-      initContainers: [{ ...preparation(campaign, settings), resources: controller.resources }],
+      initContainers: [{ ...campaignPreparation(campaign, settings), resources: controller.resources }],
       containers: [container(campaign, { ...controller, ...pod }, settings)],
-      volumes: [tokenVolume(campaign), ...folders(campaign, pod.zone, settings)],
+      volumes: [campaignToken(campaign), ...folders(campaign, pod.zone, settings)],
     },
   }
 }
@@ -105,7 +96,7 @@ function environment(
   settings: PodSettings,
 ): EnvironmentVariable[] {
   return [
-    ...hubEnvironment(campaign, settings),
+    ...campaignEnvironment(campaign, settings),
     { name: 'TRIBUTARY_TIER', value: zone },
     { name: 'TRIBUTARY_NODE_ADDRESS', valueFrom: { fieldRef: { fieldPath: 'status.hostIP' } } },
     { name: 'TRIBUTARY_PORT', value: String(port) },

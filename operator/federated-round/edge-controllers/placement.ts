@@ -14,7 +14,7 @@ import { matches } from '#operator/selector.ts'
 import { refusalOf } from '#operator/taints.ts'
 import type { Observation } from '../decision.ts'
 import { compareNames } from '../participants.ts'
-import { poolOf } from '../situation.ts'
+import { nodeNamed, poolOf } from '../pool.ts'
 
 /** A pod that cannot run keeps its node for at least and at most so long. */
 const SHORTEST_TRIAL_MS = 60_000
@@ -211,7 +211,7 @@ interface Loss {
 
 function lossOf({ seen, zones, zone }: ZoneFacts, before: Placement): Loss | undefined {
   const { whenLost, lostAfterSeconds } = zones.controller
-  const node = seen.nodes.find(({ name }) => name === before.node)
+  const node = nodeNamed(seen, before.node)
   const takeOver = whenLost === 'Replace'
   if (!node) return { why: `node ${before.node} was deleted`, takeOver, gone: true }
   // The node has another zone now, and will not come back by itself.
@@ -264,7 +264,7 @@ function obstacleTo(facts: ZoneFacts, before: Placement): string | undefined {
   const { seen, zones } = facts
   const { pod, node } = before
   const found = seen.edgeControllers.find(({ name }) => name === pod)
-  const isWell = seen.nodes.some(({ name, ready }) => name === node && ready === 'True')
+  const isWell = nodeNamed(seen, node)?.ready === 'True'
   if (zones.controller.whenLost !== 'Replace' || !isWell || isOnTrial(facts, before)) return undefined
   if (!found || found.deleting || found.reason === '') return undefined
   return `it could not run on node ${node}: ${obstacleOf(found)}`

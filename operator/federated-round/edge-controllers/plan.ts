@@ -2,6 +2,7 @@
 import { zonesOf } from '#crds/hierarchy.ts'
 import type { Zones } from '#crds/hierarchy.ts'
 import type { TierNode } from '#federation/wire/generated/tributary.ts'
+import { once } from '#operator/once.ts'
 import type { Observation } from '../decision.ts'
 import type { Placement } from './placement.ts'
 
@@ -28,8 +29,10 @@ export function edgeControllerPlans(
     }))
 }
 
-export function askedOf(members: string[], asked: string[]): number {
-  const wanted = new Set(asked)
+const setOf = once((names: readonly string[]) => new Set(names))
+
+export function askedOf(members: readonly string[], asked: readonly string[]): number {
+  const wanted = setOf(asked)
   return members.filter((node) => wanted.has(node)).length
 }
 

@@ -1,7 +1,7 @@
 // Which pods of edge controllers the operator creates and deletes, given where each zone has its controller. Pure.
 import type { EdgeControllerView } from '#operator/objects.ts'
 import type { Action, Observation } from '../decision.ts'
-import { poolOf } from '../situation.ts'
+import { poolByName } from '../pool.ts'
 import { isFinished, type Placement } from './placement.ts'
 
 /** Pods that no placement wants. A pod of a later epoch stays: then this observation is old. */
@@ -28,8 +28,8 @@ export function createEdgeControllers(seen: Observation, placed: Placement[]): A
 
 /** The limit of its node. A node that does not train has none, and gets the lowest of its zone, as they probably share a link. */
 function rateAt(seen: Observation, node: string, members: string[]): { bytesPerSecond?: number } {
-  const rates = new Map(poolOf(seen).map((candidate) => [candidate.node.name, candidate.bytesPerSecond]))
-  const known = (rates.has(node) ? [node] : members).map((name) => rates.get(name) ?? Infinity)
+  const pool = poolByName(seen)
+  const known = (pool.has(node) ? [node] : members).map((name) => pool.get(name)?.bytesPerSecond ?? Infinity)
   const bytesPerSecond = Math.min(...known)
   return bytesPerSecond < Infinity ? { bytesPerSecond } : {}
 }

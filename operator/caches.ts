@@ -1,0 +1,74 @@
+// What the operator reads of the cluster, kept up to date by watches. Every replica keeps them warm.
+import { LABELS } from '#crds/names.ts'
+import type { Installation } from './deleted-campaigns.ts'
+import { OWN_PODS, tellingPod } from './installation.ts'
+import type { Keep, ReadonlyCache } from './kube/cache.ts'
+import { startInformer } from './kube/informer.ts'
+import type { Informer, InformerOptions } from './kube/informer.ts'
+import { daemonSets, nodes, pods } from './kube/resources.ts'
+import type { DaemonSet, Node, Pod } from './kube/resources.ts'
+import type { KubeObject, ResourceType } from './kube/types.ts'
+import { deviceProfiles, edgeModels, federatedRounds } from './resources.ts'
+import type { DeviceProfileResource, EdgeModelResource, FederatedRoundResource } from './resources.ts'
+import { madePod, smallDaemonSet, smallNode, smallResource } from './views.ts'
+
+/** By the operator. */
+const MADE_HERE = `${LABELS.managedBy}=tributary`
+
+type CacheOptions = Pick<InformerOptions<never>, 'client' | 'clock' | 'random' | 'log' | 'metrics'> & {
+  installation: Installation
+}
+
+export interface Caches {
+  campaigns: ReadonlyCache<FederatedRoundResource>
+  models: ReadonlyCache<EdgeModelResource>
+  profiles: ReadonlyCache<DeviceProfileResource>
+  nodes: ReadonlyCache<Node>
+  /** Of campaigns, and those of collectors that do not run. */
+  pods: ReadonlyCache<Pod>
+  /** Of collectors. */
+  daemonSets: ReadonlyCache<DaemonSet>
+  /** The hub's pod, and agents that do not run. */
+  ownPods: ReadonlyCache<Pod>
+}
+
+export interface OperatorCaches {
+  caches: Caches
+  stop: () => Promise<void>
+}
+
+export function allOf(caches: Caches): ReadonlyCache<never>[] {
+  return Object.values(caches) as ReadonlyCache<never>[]
+}
+
+/** Starts the watches; leadership is not needed for reading. */
+export function startCaches(options: CacheOptions): OperatorCaches {
+  const started: Informer<never>[] = []
+  const inform = <T extends KubeObject>(
+    type: ResourceType<T>,
+    extra: { keep?: Keep<T>; namespace?: string; labelSelector?: string } = {},
+  ): ReadonlyCache<T> => {
+    const { client, clock, random, log, metrics } = options
+    const informer = startInformer({ client, clock, random, log, metrics, type, ...extra })
+    started.push(informer as unknown as Informer<never>)
+    return informer.cache
+  }
+  return {
+    caches: {
+      campaigns: inform(federatedRounds, { keep: smallResource }),
+      models: inform(edgeModels, { keep: smallResource }),
+      profiles: inform(deviceProfiles, { keep: smallResource }),
+      nodes: inform(nodes, { keep: smallNode }),
+      pods: inform(pods, { keep: madePod, labelSelector: MADE_HERE }),
+      daemonSets: inform(daemonSets, { keep: smallDaemonSet, labelSelector: MADE_HERE }),
+      ownPods: inform(pods, {
+        keep: tellingPod,
+        namespace: options.installation.namespace,
+        labelSelector: OWN_PODS,
+      }),
+    },
+    stop: async () => {
+      await Promise.all(started.map((informer) => informer.stop()))
+    },
+  }
+}

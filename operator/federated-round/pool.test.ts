@@ -1,0 +1,32 @@
+import { describe, expect, it } from 'vitest'
+import { aCampaign, aNode, aPod, aProfile, aSight } from '#operator/testing/builders.ts'
+import type { Observation } from './decision.ts'
+import { hinderedOf, poolOf, usableOf } from './pool.ts'
+
+const first = aSight({
+  nodes: [aNode('c'), aNode('b', { ready: 'False' }), aNode('x', { labels: {} }), aNode('a')],
+})
+
+describe('the nodes that match a campaign', () => {
+  it('are sorted, and are those that can train and those that cannot', () => {
+    const names = [poolOf(first), usableOf(first), hinderedOf(first)].map((pool) =>
+      pool.map(({ node }) => node.name),
+    )
+    expect(names).toEqual([['a', 'b', 'c'], ['a', 'c'], ['b']])
+  })
+
+  it.each<{ name: string; change: Partial<Observation>; isSame: boolean }>([
+    { name: 'time passes and pods come', change: { now: 0, pods: [aPod('a')] }, isSame: true },
+    {
+      name: 'the status is another one',
+      change: { campaign: { ...first.campaign, resourceVersion: '2', status: { conditions: [] } } },
+      isSame: true,
+    },
+    { name: 'a node changes', change: { nodes: [...first.nodes] }, isSame: false },
+    { name: 'a profile changes', change: { profiles: [aProfile()] }, isSame: false },
+    { name: 'the spec changes', change: { campaign: aCampaign() }, isSame: false },
+  ])('are found anew or not when $name', ({ change, isSame }) => {
+    const before = poolOf(first)
+    expect(poolOf({ ...first, ...change }) === before).toBe(isSame)
+  })
+})

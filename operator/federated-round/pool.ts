@@ -1,0 +1,42 @@
+// The nodes that match a campaign, and those of them that can train. Everything that asks during a pass gets the same lists. From pass to
+// pass the pool stays until nodes, profiles or specs change.
+import type { NodeView } from '#operator/objects.ts'
+import { nodesByName } from '#operator/nodes.ts'
+import { once, whileSame } from '#operator/once.ts'
+import type { Observation } from './decision.ts'
+import { candidates } from './participants.ts'
+import type { Candidate } from './participants.ts'
+import { obstaclesIn } from './usable.ts'
+
+const keepPool = whileSame<readonly Candidate[]>()
+
+/** Sorted by name. */
+export const poolOf = once(({ campaign, profiles, nodes, model }: Observation): readonly Candidate[] => {
+  const inputs = [nodes, model?.data, ...profiles.flatMap(({ name, spec }) => [name, spec])]
+  return keepPool(campaign.spec, inputs, () => candidates(campaign, profiles, nodes, model?.data))
+})
+
+const byName = once((pool: readonly Candidate[]) => new Map(pool.map((each) => [each.node.name, each])))
+
+export function poolByName(seen: Observation): ReadonlyMap<string, Candidate> {
+  return byName(poolOf(seen))
+}
+
+/** Any node of the cluster. */
+export function nodeNamed({ nodes }: Pick<Observation, 'nodes'>, name: string): NodeView | undefined {
+  return nodesByName(nodes).get(name)
+}
+
+const judge = once((seen: Observation) => {
+  const obstacleTo = obstaclesIn(seen)
+  return Object.groupBy(poolOf(seen), ({ node }) => (obstacleTo(node) ? 'hindered' : 'usable'))
+})
+
+export function usableOf(seen: Observation): readonly Candidate[] {
+  return judge(seen).usable ?? []
+}
+
+/** Those that cannot train. */
+export function hinderedOf(seen: Observation): readonly Candidate[] {
+  return judge(seen).hindered ?? []
+}

@@ -1,0 +1,39 @@
+import { describe, expect, it } from 'vitest'
+import { withFiles } from '#crds/readings.ts'
+import { aListeningProfile } from '#operator/device-profile/testing/listening.ts'
+import { aCampaign, aProfile, aSight } from '#operator/testing/builders.ts'
+import { whatIsUndeclared } from './undeclared.ts'
+
+const [vibration, inspections] = ['vibration', 'inspections'].map((name) => ({
+  ...{ name, properties: [{ name: 'value' }], mqtt: { address: 'mqtt://127.0.0.1', topic: `press/${name}` } },
+}))
+const bearing = { name: 'bearing', sensor: 'vibration' }
+
+describe('labels that come later', () => {
+  it.each([
+    { name: 'a sensor', found: { name: 'findings', sensor: 'inspections' }, want: undefined },
+    {
+      name: 'a file',
+      found: { name: 'findings', hostPath: '/srv/findings.csv' },
+      want: { reason: 'DatasetNotFound', message: expect.stringContaining('each with a sensor') as string },
+    },
+    {
+      name: 'a data set that the profile has not',
+      found: { name: 'others', sensor: 'inspections' },
+      want: {
+        reason: 'DatasetNotFound',
+        message: expect.stringContaining('from data set findings') as string,
+      },
+    },
+  ])('of $name: $want.reason', ({ found, want }) => {
+    const sensors = [vibration, inspections]
+    const profile = aListeningProfile({ sensors, datasets: [bearing, found], actuators: [] })
+    const later = { dataset: 'findings', withinSeconds: 3600 }
+    const sight = aSight({
+      campaign: aCampaign({ dataset: 'bearing' }),
+      profiles: [{ ...aProfile(), spec: withFiles(profile) }],
+    })
+    const model = sight.model && { ...sight.model, data: { labelColumns: ['fault'], later } }
+    expect(whatIsUndeclared({ ...sight, model })).toEqual(want)
+  })
+})

@@ -1,0 +1,99 @@
+import { describe, expect, it } from 'vitest'
+import type { KubeClient } from './kube/api.ts'
+import type { EventDraft } from './kube/events.ts'
+import { reconcile } from './reconcile.ts'
+import type { Reconciler } from './reconcile.ts'
+import { federatedRounds } from './resources.ts'
+
+interface Work {
+  name: string
+  kind: 'alone' | 'independent' | 'optional'
+  fails?: boolean
+}
+
+const SUBJECT = {
+  ...{ namespace: 'city', name: 'digits', uid: 'uid', resourceVersion: '1', generation: 1, createdAt: 0 },
+  ...{ deleting: false, finalizers: [], status: undefined },
+}
+
+/** A pass whose actions write down that they begin and end. */
+async function pass(actions: Work[]) {
+  const log: string[] = []
+  const notes: string[] = []
+  let running = 0
+  let most = 0
+  const reconciler: Reconciler<object, object, Work> = {
+    type: federatedRounds,
+    observe: () => Promise.resolve({}),
+    subject: () => SUBJECT,
+    decide: () => ({ actions, requeueAfterMs: 15_000 }),
+    transitions: () => [],
+    isOptional: ({ kind }) => kind === 'optional',
+    isIndependent: ({ kind }) => kind === 'independent',
+    act: async ({ name, fails }) => {
+      most = Math.max(most, ++running)
+      log.push(`${name}…`)
+      await new Promise((resolve) => setImmediate(resolve))
+      running -= 1
+      if (fails) throw new Error(`${name} was refused`)
+      log.push(name)
+    },
+  }
+  const events = {
+    record: (_: unknown, { note }: EventDraft) => notes.push(note),
+    flush: () => Promise.resolve(),
+  }
+  const result = reconcile(reconciler, { client: {} as KubeClient, events }, 'city/digits')
+  const error = await result.then(
+    () => undefined,
+    (reason: unknown) => String(reason),
+  )
+  return { log, notes, most, error, again: error === undefined ? await result : undefined }
+}
+
+const many = (count: number, changes: Partial<Work> = {}): Work[] =>
+  Array.from({ length: count }, (_, index) => ({ name: `pod-${index}`, kind: 'independent', ...changes }))
+
+describe('a pass over one object', () => {
+  it('does independent actions side by side, and the others each in its turn', async () => {
+    const plan: Work = { name: 'plan', kind: 'alone' }
+    const { log } = await pass([...many(2), plan, { name: 'b', kind: 'independent' }])
+    expect(log).toEqual(['pod-0…', 'pod-1…', 'pod-0', 'pod-1', 'plan…', 'plan', 'b…', 'b'])
+  })
+
+  it('does at most 16 of them at a time', async () => {
+    const { most, again } = await pass(many(100))
+    expect(most).toBe(16)
+    expect(again).toEqual({ requeueAfterMs: 15_000 })
+  })
+
+  it('tries all others when one fails, says so, and comes again', async () => {
+    const { log, notes, error } = await pass([
+      ...many(1, { fails: true }),
+      { name: 'b', kind: 'independent' },
+      { name: 'c', kind: 'optional', fails: true },
+      { name: 'd', kind: 'alone' },
+    ])
+    expect(log).toEqual(['pod-0…', 'b…', 'b', 'c…', 'd…', 'd'])
+    expect(notes).toEqual(['pod-0 was refused', 'c was refused'])
+    expect(error).toBe('Error: pod-0 was refused')
+  })
+
+  it('ends with a failure that others depend on', async () => {
+    const { log, error } = await pass([{ name: 'a', kind: 'alone', fails: true }, ...many(1)])
+    expect(log).toEqual(['a…'])
+    expect(error).toBe('Error: a was refused')
+  })
+
+  it('looks again after many actions, and then goes on', async () => {
+    const { log, again } = await pass([...many(1000), { name: 'last', kind: 'alone' }])
+    expect(log).toHaveLength(2 * (256 + 15))
+    expect(log).not.toContain('last…')
+    expect(again).toEqual({ requeueAfterMs: 0 })
+  })
+
+  it('does not let many that fail keep others from their turn', async () => {
+    const { log } = await pass([...many(300, { fails: true }), { name: 'last', kind: 'independent' }])
+    expect(log).toContain('last')
+  })
+})

@@ -1,0 +1,24 @@
+// Work on many things, a few at a time.
+
+/**
+ * Returns whether all were begun.
+ * @param work handles its errors itself
+ * @param enough once true, nothing further begins
+ */
+export async function sideBySide<Item>(
+  items: readonly Item[],
+  work: (item: Item) => Promise<void>,
+  { atOnce, enough }: { atOnce: number; enough: () => boolean },
+): Promise<boolean> {
+  const waiting = items.values()
+  let isWhole = true
+  const worker = async (): Promise<void> => {
+    for (const item of waiting) {
+      if (enough()) isWhole = false
+      if (!isWhole) return
+      await work(item)
+    }
+  }
+  await Promise.all(Array.from({ length: Math.min(atOnce, items.length) }, worker))
+  return isWhole
+}

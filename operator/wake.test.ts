@@ -1,0 +1,199 @@
+import { beforeEach, describe, expect, it } from 'vitest'
+import { HOLD_LABEL, LABELS } from '#crds/names.ts'
+import { minimalModel, minimalProfile, minimalRound } from '#crds/testing/manifests.ts'
+import { Change_Kind as ChangeKind } from '#federation/wire/generated/tributary.ts'
+import type { Caches } from './caches.ts'
+import { Cache } from './kube/cache.ts'
+import type { WorkQueue } from './kube/queue.ts'
+import type { KubeObject } from './kube/types.ts'
+import { wakeOnChanges, wakeOnNews } from './wake.ts'
+
+type Kind = keyof Caches
+
+let caches: Record<Kind, Cache<KubeObject>>
+let woken: string[]
+let queues: Parameters<typeof wakeOnChanges>[1]
+let version = 0
+
+function queueOf(kind: string): WorkQueue {
+  const add = (key: string): void => {
+    woken.push(`${kind} ${key}`)
+  }
+  const addAfter = (key: string, delayMs: number): void => {
+    add(delayMs === 0 ? key : `${key} later`)
+  }
+  return { add, addAfter } as Partial<WorkQueue> as WorkQueue
+}
+
+/** What it wakes, sorted. */
+function put(
+  kind: Kind,
+  name: string,
+  changes: Partial<KubeObject> & { spec?: unknown; status?: unknown } = {},
+): string[] {
+  const before = caches[kind].get(`city/${name}`) ?? caches[kind].get(name)
+  const metadata = {
+    ...{ name, ...(kind === 'nodes' ? {} : { namespace: 'city' }), uid: name, generation: 1 },
+    ...changes.metadata,
+    resourceVersion: String(++version),
+  }
+  const object = { apiVersion: 'v1', kind, ...before, ...changes, metadata }
+  return wokenBy(() => {
+    caches[kind].receive({ type: 'applied', object }, (each) => each)
+  })
+}
+
+function wokenBy(act: () => void): string[] {
+  woken = []
+  act()
+  return woken.sort()
+}
+
+const label = (labels: Record<string, string>) => ({ metadata: { name: '', labels } })
+const specOf = (manifest: { spec?: unknown }) => ({ spec: manifest.spec })
+const ended = (type: string) => ({ status: { conditions: [{ type, status: 'True' }] } })
+
+function round(name: string, profile: string, more: object = {}, changes: object = {}): void {
+  const { spec } = minimalRound({
+    participants: { profiles: [profile] },
+    hierarchy: { type: 'Flat' },
+    ...more,
+  })
+  put('campaigns', name, { spec, ...changes })
+}
+
+describe('what gets a pass', () => {
+  beforeEach(() => {
+    const cache = () =>
+      new Cache<KubeObject>((error) => {
+        throw error
+      })
+    caches = {
+      ...{ campaigns: cache(), models: cache(), profiles: cache() },
+      ...{ nodes: cache(), pods: cache(), ownPods: cache(), daemonSets: cache() },
+    }
+    woken = []
+    queues = {
+      ...{ campaigns: queueOf('campaign'), models: queueOf('model') },
+      ...{ profiles: queueOf('profile'), orphans: queueOf('orphan') },
+    }
+    for (const site of ['north', 'south'])
+      put('profiles', site, specOf(minimalProfile({ nodeSelector: { matchLabels: { site } } })))
+    put(
+      'models',
+      'digits',
+      specOf(minimalModel({ serving: { nodeSelector: { matchLabels: { serves: 'yes' } } } })),
+    )
+    round('north-1', 'north')
+    round('north-picky', 'north', {
+      participants: { profiles: ['north'], nodeSelector: { matchLabels: { fast: 'yes' } } },
+    })
+    round('south-1', 'south')
+    round('south-zoned', 'south', { hierarchy: { type: 'Zones', zones: { nodeLabel: 'zone' } } })
+    round('north-complete', 'north', {}, ended('Complete'))
+    round('north-failed', 'north', {}, ended('Failed'))
+    wakeOnChanges(caches as unknown as Caches, queues)
+  })
+
+  it('is everything at first', () => {
+    expect(woken).toHaveLength(9)
+  })
+
+  it.each([
+    { name: 'selects it', labels: { site: 'north' }, want: ['campaign city/north-1', 'profile city/north'] },
+    {
+      name: 'selects it by several labels',
+      labels: { site: 'north', fast: 'yes' },
+      want: ['campaign city/north-1', 'campaign city/north-picky', 'profile city/north'],
+    },
+    { name: 'serves on it', labels: { serves: 'yes' }, want: ['model city/digits'] },
+    {
+      name: 'may place an edge controller on it',
+      labels: { zone: 'a' },
+      want: ['campaign city/south-zoned'],
+    },
+    { name: 'is nothing to it', labels: { site: 'east' }, want: [] },
+  ])('after a change of a node is what $name, and no ended campaign', ({ labels, want }) => {
+    expect(put('nodes', 'a', label(labels))).toEqual(want)
+  })
+
+  it('after a label holds a node is the model that it serves', () => {
+    put('nodes', 'a', label({ serves: 'yes' }))
+    expect(put('nodes', 'a', label({ serves: 'yes', [HOLD_LABEL]: '' }))).toEqual(['model city/digits'])
+  })
+
+  it('is also what selected the node before', () => {
+    put('nodes', 'a', label({ site: 'north' }))
+    expect(put('nodes', 'a', label({}))).toEqual(['campaign city/north-1', 'profile city/north'])
+    expect(put('nodes', 'a', label({ other: 'x' }))).toEqual([])
+  })
+
+  it.each<{ kind: Kind; name: string; own: string; campaigns: string[] }>([
+    { kind: 'profiles', name: 'north', own: 'profile city/north', campaigns: ['north-1', 'north-picky'] },
+    {
+      ...{ kind: 'models', name: 'digits', own: 'model city/digits' },
+      campaigns: ['north-1', 'north-picky', 'south-1', 'south-zoned'],
+    },
+  ])('after a change in $kind are the campaigns that name it, but not for its status', (given) => {
+    const { kind, name, own, campaigns } = given
+    const change = () => put(kind, name, { metadata: { name, generation: 2 } })
+    expect(change()).toEqual([...campaigns.map((campaign) => `campaign city/${campaign}`), own])
+    expect(change()).toEqual([own])
+  })
+
+  it('after a campaign begins or ends is also the model that trains again by itself', () => {
+    const retraining = (name: string) => ({
+      retraining: { federatedRoundRef: { name }, schedule: '0 2 * * *' },
+    })
+    put('models', 'digits', specOf(minimalModel(retraining('north-1'))))
+    put('models', 'misled', specOf(minimalModel(retraining('north-1'))))
+    const { spec } = minimalRound()
+    expect(put('campaigns', 'new', { spec })).toEqual(['campaign city/new', 'model city/digits'])
+    expect(put('campaigns', 'new', { status: { phase: 'Training' } })).toEqual(['campaign city/new'])
+    expect(put('campaigns', 'new', ended('Complete'))).toEqual(['campaign city/new', 'model city/digits'])
+    expect(put('campaigns', 'north-1', ended('Failed'))).toEqual([
+      ...['campaign city/north-1', 'model city/digits', 'model city/misled'],
+    ])
+  })
+
+  it('after a change of a pod is its campaign: soon, and at once when the pod has gone', () => {
+    const ownerReferences = [{ apiVersion: 'v1', kind: 'FederatedRound', name: 'north-1', uid: 'north-1' }]
+    const metadata = { name: 'pod', ownerReferences }
+    expect(put('pods', 'pod', { metadata })).toEqual(['campaign city/north-1 later'])
+    expect(put('pods', 'pod', { metadata })).toEqual(['campaign city/north-1 later'])
+    const object = caches.pods.get('city/pod')!
+    const drop = () => caches.pods.receive({ type: 'deleted', object }, (each) => each)
+    expect(wokenBy(drop)).toEqual(['campaign city/north-1'])
+  })
+
+  it('after news of collectors is their profile, soon', () => {
+    const news = wakeOnNews(caches as unknown as Caches, queues)
+    const change = { kind: ChangeKind.PROFILE, namespace: 'city', name: '', uid: 'north' }
+    const soon = ['profile city/north later']
+    expect(wokenBy(() => news.changed(change))).toEqual(soon)
+    expect(wokenBy(() => news.changed({ ...change, namespace: 'village' }))).toEqual([])
+    const labels = { [LABELS.deviceProfile]: 'north' }
+    expect(put('pods', 'collector', { metadata: { name: 'collector', labels } })).toEqual(soon)
+  })
+
+  it('after a change of what collectors are made of is their profile', () => {
+    const ownerReferences = [{ apiVersion: 'v1', kind: 'DeviceProfile', name: 'north', uid: 'north' }]
+    const metadata = { name: 'north-collector', ownerReferences }
+    expect(put('daemonSets', 'north-collector', { metadata })).toEqual(['profile city/north'])
+    put('profiles', 'north', specOf(minimalProfile({ actuators: [{ model: 'digits' }] })))
+    const changed = put('models', 'digits', { metadata: { name: 'digits', generation: 2 } })
+    expect(changed).toContain('profile city/north')
+  })
+
+  it("after an agent's news is the model, and campaigns that wait for its admission or publish a version", () => {
+    const news = wakeOnNews(caches as unknown as Caches, queues)
+    const change = { kind: ChangeKind.MODEL, namespace: 'city', name: 'digits', uid: 'digits' }
+    const hear = () => wokenBy(() => news.changed(change))
+    expect(hear()).toHaveLength(5)
+    for (const name of ['north-1', 'north-picky', 'south-1', 'south-zoned'])
+      put('campaigns', name, ended('ModelReady'))
+    expect(hear()).toEqual(['model city/digits'])
+    put('campaigns', 'south-1', { status: { phase: 'Publishing', ...ended('ModelReady').status } })
+    expect(hear()).toEqual(['campaign city/south-1', 'model city/digits'])
+  })
+})

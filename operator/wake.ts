@@ -1,0 +1,198 @@
+// Whose turn it is when something changed: those whose decision reads it. Ended campaigns read neither nodes nor models.
+import { zonesOf } from '#crds/hierarchy.ts'
+import { LABELS } from '#crds/names.ts'
+import { Change_Kind as ChangeKind } from '#federation/wire/generated/tributary.ts'
+import type { Change as HubChange } from '#federation/wire/generated/tributary.ts'
+import type { Caches } from './caches.ts'
+import { isTrue } from './conditions.ts'
+import type { HubNews } from './hub-client/hub-client.ts'
+import type { Change, ReadonlyCache } from './kube/cache.ts'
+import type { WorkQueue } from './kube/queue.ts'
+import type { Node } from './kube/resources.ts'
+import { keyOf } from './kube/types.ts'
+import type { KubeObject, ObjectRef } from './kube/types.ts'
+import { orphanKey } from './orphans.ts'
+import type { CustomResource, FederatedRoundResource } from './resources.ts'
+import { matches } from './selector.ts'
+import { hasEnded } from './views.ts'
+
+export interface Queues {
+  campaigns: WorkQueue
+  models: WorkQueue
+  profiles: WorkQueue
+  orphans: WorkQueue
+}
+
+type Labels = Readonly<Record<string, string>>
+
+const TOGETHER_MS = 5_000
+const STARTING_MS = 1_000
+
+/** Begins with everything. Returns the function that ends it. */
+export function wakeOnChanges(caches: Caches, queues: Queues): () => void {
+  wakeAll(caches, queues)
+  const subscriptions = [
+    caches.campaigns.subscribe((change) => {
+      queues.campaigns.add(change.key)
+      wakeRetraining(caches, queues, change)
+    }),
+    caches.models.subscribe((change) => {
+      queues.models.add(change.key)
+      const { namespace, name } = change.object.metadata
+      if (!isNews(change)) return
+      wakeCampaigns(caches, queues, (each) => isOf(each, { namespace, name }))
+      for (const { metadata, spec } of caches.profiles.values())
+        if (metadata.namespace === namespace && spec.actuators?.some(({ model }) => model === name))
+          queues.profiles.add(keyOf(metadata))
+    }),
+    caches.profiles.subscribe((change) => {
+      queues.profiles.add(change.key)
+      const { namespace, name } = change.object.metadata
+      if (isNews(change))
+        wakeCampaigns(
+          caches,
+          queues,
+          ({ metadata, spec }) =>
+            metadata.namespace === namespace && spec.participants.profiles.includes(name),
+        )
+    }),
+    caches.nodes.subscribe((change) => {
+      wakeOnNode(caches, queues, change)
+    }),
+    caches.ownPods.subscribe(({ type }) => {
+      // An agent that begins or ceases to fail. Where one does, many may: they are looked at together.
+      if (type === 'modified') return
+      for (const { metadata } of caches.models.values()) queues.models.addAfter(keyOf(metadata), TOGETHER_MS)
+    }),
+    caches.daemonSets.subscribe(({ object }) => {
+      const { namespace, ownerReferences = [] } = object.metadata
+      for (const { kind, name } of ownerReferences)
+        if (kind === 'DeviceProfile') queues.profiles.add(keyOf({ namespace, name }))
+    }),
+    caches.pods.subscribe(({ type, object }) => {
+      const { namespace, labels } = object.metadata
+      wakeProfile(caches, queues, { namespace, uid: labels?.[LABELS.deviceProfile] })
+      const owner = object.metadata.ownerReferences?.find((reference) => reference.kind === 'FederatedRound')
+      if (!owner) return
+      const key = keyOf({ namespace: object.metadata.namespace, name: owner.name })
+      // Where a pod ends, another may wait for its place. Those that start are many, and are looked at together.
+      queues.campaigns.addAfter(key, type === 'deleted' ? 0 : STARTING_MS)
+    }),
+  ]
+  return () => {
+    for (const unsubscribe of subscriptions) unsubscribe()
+  }
+}
+
+function wakeAll(caches: Caches, queues: Queues): void {
+  const add = (cache: ReadonlyCache<KubeObject>, queue: WorkQueue): void => {
+    for (const { metadata } of cache.values()) queue.add(keyOf(metadata))
+  }
+  add(caches.campaigns, queues.campaigns)
+  add(caches.models, queues.models)
+  add(caches.profiles, queues.profiles)
+}
+
+export function wakeOnNews(caches: Caches, queues: Queues): HubNews {
+  return {
+    changed: (change) => {
+      if (change.kind === ChangeKind.CAMPAIGN) wakeCampaign(caches, queues, change)
+      else if (change.kind === ChangeKind.PROFILE) wakeProfile(caches, queues, change)
+      else wakeModel(caches, queues, change)
+    },
+    // Also what the hub has never heard of waits for it: what was made or deleted while it was away.
+    returned: () => {
+      wakeAll(caches, queues)
+    },
+  }
+}
+
+function wakeCampaign({ campaigns }: Caches, queues: Queues, change: HubChange): void {
+  const { namespace, name, uid } = change
+  const known = campaigns.get({ namespace, name })
+  if (known) queues.campaigns.add(keyOf({ namespace, name }))
+  if (known?.metadata.uid !== uid) queues.orphans.add(orphanKey(change))
+}
+
+/** Its agents give news all the time. Campaigns wait for no more than its admission, and for the version that they publish. */
+function wakeModel(caches: Caches, queues: Queues, { namespace, name }: HubChange): void {
+  const model = { namespace, name }
+  if (caches.models.get(model)) queues.models.add(keyOf(model))
+  wakeCampaigns(caches, queues, (campaign) => {
+    const { phase, conditions } = campaign.status ?? {}
+    return isOf(campaign, model) && (phase === 'Publishing' || !isTrue(conditions, 'ModelReady'))
+  })
+}
+
+/** Its collectors give news all the time: they are looked at together. */
+function wakeProfile(
+  { profiles }: Caches,
+  queues: Queues,
+  { namespace, uid }: { namespace?: string | undefined; uid: string | undefined },
+): void {
+  if (uid === undefined) return
+  for (const { metadata } of profiles.values())
+    if (metadata.uid === uid && metadata.namespace === namespace)
+      queues.profiles.addAfter(keyOf(metadata), TOGETHER_MS)
+}
+
+/** A node wakes what selects it, and what selected it before. */
+function wakeOnNode(caches: Caches, queues: Queues, change: Change<Node>): void {
+  const nodes = change.type === 'modified' ? [change.object, change.previous] : [change.object]
+  const isSelected = (by: (labels: Labels) => boolean): boolean =>
+    nodes.some(({ metadata }) => by(metadata.labels ?? {}))
+  for (const { metadata, spec } of caches.models.values()) {
+    const { serving } = spec
+    if (serving && isSelected((labels) => matches(serving.nodeSelector, labels)))
+      queues.models.add(keyOf(metadata))
+  }
+  for (const { metadata, spec } of caches.profiles.values())
+    if (isSelected((labels) => matches(spec.nodeSelector, labels))) queues.profiles.add(keyOf(metadata))
+  wakeCampaigns(caches, queues, (campaign) => isSelected((labels) => looksAt(campaign, labels, caches)))
+}
+
+function looksAt({ metadata, spec }: FederatedRoundResource, labels: Labels, { profiles }: Caches): boolean {
+  // An edge controller runs on any node of its zone.
+  const zoneLabel = zonesOf(spec.hierarchy)?.nodeLabel
+  if (zoneLabel !== undefined && labels[zoneLabel] !== undefined) return true
+  if (!matches(spec.participants.nodeSelector, labels)) return false
+  return spec.participants.profiles.some((name) => {
+    const profile = profiles.get({ namespace: metadata.namespace, name })
+    return profile !== undefined && matches(profile.spec.nodeSelector, labels)
+  })
+}
+
+/** A model that trains again by itself reads which campaigns there are, and whether they have ended. */
+function wakeRetraining({ models }: Caches, queues: Queues, change: Change<FederatedRoundResource>): void {
+  if (change.type === 'modified' && !isNews(change) && hasEnded(change.object) === hasEnded(change.previous))
+    return
+  const { metadata, spec } = change.object
+  for (const {
+    metadata: model,
+    spec: { retraining },
+  } of models.values()) {
+    const reads = retraining?.federatedRoundRef.name === metadata.name || spec.modelRef.name === model.name
+    if (retraining && reads && model.namespace === metadata.namespace) queues.models.add(keyOf(model))
+  }
+}
+
+function wakeCampaigns(
+  { campaigns }: Caches,
+  queues: Queues,
+  which: (campaign: FederatedRoundResource) => boolean,
+): void {
+  for (const campaign of campaigns.values())
+    if (!hasEnded(campaign) && which(campaign)) queues.campaigns.add(keyOf(campaign.metadata))
+}
+
+function isOf({ metadata, spec }: FederatedRoundResource, model: ObjectRef): boolean {
+  return metadata.namespace === model.namespace && spec.modelRef.name === model.name
+}
+
+/** For others than its own reconciler: a new status is none. */
+function isNews(change: Change<CustomResource<unknown, unknown>>): boolean {
+  if (change.type !== 'modified') return true
+  const { object, previous } = change
+  const wasDeleted = object.metadata.deletionTimestamp !== previous.metadata.deletionTimestamp
+  return wasDeleted || object.metadata.generation !== previous.metadata.generation
+}
