@@ -20,11 +20,13 @@ import {
 } from './common.ts'
 import { action, block, onlyIf, plain, text } from './helm.ts'
 import { TemplateChart } from './template-chart.ts'
+import type { ValuePath } from './values.ts'
 
 const TLS_FOLDER = '/etc/tributary/tls'
 const SIGNING_FOLDER = '/etc/tributary/signing'
 const AUTHORITIES_FOLDER = '/etc/tributary/authorities'
 const AUTHORITIES_FILE = 'ca.crt'
+const PUBLISHING_FOLDER = '/etc/tributary/publishing'
 const DATA_FOLDER = '/var/lib/tributary'
 const ownerOnly = 0o440
 
@@ -41,8 +43,9 @@ const container: k8s.Container = {
     variable('TRIBUTARY_TLS_FOLDER', TLS_FOLDER),
     variable('TRIBUTARY_SIGNING_FOLDER', SIGNING_FOLDER),
     variable('TRIBUTARY_DATA_FOLDER', DATA_FOLDER),
+    variable('TRIBUTARY_PUBLISHING_FOLDER', PUBLISHING_FOLDER),
     LOG_LEVEL,
-    // For models from https servers; the API server's client reads none of these.
+    // For models from and on other servers; the API server's client reads none of these.
     variable('HTTPS_PROXY', text('proxy.hub')),
     variable('NO_PROXY', action('join "," .Values.proxy.exceptions | quote')),
     variable(
@@ -104,6 +107,19 @@ const authorities = {
   }),
 }
 
+/** The hub starts without them, too: only what is to be published waits. @param at which no other volume has */
+const credentials = (name: string, path: ValuePath, at: number): Record<string, unknown> => ({
+  [`/spec/template/spec/volumes/${at}`]: onlyIf(`.Values.${path}`, {
+    name,
+    secret: { secretName: text(path), defaultMode: ownerOnly, optional: true },
+  }),
+  [`/spec/template/spec/containers/0/volumeMounts/${at}`]: onlyIf(`.Values.${path}`, {
+    name,
+    mountPath: `${PUBLISHING_FOLDER}/${name}`,
+    readOnly: true,
+  }),
+})
+
 const claim = {
   metadata: { name: 'data', labels: selectorLabels('hub') },
   spec: {
@@ -144,6 +160,8 @@ export class HubChart extends TemplateChart {
       '/spec/template/spec/volumes/-': dataVolumes[0],
       '/spec/template/spec/volumes/2': dataVolumes[1],
       ...authorities,
+      ...credentials('registries', 'hub.publish.registrySecret', 1),
+      ...credentials('s3', 'hub.publish.s3Secret', 3),
       '/spec/persistentVolumeClaimRetentionPolicy': onlyIf(isPersistence('PersistentVolumeClaim'), {
         whenDeleted: action('ternary "Retain" "Delete" .Values.hub.persistence.keep'),
         whenScaled: 'Retain',

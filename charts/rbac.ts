@@ -11,6 +11,7 @@ import { TemplateChart } from './template-chart.ts'
 const RBAC = 'rbac.authorization.k8s.io'
 const plurals = KINDS.map(({ plural }) => plural)
 const PROFILES = 'deviceprofiles'
+const CAMPAIGNS = 'federatedrounds'
 const withFinalizers = plurals.filter((plural) => plural !== PROFILES)
 
 type Rule = k8s.PolicyRule
@@ -19,8 +20,12 @@ const operatorClusterRules: Rule[] = [
   { apiGroups: [''], resources: ['nodes'], verbs: ['list', 'watch'] },
   // Training pods and edge controllers, in the namespaces of their FederatedRounds; made once and never changed.
   { apiGroups: [''], resources: ['pods'], verbs: ['list', 'watch', 'create', 'delete'] },
-  // get and patch set and remove finalizers; nothing else outside status is written. Profiles have no finalizer.
+  // Collectors, in the namespaces of DeviceProfiles with sensors.
+  { apiGroups: ['apps'], resources: ['daemonsets'], verbs: ['list', 'watch', 'create', 'patch', 'delete'] },
+  // get and patch set and remove finalizers; nothing else outside status is changed. Profiles have no finalizer.
   { apiGroups: [GROUP], resources: withFinalizers, verbs: ['get', 'list', 'watch', 'patch'] },
+  // Copies of campaigns, for spec.retraining of an EdgeModel.
+  { apiGroups: [GROUP], resources: [CAMPAIGNS], verbs: ['create', 'delete'] },
   { apiGroups: [GROUP], resources: [PROFILES], verbs: ['list', 'watch'] },
   { apiGroups: [GROUP], resources: plurals.map((plural) => `${plural}/status`), verbs: ['patch'] },
   // get and patch count up an Event that is said again.

@@ -267,7 +267,10 @@ describe('the programs', () => {
   it('find the settings that they read', async () => {
     const objects = await rendered({ ...withAddress(), logLevel: 'debug' })
     const operator = environmentOf(podOf(objects, 'operator'), provided)
-    const read = Object.entries(operatorEnvironment(operator)).map(([name, value]) => [name, String(value)])
+    const { TRIBUTARY_COLLECTOR: collector, ...settings } = operatorEnvironment(operator)
+    expect(collector).toEqual(JSON.parse(operator['TRIBUTARY_COLLECTOR'] ?? ''))
+    delete operator['TRIBUTARY_COLLECTOR']
+    const read = Object.entries(settings).map(([name, value]) => [name, String(value)])
     expect(Object.fromEntries(read)).toMatchObject({ ...operator, TRIBUTARY_LOG_LEVEL: 'debug' })
     const { HTTPS_PROXY, NO_PROXY, NODE_EXTRA_CA_CERTS, ...hub } = environmentOf(
       podOf(objects, 'hub'),
@@ -302,6 +305,18 @@ describe('the programs', () => {
     expect(volumes).toContainEqual({ name: 'authorities', configMap: { name: 'company', items } })
     const mount = { name: 'authorities', mountPath: '/etc/tributary/authorities', readOnly: true }
     expect(containers[0]).toMatchObject({ volumeMounts: expect.arrayContaining([mount]) as unknown })
+  })
+
+  it('are given the credentials of other servers, and start without them', async () => {
+    const publish = { registrySecret: 'our-registry', s3Secret: 'our-bucket' }
+    const { volumes, containers } = podOf(await rendered(withAddress({ hub: { publish } })), 'hub')
+    const folder = environmentOf({ containers, volumes }, provided)['TRIBUTARY_PUBLISHING_FOLDER'] ?? ''
+    const mounts = { registries: publish.registrySecret, s3: publish.s3Secret }
+    for (const [name, secretName] of Object.entries(mounts)) {
+      expect(volumes).toContainEqual({ name, secret: { secretName, defaultMode: 0o440, optional: true } })
+      const mount = { name, mountPath: `${folder}/${name}`, readOnly: true }
+      expect(containers[0]).toMatchObject({ volumeMounts: expect.arrayContaining([mount]) as unknown })
+    }
   })
 })
 

@@ -6,7 +6,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { startApiServer, type ApiServer } from '#e2e/cluster/api-server.ts'
 import { waitFor } from '#e2e/cluster/wait.ts'
 import { kubectlOf, refusalOf, type Kubectl } from '#crds/testing/cluster.ts'
-import { minimalModel, minimalProfile, minimalRound } from '#crds/testing/manifests.ts'
+import { minimalModel, minimalProfile, minimalRound, type Manifest } from '#crds/testing/manifests.ts'
 import { createHarness } from '#operator/kube/testing/harness.ts'
 import { operatorEnvironment } from '#operator/settings.ts'
 import { startOperator, type RunningOperator } from '#operator/start-operator.ts'
@@ -96,14 +96,21 @@ describe('the operator under the rights of the chart', () => {
   })
 
   it('reconciles all three kinds, and is never told that it may not', async () => {
-    for (const manifest of [minimalProfile(), minimalModel(), minimalRound()]) {
-      await kubectl(['apply', '--filename=-'], manifest)
-    }
+    const mqtt = { address: 'mqtt://127.0.0.1', topic: 'press/{device}' }
+    const sensors = [{ name: 'vibration', mqtt, properties: [{ name: 'rms' }] }]
+    const apply = (manifest: Manifest) => kubectl(['apply', '--filename=-'], manifest)
+    for (const manifest of [minimalProfile({ sensors }), minimalModel(), minimalRound()])
+      await apply(manifest)
     for (const resource of ['devprof gateway', 'em digits', 'fr digits']) {
       await waitFor({ what: `a status of ${resource}`, timeoutMs: 60_000 }, async () =>
         (await reasonOf(resource)) === '' ? undefined : true,
       )
     }
+    const collectors = () => kubectl(['get', 'daemonsets', '--output=name'])
+    const are = (there: boolean) => async () => ((await collectors()) !== '') === there || undefined
+    await waitFor({ what: 'collectors', timeoutMs: 60_000 }, are(true))
+    await apply(minimalProfile())
+    await waitFor({ what: 'the end of collectors', timeoutMs: 60_000 }, are(false))
     const requests = (await server.readAuditLog())
       .split('\n')
       .filter((line) => line.includes(ACCOUNT))

@@ -1,10 +1,9 @@
 // The chart's values: one shape for values.yaml (defaults and comments), values.schema.json and the paths that
 // templates may read. Unknown values are refused, so nothing is accepted and ignored.
 import { z } from 'zod'
-import { ResourceRequirements, Toleration } from '#crds/kubernetes.ts'
-import { Authorities, Proxy } from './network-values.ts'
-
-const ABSOLUTE_PATH = /^(\/[A-Za-z0-9_-][A-Za-z0-9._-]*)+$/
+import { HOST_PATH, ResourceRequirements, Toleration } from '#crds/kubernetes.ts'
+import { CollectorSettings } from '#operator/collector-settings.ts'
+import { Authorities, Proxy, Publish } from './network-values.ts'
 
 const Annotations = z.record(z.string(), z.string())
 const NodeLabels = z.record(z.string(), z.string())
@@ -148,7 +147,7 @@ const Persistence = z
       .describe("Storage class of the PersistentVolumeClaim. Empty: the cluster's default."),
     hostPath: z
       .string()
-      .regex(ABSOLUTE_PATH)
+      .regex(HOST_PATH)
       .default('/var/lib/tributary-hub')
       .describe('Folder of type HostPath: must exist on the node and belong to user 65532.'),
     keep: z
@@ -170,9 +169,10 @@ const Hub = z
       ),
     service: HubService,
     persistence: Persistence,
+    publish: Publish,
     ...pod({
       ...cloud,
-      resources: { requests: { cpu: '100m', memory: '256Mi' }, limits: { memory: '1Gi' } },
+      resources: { requests: { cpu: '100m', memory: '256Mi' }, limits: { memory: '3Gi' } },
     }),
   })
   .prefault({})
@@ -196,7 +196,7 @@ const Agent = z
       .describe('Port of the Open Inference Protocol on the node.'),
     storePath: z
       .string()
-      .regex(ABSOLUTE_PATH)
+      .regex(HOST_PATH)
       .default('/var/lib/tributary')
       .describe('Folder on the node for the model store; made when absent, kept on uninstall.'),
     updateStrategy: z
@@ -236,7 +236,7 @@ const Training = z
   .strictObject({
     storePath: z
       .string()
-      .regex(ABSOLUTE_PATH)
+      .regex(HOST_PATH)
       .default('/var/lib/tributary-campaigns')
       .describe(
         'Folder on edge nodes that holds a folder for each campaign: finished updates, what a strategy keeps on the node, and what an edge controller there has accepted. Made when absent, kept on uninstall. Must not lie within agent.storePath.',
@@ -249,7 +249,7 @@ export const Values = z.strictObject({
   image: z
     .strictObject({
       operator: image('tributary/operator', 'Image of operator and hub.'),
-      edgeAgent: image('tributary/edge-agent', 'Image of agents, training pods and edge controllers.'),
+      edgeAgent: image('tributary/edge-agent', 'Image of all pods on edge nodes.'),
     })
     .prefault({})
     .describe('Container images.'),
@@ -257,7 +257,7 @@ export const Values = z.strictObject({
     .array(z.strictObject({ name: z.string().min(1).describe('Name of the Secret.') }))
     .default([])
     .describe(
-      'Secrets in the namespace of installation to pull the images with. Training pods and edge controllers take theirs from the FederatedRound (spec.template.imagePullSecrets).',
+      'Secrets in the namespace of installation to pull the images with. Training pods and edge controllers take theirs from the FederatedRound (spec.template.imagePullSecrets), collectors from collector.imagePullSecrets.',
     ),
   logLevel: z
     .enum(['trace', 'debug', 'info', 'warn', 'error'])
@@ -267,6 +267,7 @@ export const Values = z.strictObject({
   hub: Hub,
   agent: Agent,
   training: Training,
+  collector: CollectorSettings,
   proxy: Proxy,
   authorities: Authorities,
   crds: z

@@ -13,7 +13,7 @@ image:
     digest: ""
     # When nodes pull the image.
     pullPolicy: IfNotPresent
-  # Image of agents, training pods and edge controllers.
+  # Image of all pods on edge nodes.
   edgeAgent:
     # Repository, with the registry in front.
     repository: tributary/edge-agent
@@ -25,7 +25,8 @@ image:
     pullPolicy: IfNotPresent
 
 # Secrets in the namespace of installation to pull the images with. Training pods and edge controllers take
-# theirs from the FederatedRound (spec.template.imagePullSecrets).
+# theirs from the FederatedRound (spec.template.imagePullSecrets), collectors from
+# collector.imagePullSecrets.
 imagePullSecrets: []
 
 # Log level of operator and hub.
@@ -101,6 +102,17 @@ hub:
     hostPath: /var/lib/tributary-hub
     # True: the PersistentVolumeClaim is left in place when the chart is uninstalled.
     keep: true
+  # Credentials for spec.publishTo of EdgeModels: Secrets in the namespace of installation. The hub speaks to
+  # no other servers there. Changed Secrets count within minutes, without a restart.
+  publish:
+    # Secret of type kubernetes.io/dockerconfigjson, with an entry for each registry that a storageUri with
+    # oci:// may name. An entry without a user is for a registry that asks for none; an address with http://
+    # in front is spoken to without TLS. Empty: none.
+    registrySecret: ""
+    # Secret for every storageUri with s3://, with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, and if needed
+    # AWS_SESSION_TOKEN, AWS_REGION (us-east-1) and AWS_ENDPOINT_URL, the address of a server that is not of
+    # AWS. Empty: none.
+    s3Secret: ""
   # Resources of the container.
   resources:
     # What the pod is guaranteed, for example cpu: 500m, memory: 256Mi.
@@ -109,7 +121,7 @@ hub:
       memory: 256Mi
     # What the pod may use at most.
     limits:
-      memory: 1Gi
+      memory: 3Gi
   # Labels of the nodes it may run on.
   nodeSelector: {}
   # Taints that it tolerates.
@@ -191,19 +203,45 @@ training:
   # lie within agent.storePath.
   storePath: /var/lib/tributary-campaigns
 
+# The collectors, which the operator makes for each DeviceProfile with sensors, in its namespace: one on
+# every node that it selects.
+collector:
+  # Folder on edge nodes that holds a folder of readings for each DeviceProfile. Made when absent, kept when
+  # sensors or the chart go.
+  storePath: /var/lib/tributary-readings
+  # True: collectors use the node's network, so that 127.0.0.1 is a broker of the node itself. False: that of
+  # pods.
+  hostNetwork: true
+  # Resources of the container.
+  resources:
+    # What the pod is guaranteed, for example cpu: 500m, memory: 256Mi.
+    requests:
+      cpu: 20m
+      memory: 128Mi
+    # What the pod may use at most.
+    limits:
+      memory: 384Mi
+  # Taints that they tolerate.
+  tolerations:
+    - key: node-role.kubernetes.io/edge
+      operator: Exists
+  # Secrets to pull the image with, in the namespace of each DeviceProfile with sensors.
+  imagePullSecrets: []
+
 # Proxies for outbound connections. The API server is always reached directly.
 proxy:
   # HTTP proxy, http://host:port, that edge nodes take to the hub; TLS goes through it untouched. Connections
   # within a zone never take it. Empty: none.
   edge: ""
-  # HTTP proxy, http://host:port, that the hub takes to https servers that hold models. Empty: none.
+  # HTTP proxy, http://host:port, that the hub takes to https servers that hold models or take copies of
+  # them. Empty: none.
   hub: ""
   # What the hub reaches without its proxy: names with all below them, addresses, and ranges such as
   # 10.0.0.0/8.
   exceptions: []
 
-# Certificate authorities that the hub trusts beside the public ones, for https servers that hold models.
-# Edge nodes need none: they trust the hub by its own.
+# Certificate authorities that the hub trusts beside the public ones, for https servers that hold models or
+# take copies of them. Edge nodes need none: they trust the hub by its own.
 authorities:
   # ConfigMap in the namespace of installation that holds certificates in PEM. Empty: none.
   configMap: ""

@@ -79,6 +79,8 @@ spec:
               value: /etc/tributary/signing
             - name: TRIBUTARY_DATA_FOLDER
               value: /var/lib/tributary
+            - name: TRIBUTARY_PUBLISHING_FOLDER
+              value: /etc/tributary/publishing
             - name: TRIBUTARY_LOG_LEVEL
               value: {{ .Values.logLevel | quote }}
             - name: HTTPS_PROXY
@@ -119,9 +121,19 @@ spec:
               mountPath: /etc/tributary/authorities
               readOnly: true
             {{- end }}
+            {{- if .Values.hub.publish.registrySecret }}
+            - name: registries
+              mountPath: /etc/tributary/publishing/registries
+              readOnly: true
+            {{- end }}
             - mountPath: /etc/tributary/tls
               name: tls
               readOnly: true
+            {{- if .Values.hub.publish.s3Secret }}
+            - name: s3
+              mountPath: /etc/tributary/publishing/s3
+              readOnly: true
+            {{- end }}
             - mountPath: /etc/tributary/signing
               name: signing
               readOnly: true
@@ -150,10 +162,24 @@ spec:
               - key: {{ .Values.authorities.key | quote }}
                 path: ca.crt
         {{- end }}
+        {{- if .Values.hub.publish.registrySecret }}
+        - name: registries
+          secret:
+            secretName: {{ .Values.hub.publish.registrySecret | quote }}
+            defaultMode: 288
+            optional: true
+        {{- end }}
         - name: tls
           secret:
             defaultMode: 288
             secretName: tributary-hub-tls
+        {{- if .Values.hub.publish.s3Secret }}
+        - name: s3
+          secret:
+            secretName: {{ .Values.hub.publish.s3Secret | quote }}
+            defaultMode: 288
+            optional: true
+        {{- end }}
         - name: signing
           secret:
             defaultMode: 288

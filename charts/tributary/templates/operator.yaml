@@ -51,6 +51,10 @@ spec:
               value: {{ .Values.image.edgeAgent.pullPolicy }}
             - name: TRIBUTARY_CAMPAIGNS_FOLDER
               value: {{ .Values.training.storePath | quote }}
+            - name: TRIBUTARY_AGENT_PORT
+              value: {{ .Values.agent.port | quote }}
+            - name: TRIBUTARY_COLLECTOR
+              value: {{ .Values.collector | toJson | quote }}
             - name: TRIBUTARY_DEPLOYMENT_NAME
               value: tributary-operator
             - name: TRIBUTARY_TOKEN_FILE

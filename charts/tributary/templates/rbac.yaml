@@ -82,6 +82,16 @@ rules:
       - create
       - delete
   - apiGroups:
+      - apps
+    resources:
+      - daemonsets
+    verbs:
+      - list
+      - watch
+      - create
+      - patch
+      - delete
+  - apiGroups:
       - tributary.dev
     resources:
       - federatedrounds
@@ -91,6 +101,13 @@ rules:
       - list
       - watch
       - patch
+  - apiGroups:
+      - tributary.dev
+    resources:
+      - federatedrounds
+    verbs:
+      - create
+      - delete
   - apiGroups:
       - tributary.dev
     resources:

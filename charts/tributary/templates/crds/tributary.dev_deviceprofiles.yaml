@@ -39,6 +39,10 @@ spec:
           type: integer
           jsonPath: .status.readyNodes
           description: Nodes that match and are Ready.
+        - name: Devices
+          type: integer
+          jsonPath: .status.devices
+          description: Devices that sensors have heard lately.
         - name: Age
           type: date
           jsonPath: .metadata.creationTimestamp
@@ -49,6 +53,10 @@ spec:
           description: "A class of edge nodes: which nodes they are and where their training data lie."
           required:
             - spec
+          x-kubernetes-validations:
+            - rule: "!has(self.spec.sensors) || size(self.metadata.name) <= 63"
+              message: "metadata.name must have at most 63 characters where there are sensors: folders on the nodes are named after it"
+              messageExpression: "'\"' + self.metadata.name + '\": metadata.name must have at most 63 characters where there are sensors: folders on the nodes are named after it'"
           properties:
             apiVersion:
               type: string
@@ -136,10 +144,18 @@ spec:
                             message: "must be a name: lower-case letters, digits, - and ."
                             messageExpression: "'\"' + self + '\": must be a name: lower-case letters, digits, - and .'"
                         description: Name that FederatedRounds use.
+                      sensor:
+                        description: "One of sensors of this profile: the data set is what its devices have sent so far, and each round reads it anew. In place of hostPath."
+                        type: string
+                        maxLength: 63
+                        x-kubernetes-validations:
+                          - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
+                            message: must be a name of at most 63 lower-case letters, digits and -
+                            messageExpression: "'\"' + self + '\": must be a name of at most 63 lower-case letters, digits and -'"
                       hostPath:
+                        description: "Absolute path on every node of the profile: of one file, such as /srv/x.csv, or, with files, of a folder. The folder, which cannot be /, is mounted read-only into training pods. A row is one sample; how the file is written is found out."
                         type: string
                         maxLength: 1024
-                        description: "Absolute path on every node of the profile: of one file, such as /srv/x.csv, or, with files, of a folder. The folder, which cannot be /, is mounted read-only into training pods. A row is one sample; how the file is written is found out."
                       files:
                         description: "Which files of the folder are read, such as counts-*.csv: as one table, in the order of their names, 2 before 10. Each may be written in its own way."
                         type: string
@@ -305,23 +321,472 @@ spec:
                           - EachRound
                     required:
                       - name
-                      - hostPath
                     x-kubernetes-validations:
-                      - rule: has(self.files) || self.hostPath.matches(r'^(/[A-Za-z0-9_-][A-Za-z0-9._-]*){2,}[.](csv|tsv|txt|jsonl|ndjson|parquet|npy|npz|sqlite|sqlite3|db)([.](gz|zst))?$')
+                      - rule: has(self.hostPath) != has(self.sensor)
+                        message: needs exactly one of hostPath and sensor
+                      - rule: "!has(self.sensor) || !has(self.files)"
+                        message: goes with hostPath, not with sensor
+                        fieldPath: .files
+                      - rule: "!has(self.sensor) || !has(self.csv)"
+                        message: goes with hostPath, not with sensor
+                        fieldPath: .csv
+                      - rule: "!has(self.sensor) || !has(self.sqlite)"
+                        message: goes with hostPath, not with sensor
+                        fieldPath: .sqlite
+                      - rule: "!has(self.sensor) || !has(self.missing)"
+                        message: goes with hostPath, not with sensor
+                        fieldPath: .missing
+                      - rule: "!has(self.sensor) || !has(self.rename)"
+                        message: goes with hostPath, not with sensor
+                        fieldPath: .rename
+                      - rule: "!has(self.sensor) || !has(self.time)"
+                        message: goes with hostPath, not with sensor
+                        fieldPath: .time
+                      - rule: "!has(self.sensor) || !has(self.groupBy)"
+                        message: goes with hostPath, not with sensor
+                        fieldPath: .groupBy
+                      - rule: "!has(self.sensor) || !has(self.reread)"
+                        message: goes with hostPath, not with sensor
+                        fieldPath: .reread
+                      - rule: "!has(self.hostPath) || has(self.files) || self.hostPath.matches(r'^(/[A-Za-z0-9_-][A-Za-z0-9._-]*){2,}[.](csv|tsv|txt|jsonl|ndjson|parquet|npy|npz|sqlite|sqlite3|db)([.](gz|zst))?$')"
                         message: must be an absolute path of a folder and a file, such as /srv/x.csv, of letters, digits, -, _ and . without hidden or parent folders, ending in .csv, .tsv, .txt, .jsonl, .ndjson, .parquet, .npy, .npz, .sqlite, .sqlite3, .db, or those with .gz or .zst; or a folder, with the names of its files in files
                         messageExpression: "'\"' + self.hostPath + '\": must be an absolute path of a folder and a file, such as /srv/x.csv, of letters, digits, -, _ and . without hidden or parent folders, ending in .csv, .tsv, .txt, .jsonl, .ndjson, .parquet, .npy, .npz, .sqlite, .sqlite3, .db, or those with .gz or .zst; or a folder, with the names of its files in files'"
                         fieldPath: .hostPath
-                      - rule: "!has(self.files) || self.hostPath.matches(r'^(/[A-Za-z0-9_-][A-Za-z0-9._-]*)+$')"
+                      - rule: "!has(self.hostPath) || !has(self.files) || self.hostPath.matches(r'^(/[A-Za-z0-9_-][A-Za-z0-9._-]*)+$')"
                         message: must be an absolute path of a folder, such as /srv/counts, of letters, digits, -, _ and . without hidden or parent folders
                         messageExpression: "'\"' + self.hostPath + '\": must be an absolute path of a folder, such as /srv/counts, of letters, digits, -, _ and . without hidden or parent folders'"
                         fieldPath: .hostPath
-                      - rule: "!has(self.csv) || !(has(self.files) ? self.files : self.hostPath).matches(r'[.](jsonl|ndjson|parquet|npy|npz|sqlite|sqlite3|db)([.]|$)')"
+                      - rule: "!has(self.csv) || !has(self.hostPath) || !(has(self.files) ? self.files : self.hostPath).matches(r'[.](jsonl|ndjson|parquet|npy|npz|sqlite|sqlite3|db)([.]|$)')"
                         message: "csv says how CSV files are written: leave it out for others"
                         fieldPath: .csv
-                      - rule: "!has(self.sqlite) || !(has(self.files) ? self.files : self.hostPath).matches(r'[.](csv|tsv|txt|jsonl|ndjson|parquet|npy|npz)([.]|$)')"
+                      - rule: "!has(self.sqlite) || !has(self.hostPath) || !(has(self.files) ? self.files : self.hostPath).matches(r'[.](csv|tsv|txt|jsonl|ndjson|parquet|npy|npz)([.]|$)')"
                         message: "sqlite says what is read of SQLite databases: leave it out for others"
                         fieldPath: .sqlite
                     description: A data set that lies on the nodes and never leaves them.
+                sensors:
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys:
+                    - name
+                  description: Devices that the nodes listen to. Each node keeps the rows, and data sets are made of them.
+                  maxItems: 16
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      name:
+                        type: string
+                        maxLength: 63
+                        x-kubernetes-validations:
+                          - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
+                            message: must be a name of at most 63 lower-case letters, digits and -
+                            messageExpression: "'\"' + self + '\": must be a name of at most 63 lower-case letters, digits and -'"
+                        description: Name that data sets use.
+                      mqtt:
+                        type: object
+                        properties:
+                          address:
+                            type: string
+                            maxLength: 300
+                            x-kubernetes-validations:
+                              - rule: self.matches(r'^mqtts?:\/\/([A-Za-z0-9]([-A-Za-z0-9.]*[A-Za-z0-9])?|\[[0-9a-fA-F:.]+\])(:[0-9]{1,5})?$')
+                                message: must be mqtts://HOST:PORT, or mqtt://HOST:PORT without TLS
+                                messageExpression: "'\"' + self + '\": must be mqtts://HOST:PORT, or mqtt://HOST:PORT without TLS'"
+                            description: "Address of the broker. Without a port: 8883, or 1883 without TLS."
+                          topic:
+                            type: string
+                            minLength: 1
+                            maxLength: 256
+                            description: "What is subscribed to; + and # stand for any levels. {device} is the level that names the device, {property} the one that names the only value of a message, {node} the name of the node: with one broker for all nodes it gives each node its own devices."
+                          secretRef:
+                            type: object
+                            properties:
+                              name:
+                                type: string
+                                maxLength: 253
+                                x-kubernetes-validations:
+                                  - rule: self.matches(r'^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                                    message: "must be a name: lower-case letters, digits, - and ."
+                                    messageExpression: "'\"' + self + '\": must be a name: lower-case letters, digits, - and .'"
+                                description: Name of the Secret.
+                            required:
+                              - name
+                            description: A Secret in the DeviceProfile's namespace with username and password, ca.crt, or tls.crt and tls.key, whichever are needed. Only the collectors get it.
+                        required:
+                          - address
+                          - topic
+                        x-kubernetes-validations:
+                          - rule: self.topic.split('/').filter(level, level.contains('{device}')).size() <= 1 && self.topic.split('/').all(level, !level.contains('{device}') || level == '{device}')
+                            message: "{device} must be one whole level of the topic, such as plant/{device}/values"
+                            messageExpression: "'\"' + self.topic + '\": {device} must be one whole level of the topic, such as plant/{device}/values'"
+                            fieldPath: .topic
+                          - rule: self.topic.split('/').filter(level, level.contains('{property}')).size() <= 1 && self.topic.split('/').all(level, !level.contains('{property}') || level == '{property}')
+                            message: "{property} must be one whole level of the topic, such as plant/{property}/values"
+                            messageExpression: "'\"' + self.topic + '\": {property} must be one whole level of the topic, such as plant/{property}/values'"
+                            fieldPath: .topic
+                          - rule: self.topic.split('/').filter(level, level.contains('{node}')).size() <= 1 && self.topic.split('/').all(level, !level.contains('{node}') || level == '{node}')
+                            message: "{node} must be one whole level of the topic, such as plant/{node}/values"
+                            messageExpression: "'\"' + self.topic + '\": {node} must be one whole level of the topic, such as plant/{node}/values'"
+                            fieldPath: .topic
+                          - rule: self.topic.split('/').all(level, level == '+' || !level.contains('+'))
+                            message: + stands for a whole level, such as plant/+/values
+                            messageExpression: "'\"' + self.topic + '\": + stands for a whole level, such as plant/+/values'"
+                            fieldPath: .topic
+                          - rule: "!self.topic.contains('#') || (self.topic.indexOf('#') == size(self.topic) - 1 && (size(self.topic) == 1 || self.topic.endsWith('/#')))"
+                            message: "# stands for all further levels, at the end, such as plant/#"
+                            messageExpression: "'\"' + self.topic + '\": # stands for all further levels, at the end, such as plant/#'"
+                            fieldPath: .topic
+                        description: "Messages of an MQTT broker, version 5 or 3.1.1: JSON objects, or single values."
+                      opcua:
+                        type: object
+                        properties:
+                          address:
+                            type: string
+                            maxLength: 300
+                            x-kubernetes-validations:
+                              - rule: self.matches(r'^opc[.]tcp:\/\/([A-Za-z0-9]([-A-Za-z0-9.]*[A-Za-z0-9])?|\[[0-9a-fA-F:.]+\])(:[0-9]{1,5})?(\/[^ ]*)?$')
+                                message: must be opc.tcp://HOST:PORT/PATH
+                                messageExpression: "'\"' + self + '\": must be opc.tcp://HOST:PORT/PATH'"
+                            description: "Address of the server. Without a port: 4840."
+                          security:
+                            default: SignAndEncrypt
+                            description: "SignAndEncrypt: Basic256Sha256. None: anyone on the way can read and change what is sent. Default: SignAndEncrypt."
+                            type: string
+                            enum:
+                              - SignAndEncrypt
+                              - None
+                          secretRef:
+                            type: object
+                            properties:
+                              name:
+                                type: string
+                                maxLength: 253
+                                x-kubernetes-validations:
+                                  - rule: self.matches(r'^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                                    message: "must be a name: lower-case letters, digits, - and ."
+                                    messageExpression: "'\"' + self + '\": must be a name: lower-case letters, digits, - and .'"
+                                description: Name of the Secret.
+                            required:
+                              - name
+                            description: A Secret in the DeviceProfile's namespace with username and password, ca.crt, or tls.crt and tls.key, whichever are needed. Only the collectors get it.
+                        required:
+                          - address
+                        description: A PLC or another OPC UA server; the field of each property is the id of a node there, such as ns=2;s=Speed.
+                      device:
+                        description: "Field of the message that names the device; OPC UA: its name itself. Absent: {device} of the topic, or else the node is the device."
+                        type: string
+                        minLength: 1
+                        maxLength: 256
+                      timestamp:
+                        description: "Field of the message that holds its time: RFC 3339, or Unix time in seconds, milliseconds, microseconds or nanoseconds. Absent: when it arrives."
+                        type: string
+                        minLength: 1
+                        maxLength: 256
+                      stepSeconds:
+                        description: "A device gives one row in each such time, at fixed times. Absent: one for each message."
+                        type: integer
+                        minimum: 1
+                        maximum: 86400
+                      properties:
+                        minItems: 1
+                        maxItems: 256
+                        type: array
+                        items:
+                          type: object
+                          properties:
+                            name:
+                              type: string
+                              maxLength: 63
+                              x-kubernetes-validations:
+                                - rule: self.matches(r'^[^"\x00-\x1f\x7f]+$')
+                                  message: must be a name without quotes and control characters
+                                  messageExpression: "'\"' + self + '\": must be a name without quotes and control characters'"
+                              description: Name of the column that an EdgeModel uses.
+                            field:
+                              description: "Field of the message, inner ones by path such as payload.speed, or values.0 in a list. OPC UA: id of the node there. Default: the name."
+                              type: string
+                              minLength: 1
+                              maxLength: 256
+                            scale:
+                              default: 1
+                              description: "What the value is multiplied by. Default: 1."
+                              type: number
+                              minimum: -1000000000000000
+                              maximum: 1000000000000000
+                            offset:
+                              default: 0
+                              description: "What is added then. Default: 0."
+                              type: number
+                              minimum: -1000000000000000
+                              maximum: 1000000000000000
+                            minimum:
+                              description: Smaller values become this one.
+                              type: number
+                              minimum: -1000000000000000
+                              maximum: 1000000000000000
+                            maximum:
+                              description: Larger values become this one.
+                              type: number
+                              minimum: -1000000000000000
+                              maximum: 1000000000000000
+                            default:
+                              description: "Stands for a value that no message of the row has. Absent: the value is missing in the row."
+                              type: number
+                              minimum: -1000000000000000
+                              maximum: 1000000000000000
+                            median:
+                              description: The median of so many last values stands for each, which removes single wrong ones. An odd number.
+                              type: integer
+                              minimum: 3
+                              maximum: 15
+                            aggregate:
+                              default: Mean
+                              description: "What becomes of several values in one step of stepSeconds. Default: Mean."
+                              type: string
+                              enum:
+                                - Mean
+                                - Minimum
+                                - Maximum
+                                - Sum
+                                - Last
+                          required:
+                            - name
+                          x-kubernetes-validations:
+                            - rule: "!has(self.median) || self.median % 2 == 1"
+                              message: must be an odd number
+                              fieldPath: .median
+                            - rule: "!has(self.minimum) || !has(self.maximum) || self.minimum <= self.maximum"
+                              message: must not be above maximum
+                              fieldPath: .minimum
+                            - rule: "!(self.name.lowerAscii() in ['time', 'device', 'rowid'])"
+                              message: "is a column of its own already: choose another name, and give that of the message in field"
+                              messageExpression: "'\"' + self.name + '\": is a column of its own already: choose another name, and give that of the message in field'"
+                              fieldPath: .name
+                        x-kubernetes-list-type: map
+                        x-kubernetes-list-map-keys:
+                          - name
+                        description: "What a row has: numbers, or texts that hold numbers; true is 1."
+                      retentionSeconds:
+                        default: 2592000
+                        description: "Older rows are deleted. Default: 30 days. Default: 2592000."
+                        type: integer
+                        minimum: 60
+                        maximum: 315360000
+                      maximumSize:
+                        default: 1Gi
+                        description: "What the rows may take of the disk of a node. The oldest are deleted first. Default: 1Gi."
+                        type: string
+                        maxLength: 8
+                        x-kubernetes-validations:
+                          - rule: self.matches(r'^[1-9][0-9]{0,5}(Mi|Gi|Ti)$')
+                            message: must be a size such as 500Mi or 1Gi
+                            messageExpression: "'\"' + self + '\": must be a size such as 500Mi or 1Gi'"
+                    required:
+                      - name
+                      - properties
+                    x-kubernetes-validations:
+                      - rule: has(self.mqtt) != has(self.opcua)
+                        message: needs exactly one of mqtt and opcua
+                      - rule: "!has(self.device) || !has(self.mqtt) || !self.mqtt.topic.contains('{device}')"
+                        message: "the topic has {device} already: leave one of them out"
+                        fieldPath: .device
+                      - rule: "!has(self.opcua) || !has(self.timestamp)"
+                        message: "values of a server have the time at which they arrive: leave it out"
+                        fieldPath: .timestamp
+                actuators:
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys:
+                    - name
+                  description: Devices that the nodes tell what a model says of the newest readings.
+                  maxItems: 16
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      name:
+                        type: string
+                        maxLength: 63
+                        x-kubernetes-validations:
+                          - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
+                            message: must be a name of at most 63 lower-case letters, digits and -
+                            messageExpression: "'\"' + self + '\": must be a name of at most 63 lower-case letters, digits and -'"
+                        description: Name for people and metrics.
+                      mqtt:
+                        type: object
+                        properties:
+                          address:
+                            type: string
+                            maxLength: 300
+                            x-kubernetes-validations:
+                              - rule: self.matches(r'^mqtts?:\/\/([A-Za-z0-9]([-A-Za-z0-9.]*[A-Za-z0-9])?|\[[0-9a-fA-F:.]+\])(:[0-9]{1,5})?$')
+                                message: must be mqtts://HOST:PORT, or mqtt://HOST:PORT without TLS
+                                messageExpression: "'\"' + self + '\": must be mqtts://HOST:PORT, or mqtt://HOST:PORT without TLS'"
+                            description: "Address of the broker. Without a port: 8883, or 1883 without TLS."
+                          topic:
+                            type: string
+                            minLength: 1
+                            maxLength: 256
+                            pattern: ^[^+#]+$
+                            x-kubernetes-validations:
+                              - rule: "!self.contains('+') && !self.contains('#')"
+                                message: "must be a topic without + and #"
+                            description: Where messages go. {device} becomes the name of the device, {node} that of the node.
+                          secretRef:
+                            type: object
+                            properties:
+                              name:
+                                type: string
+                                maxLength: 253
+                                x-kubernetes-validations:
+                                  - rule: self.matches(r'^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                                    message: "must be a name: lower-case letters, digits, - and ."
+                                    messageExpression: "'\"' + self + '\": must be a name: lower-case letters, digits, - and .'"
+                                description: Name of the Secret.
+                            required:
+                              - name
+                            description: A Secret in the DeviceProfile's namespace with username and password, ca.crt, or tls.crt and tls.key, whichever are needed. Only the collectors get it.
+                        required:
+                          - address
+                          - topic
+                        x-kubernetes-validations:
+                          - rule: self.topic.split('/').filter(level, level.contains('{device}')).size() <= 1 && self.topic.split('/').all(level, !level.contains('{device}') || level == '{device}')
+                            message: "{device} must be one whole level of the topic, such as plant/{device}/values"
+                            messageExpression: "'\"' + self.topic + '\": {device} must be one whole level of the topic, such as plant/{device}/values'"
+                            fieldPath: .topic
+                          - rule: self.topic.split('/').filter(level, level.contains('{node}')).size() <= 1 && self.topic.split('/').all(level, !level.contains('{node}') || level == '{node}')
+                            message: "{node} must be one whole level of the topic, such as plant/{node}/values"
+                            messageExpression: "'\"' + self.topic + '\": {node} must be one whole level of the topic, such as plant/{node}/values'"
+                            fieldPath: .topic
+                        description: A topic of an MQTT broker.
+                      opcua:
+                        type: object
+                        properties:
+                          address:
+                            type: string
+                            maxLength: 300
+                            x-kubernetes-validations:
+                              - rule: self.matches(r'^opc[.]tcp:\/\/([A-Za-z0-9]([-A-Za-z0-9.]*[A-Za-z0-9])?|\[[0-9a-fA-F:.]+\])(:[0-9]{1,5})?(\/[^ ]*)?$')
+                                message: must be opc.tcp://HOST:PORT/PATH
+                                messageExpression: "'\"' + self + '\": must be opc.tcp://HOST:PORT/PATH'"
+                            description: "Address of the server. Without a port: 4840."
+                          security:
+                            default: SignAndEncrypt
+                            description: "SignAndEncrypt: Basic256Sha256. None: anyone on the way can read and change what is sent. Default: SignAndEncrypt."
+                            type: string
+                            enum:
+                              - SignAndEncrypt
+                              - None
+                          secretRef:
+                            type: object
+                            properties:
+                              name:
+                                type: string
+                                maxLength: 253
+                                x-kubernetes-validations:
+                                  - rule: self.matches(r'^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                                    message: "must be a name: lower-case letters, digits, - and ."
+                                    messageExpression: "'\"' + self + '\": must be a name: lower-case letters, digits, - and .'"
+                                description: Name of the Secret.
+                            required:
+                              - name
+                            description: A Secret in the DeviceProfile's namespace with username and password, ca.crt, or tls.crt and tls.key, whichever are needed. Only the collectors get it.
+                          nodeId:
+                            type: string
+                            maxLength: 256
+                            x-kubernetes-validations:
+                              - rule: self.matches(r'^(ns=[0-9]{1,5};)?[isgb]=.+$')
+                                message: must be the id of a node, such as ns=2;s=Speed
+                                messageExpression: "'\"' + self + '\": must be the id of a node, such as ns=2;s=Speed'"
+                            description: Node that is written, such as ns=2;s=Valve. The payload becomes a value of its type.
+                        required:
+                          - address
+                          - nodeId
+                        description: A node of a PLC or another OPC UA server.
+                      model:
+                        type: string
+                        maxLength: 253
+                        x-kubernetes-validations:
+                          - rule: self.matches(r'^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                            message: "must be a name: lower-case letters, digits, - and ."
+                            messageExpression: "'\"' + self + '\": must be a name: lower-case letters, digits, - and .'"
+                        description: EdgeModel in the same namespace that the agent of the node is asked with each new row or window. It needs inputs.
+                      dataset:
+                        type: string
+                        maxLength: 253
+                        x-kubernetes-validations:
+                          - rule: self.matches(r'^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                            message: "must be a name: lower-case letters, digits, - and ."
+                            messageExpression: "'\"' + self + '\": must be a name: lower-case letters, digits, - and .'"
+                        description: "Data set of this profile that it sees: one with a sensor."
+                      switchOn:
+                        type: object
+                        properties:
+                          atLeast:
+                            type: number
+                            minimum: -1000000000000000
+                            maximum: 1000000000000000
+                            description: Class, counted from 0, or value of a model with one output.
+                          payload:
+                            type: string
+                            maxLength: 4096
+                            description: What is sent.
+                        required:
+                          - atLeast
+                          - payload
+                        description: Sent when the answer reaches this.
+                      switchOff:
+                        type: object
+                        properties:
+                          below:
+                            type: number
+                            minimum: -1000000000000000
+                            maximum: 1000000000000000
+                            description: Class or value, as in switchOn.
+                          payload:
+                            type: string
+                            maxLength: 4096
+                            description: What is sent.
+                        required:
+                          - below
+                          - payload
+                        description: Sent when the answer falls below this. Between the two limits nothing changes.
+                      holdSeconds:
+                        description: After a change the next one waits for so long; failSafe does not.
+                        type: integer
+                        minimum: 0
+                        maximum: 86400
+                      failSafe:
+                        type: object
+                        properties:
+                          afterSeconds:
+                            type: integer
+                            minimum: 1
+                            maximum: 86400
+                            description: How long no answer may come.
+                          payload:
+                            type: string
+                            maxLength: 4096
+                            description: What is sent.
+                        required:
+                          - afterSeconds
+                          - payload
+                        description: "Sent when a device has had no answer for so long: no readings, no model, or no agent."
+                    required:
+                      - name
+                      - model
+                      - dataset
+                    x-kubernetes-validations:
+                      - rule: has(self.mqtt) != has(self.opcua)
+                        message: needs exactly one of mqtt and opcua
+                      - rule: has(self.switchOn) == has(self.switchOff)
+                        message: "switchOn and switchOff go together: without both every answer is sent"
+                      - rule: "!has(self.switchOn) || has(self.failSafe)"
+                        message: "switchOn and switchOff need failSafe: what holds when no answer comes"
+                      - rule: "!has(self.switchOn) || !has(self.switchOff) || self.switchOff.below <= self.switchOn.atLeast"
+                        message: below must not be above switchOn.atLeast
+                        fieldPath: .switchOff
+                      - rule: "!has(self.holdSeconds) || has(self.switchOn)"
+                        message: goes with switchOn and switchOff
+                        fieldPath: .holdSeconds
                 link:
                   type: object
                   properties:
@@ -339,6 +804,13 @@ spec:
                   description: Each of these nodes' link to the hub.
               required:
                 - nodeSelector
+              x-kubernetes-validations:
+                - rule: self.datasets.all(d, !has(d.sensor) || (has(self.sensors) && self.sensors.exists(s, s.name == d.sensor)))
+                  message: sensor must name one of sensors
+                  fieldPath: .datasets
+                - rule: "!has(self.actuators) || self.actuators.all(a, self.datasets.exists(d, d.name == a.dataset && has(d.sensor)))"
+                  message: dataset must name one of datasets that has a sensor
+                  fieldPath: .actuators
               description: What is wanted.
             status:
               type: object
@@ -353,6 +825,14 @@ spec:
                   minimum: 0
                 readyNodes:
                   description: Nodes that match and are Ready.
+                  type: integer
+                  minimum: 0
+                collectors:
+                  description: Nodes whose collector is connected to the hub.
+                  type: integer
+                  minimum: 0
+                devices:
+                  description: Devices that the collectors have heard lately. One that two sensors hear counts twice.
                   type: integer
                   minimum: 0
                 conditions:

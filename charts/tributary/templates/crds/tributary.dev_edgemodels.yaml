@@ -34,7 +34,7 @@ spec:
         - name: Version
           type: string
           jsonPath: .status.latestVersion
-          description: Latest version.
+          description: Version that the nodes serve or get.
         - name: Phase
           type: string
           jsonPath: .status.phase
@@ -42,15 +42,20 @@ spec:
         - name: Updated
           type: string
           jsonPath: .status.updated
-          description: Agents that have loaded the latest version, of the serving nodes.
+          description: Agents that have loaded this version, of the serving nodes.
         - name: Metric
           type: string
           jsonPath: .status.metric
-          description: Metric of the latest version.
+          description: Metric of this version.
         - name: Age
           type: date
           jsonPath: .metadata.creationTimestamp
           description: Time since creation.
+        - name: Step
+          type: string
+          jsonPath: .status.rollout.step
+          description: Step of steps that a new version is on.
+          priority: 1
         - name: Reason
           type: string
           jsonPath: .status.conditions[?(@.type=="Ready")].reason
@@ -59,7 +64,7 @@ spec:
       schema:
         openAPIV3Schema:
           type: object
-          description: A named model with a history of immutable, signed versions, and the nodes that serve the latest.
+          description: A named model with a history of immutable, signed versions, and the nodes that serve it.
           required:
             - spec
           properties:
@@ -293,7 +298,35 @@ spec:
                           minimum: -1000000000000000
                           maximum: 1000000000000000
                         x-kubernetes-list-type: set
+                      later:
+                        type: object
+                        properties:
+                          dataset:
+                            type: string
+                            maxLength: 253
+                            x-kubernetes-validations:
+                              - rule: self.matches(r'^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                                message: "must be a name: lower-case letters, digits, - and ."
+                                messageExpression: "'\"' + self + '\": must be a name: lower-case letters, digits, - and .'"
+                            description: Data set of the same DeviceProfile whose rows have the label column, such as findings of inspections. Both have a sensor.
+                          withinSeconds:
+                            type: integer
+                            minimum: 1
+                            maximum: 31536000
+                            description: The first row about the same device counts that comes within this time after the sample ends.
+                          otherwise:
+                            description: 'The label when that time has passed and no row came, as it would stand in the column, such as "0". Absent: such samples are left out.'
+                            type: string
+                            minLength: 1
+                            maxLength: 256
+                        required:
+                          - dataset
+                          - withinSeconds
+                        description: The label comes later, from another data set. Samples that have none yet are not trained on.
                     x-kubernetes-validations:
+                      - rule: "!has(self.later) || (has(self.column) && !has(self.ahead))"
+                        message: later needs column, the name in the other data set, and goes without ahead
+                        fieldPath: .later
                       - rule: "!has(self.below) || !has(self.classes) || self.classes.size() == self.below.size() + 1"
                         message: must be one more than the limits in below
                         fieldPath: .classes
@@ -364,6 +397,301 @@ spec:
                   required:
                     - nodeSelector
                   description: "Where the model is served. Absent: nowhere."
+                rollout:
+                  type: object
+                  properties:
+                    paused:
+                      default: false
+                      description: "True: no further node switches to a new version. Nodes still go back from one that failed. Default: false."
+                      type: boolean
+                    version:
+                      description: "Number of a version that all serving nodes get, without steps and gates, until it is taken out. Absent: the newest that the fleet did not give back."
+                      type: integer
+                      minimum: 1
+                    steps:
+                      default:
+                        - nodes: 100%
+                          minReadySeconds: 0
+                          shadowPercent: 0
+                      description: The way of a new version through the fleet. After a last step that does not take all nodes, the others wait until `version` names it. The first version goes to all nodes at once.
+                      minItems: 1
+                      maxItems: 8
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          nodes:
+                            x-kubernetes-int-or-string: true
+                            minimum: 1
+                            maximum: 100000
+                            pattern: ^([1-9][0-9]?|100)%$
+                            description: "How many nodes have the version in this step, those of earlier steps included: a number, or a percentage, rounded up, of the serving nodes or, with nodeSelector, of those that it matches."
+                          nodeSelector:
+                            description: "Which of the serving nodes the step takes. Absent: any of them."
+                            type: object
+                            properties:
+                              matchLabels:
+                                description: Labels that a node must have, with these values.
+                                type: object
+                                additionalProperties:
+                                  type: string
+                                  maxLength: 63
+                                  x-kubernetes-validations:
+                                    - rule: self.matches(r'^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$')
+                                      message: "must be a label value: letters, digits, -, _ and ., or empty"
+                                      messageExpression: "'\"' + self + '\": must be a label value: letters, digits, -, _ and ., or empty'"
+                                maxProperties: 64
+                                x-kubernetes-validations:
+                                  - rule: self.all(key, size(key) <= 317 && key.matches(r'^([a-z0-9]([-a-z0-9.]*[a-z0-9])?\/)?[A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?$'))
+                                    message: every key must be a label key such as site or example.com/site
+                              matchExpressions:
+                                description: Requirements that a node must meet, all of them.
+                                maxItems: 32
+                                type: array
+                                items:
+                                  type: object
+                                  properties:
+                                    key:
+                                      type: string
+                                      maxLength: 317
+                                      x-kubernetes-validations:
+                                        - rule: self.matches(r'^([a-z0-9]([-a-z0-9.]*[a-z0-9])?\/)?[A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?$')
+                                          message: must be a label key such as site or example.com/site
+                                          messageExpression: "'\"' + self + '\": must be a label key such as site or example.com/site'"
+                                      description: Label key that the requirement applies to.
+                                    operator:
+                                      type: string
+                                      enum:
+                                        - In
+                                        - NotIn
+                                        - Exists
+                                        - DoesNotExist
+                                      description: How the key is compared with the values.
+                                    values:
+                                      description: Values for In and NotIn; must be absent for Exists and DoesNotExist.
+                                      maxItems: 64
+                                      type: array
+                                      items:
+                                        type: string
+                                        maxLength: 63
+                                        x-kubernetes-validations:
+                                          - rule: self.matches(r'^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$')
+                                            message: "must be a label value: letters, digits, -, _ and ., or empty"
+                                            messageExpression: "'\"' + self + '\": must be a label value: letters, digits, -, _ and ., or empty'"
+                                  required:
+                                    - key
+                                    - operator
+                                  x-kubernetes-validations:
+                                    - rule: (self.operator in ['In', 'NotIn']) == (has(self.values) && size(self.values) > 0)
+                                      message: operator In and NotIn need values, Exists and DoesNotExist must have none
+                          minReadySeconds:
+                            default: 300
+                            description: "Seconds that the nodes of the step must have answered with the version before it ends. Default: 300."
+                            type: integer
+                            minimum: 0
+                            maximum: 2592000
+                          shadowPercent:
+                            default: 0
+                            description: "Percentage of the requests that a node gives to the new version as well before it switches. Nobody sees those answers: they are compared with the ones given. Default: 0."
+                            type: integer
+                            minimum: 0
+                            maximum: 100
+                        required:
+                          - nodes
+                    gates:
+                      x-kubernetes-list-type: map
+                      x-kubernetes-list-map-keys:
+                        - metric
+                      description: What the version must show in each step. One that fails goes back from all nodes.
+                      maxItems: 4
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          metric:
+                            type: string
+                            enum:
+                              - errorRate
+                              - latencyP95Seconds
+                              - agreement
+                              - accuracy
+                            description: "errorRate: share of requests that the model fails to answer. latencyP95Seconds: time within which it answers 95 % of them. agreement: share of requests that it answers as the version before does. accuracy: share of right answers, from labels that come later."
+                          atMost:
+                            description: Limit of errorRate, as a share such as 0.01, or of latencyP95Seconds.
+                            type: number
+                            minimum: 0
+                            exclusiveMinimum: true
+                            maximum: 3600
+                          atLeast:
+                            description: Limit of agreement or accuracy, as a share such as 0.95.
+                            type: number
+                            minimum: 0
+                            exclusiveMinimum: true
+                            maximum: 1
+                            exclusiveMaximum: true
+                          worseByAtMost:
+                            description: "Limit of errorRate or accuracy: by how much it may be worse than with the version before, as a share."
+                            type: number
+                            minimum: 0
+                            exclusiveMinimum: true
+                            maximum: 1
+                            exclusiveMaximum: true
+                        required:
+                          - metric
+                        x-kubernetes-validations:
+                          - rule: "self.metric != 'errorRate' || (has(self.atMost) ? 1 : 0) + (has(self.atLeast) ? 2 : 0) + (has(self.worseByAtMost) ? 1 : 0) == 1"
+                            message: a gate of errorRate needs atMost or worseByAtMost, and no other limit
+                            messageExpression: "'\"' + self.metric + '\": a gate of errorRate needs atMost or worseByAtMost, and no other limit'"
+                            fieldPath: .metric
+                          - rule: "self.metric != 'latencyP95Seconds' || (has(self.atMost) ? 1 : 0) + (has(self.atLeast) ? 2 : 0) + (has(self.worseByAtMost) ? 2 : 0) == 1"
+                            message: a gate of latencyP95Seconds needs atMost, and no other limit
+                            messageExpression: "'\"' + self.metric + '\": a gate of latencyP95Seconds needs atMost, and no other limit'"
+                            fieldPath: .metric
+                          - rule: "self.metric != 'agreement' || (has(self.atMost) ? 2 : 0) + (has(self.atLeast) ? 1 : 0) + (has(self.worseByAtMost) ? 2 : 0) == 1"
+                            message: a gate of agreement needs atLeast, and no other limit
+                            messageExpression: "'\"' + self.metric + '\": a gate of agreement needs atLeast, and no other limit'"
+                            fieldPath: .metric
+                          - rule: "self.metric != 'accuracy' || (has(self.atMost) ? 2 : 0) + (has(self.atLeast) ? 1 : 0) + (has(self.worseByAtMost) ? 1 : 0) == 1"
+                            message: a gate of accuracy needs atLeast or worseByAtMost, and no other limit
+                            messageExpression: "'\"' + self.metric + '\": a gate of accuracy needs atLeast or worseByAtMost, and no other limit'"
+                            fieldPath: .metric
+                          - rule: self.metric != 'errorRate' || !has(self.atMost) || self.atMost < 1.0
+                            message: with errorRate a share below 1, such as 0.01 for 1 %
+                            fieldPath: .atMost
+                    maxFailedNodes:
+                      default: 0
+                      description: "With more failed nodes in a step the version goes back from all: a number, or a percentage, rounded down, of the nodes that should have it. A failed node cannot load it, or answers worse than the gates allow. Default: 0."
+                      x-kubernetes-int-or-string: true
+                      minimum: 0
+                      maximum: 100000
+                      pattern: ^([0-9]|[1-9][0-9]|100)%$
+                    concurrency:
+                      default: 100%
+                      description: "How many nodes may fetch the version at one time: a number, or a percentage, rounded up, of the nodes that should have it. Default: 100%."
+                      x-kubernetes-int-or-string: true
+                      minimum: 1
+                      maximum: 100000
+                      pattern: ^([1-9][0-9]?|100)%$
+                    progressDeadlineSeconds:
+                      default: 86400
+                      description: "Seconds after which a step that has not ended is reported. It goes on if answers still come. Default: 86400."
+                      type: integer
+                      minimum: 1
+                      maximum: 31536000
+                    windows:
+                      x-kubernetes-list-type: atomic
+                      description: "When nodes may switch to a new version. They may fetch it before. Absent: always."
+                      maxItems: 8
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          schedule:
+                            type: string
+                            maxLength: 100
+                            x-kubernetes-validations:
+                              - rule: self.matches(r'^([0-5]?[0-9]|([*]|[0-5]?[0-9]-[0-5]?[0-9])(\/[1-9][0-9]?)?)(,([0-5]?[0-9]|([*]|[0-5]?[0-9]-[0-5]?[0-9])(\/[1-9][0-9]?)?))* (([01]?[0-9]|2[0-3])|([*]|([01]?[0-9]|2[0-3])-([01]?[0-9]|2[0-3]))(\/[1-9][0-9]?)?)(,(([01]?[0-9]|2[0-3])|([*]|([01]?[0-9]|2[0-3])-([01]?[0-9]|2[0-3]))(\/[1-9][0-9]?)?))* ((0?[1-9]|[12][0-9]|3[01])|([*]|(0?[1-9]|[12][0-9]|3[01])-(0?[1-9]|[12][0-9]|3[01]))(\/[1-9][0-9]?)?)(,((0?[1-9]|[12][0-9]|3[01])|([*]|(0?[1-9]|[12][0-9]|3[01])-(0?[1-9]|[12][0-9]|3[01]))(\/[1-9][0-9]?)?))* ((0?[1-9]|1[0-2]|JAN|FEB|MAR|APR|MAY|JUN|JUL|AUG|SEP|OCT|NOV|DEC)|([*]|(0?[1-9]|1[0-2]|JAN|FEB|MAR|APR|MAY|JUN|JUL|AUG|SEP|OCT|NOV|DEC)-(0?[1-9]|1[0-2]|JAN|FEB|MAR|APR|MAY|JUN|JUL|AUG|SEP|OCT|NOV|DEC))(\/[1-9][0-9]?)?)(,((0?[1-9]|1[0-2]|JAN|FEB|MAR|APR|MAY|JUN|JUL|AUG|SEP|OCT|NOV|DEC)|([*]|(0?[1-9]|1[0-2]|JAN|FEB|MAR|APR|MAY|JUN|JUL|AUG|SEP|OCT|NOV|DEC)-(0?[1-9]|1[0-2]|JAN|FEB|MAR|APR|MAY|JUN|JUL|AUG|SEP|OCT|NOV|DEC))(\/[1-9][0-9]?)?))* (([0-7]|SUN|MON|TUE|WED|THU|FRI|SAT)|([*]|([0-7]|SUN|MON|TUE|WED|THU|FRI|SAT)-([0-7]|SUN|MON|TUE|WED|THU|FRI|SAT))(\/[1-9][0-9]?)?)(,(([0-7]|SUN|MON|TUE|WED|THU|FRI|SAT)|([*]|([0-7]|SUN|MON|TUE|WED|THU|FRI|SAT)-([0-7]|SUN|MON|TUE|WED|THU|FRI|SAT))(\/[1-9][0-9]?)?))*$')
+                                message: 'must be a schedule of five fields: minute, hour, day of the month, month, day of the week; "0 2 * * *" is each night at two'
+                                messageExpression: "'\"' + self + '\": must be a schedule of five fields: minute, hour, day of the month, month, day of the week; \"0 2 * * *\" is each night at two'"
+                            description: When the window opens, as a cron schedule of five fields.
+                          durationSeconds:
+                            type: integer
+                            minimum: 60
+                            maximum: 604800
+                            description: How long it stays open.
+                          timeZone:
+                            default: UTC
+                            description: "Of the schedule, as the IANA time zone database names it, such as Europe/Vienna. Default: UTC."
+                            type: string
+                            maxLength: 64
+                            x-kubernetes-validations:
+                              - rule: self.matches(r'^[A-Za-z][A-Za-z0-9_+-]*(\/[A-Za-z0-9_+-]+)*$')
+                                message: must be a name of the IANA time zone database, such as Europe/Berlin
+                                messageExpression: "'\"' + self + '\": must be a name of the IANA time zone database, such as Europe/Berlin'"
+                        required:
+                          - schedule
+                          - durationSeconds
+                    requireConfirmation:
+                      default: false
+                      description: "True: a node switches once somebody has confirmed it there. Default: false."
+                      type: boolean
+                  description: "How a new version reaches the serving nodes. Absent: all get it at once."
+                retraining:
+                  type: object
+                  properties:
+                    federatedRoundRef:
+                      type: object
+                      properties:
+                        name:
+                          type: string
+                          maxLength: 253
+                          x-kubernetes-validations:
+                            - rule: self.matches(r'^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                              message: "must be a name: lower-case letters, digits, - and ."
+                              messageExpression: "'\"' + self + '\": must be a name: lower-case letters, digits, - and .'"
+                          description: Name of the FederatedRound.
+                      required:
+                        - name
+                      description: The campaign to copy, in the same namespace. It must train this EdgeModel. A copy takes its spec as it is then, and is never suspended.
+                    schedule:
+                      description: "When a copy starts, as a cron schedule of five fields. None starts while a campaign of the model has not ended: that time is left out."
+                      type: string
+                      maxLength: 100
+                      x-kubernetes-validations:
+                        - rule: self.matches(r'^([0-5]?[0-9]|([*]|[0-5]?[0-9]-[0-5]?[0-9])(\/[1-9][0-9]?)?)(,([0-5]?[0-9]|([*]|[0-5]?[0-9]-[0-5]?[0-9])(\/[1-9][0-9]?)?))* (([01]?[0-9]|2[0-3])|([*]|([01]?[0-9]|2[0-3])-([01]?[0-9]|2[0-3]))(\/[1-9][0-9]?)?)(,(([01]?[0-9]|2[0-3])|([*]|([01]?[0-9]|2[0-3])-([01]?[0-9]|2[0-3]))(\/[1-9][0-9]?)?))* ((0?[1-9]|[12][0-9]|3[01])|([*]|(0?[1-9]|[12][0-9]|3[01])-(0?[1-9]|[12][0-9]|3[01]))(\/[1-9][0-9]?)?)(,((0?[1-9]|[12][0-9]|3[01])|([*]|(0?[1-9]|[12][0-9]|3[01])-(0?[1-9]|[12][0-9]|3[01]))(\/[1-9][0-9]?)?))* ((0?[1-9]|1[0-2]|JAN|FEB|MAR|APR|MAY|JUN|JUL|AUG|SEP|OCT|NOV|DEC)|([*]|(0?[1-9]|1[0-2]|JAN|FEB|MAR|APR|MAY|JUN|JUL|AUG|SEP|OCT|NOV|DEC)-(0?[1-9]|1[0-2]|JAN|FEB|MAR|APR|MAY|JUN|JUL|AUG|SEP|OCT|NOV|DEC))(\/[1-9][0-9]?)?)(,((0?[1-9]|1[0-2]|JAN|FEB|MAR|APR|MAY|JUN|JUL|AUG|SEP|OCT|NOV|DEC)|([*]|(0?[1-9]|1[0-2]|JAN|FEB|MAR|APR|MAY|JUN|JUL|AUG|SEP|OCT|NOV|DEC)-(0?[1-9]|1[0-2]|JAN|FEB|MAR|APR|MAY|JUN|JUL|AUG|SEP|OCT|NOV|DEC))(\/[1-9][0-9]?)?))* (([0-7]|SUN|MON|TUE|WED|THU|FRI|SAT)|([*]|([0-7]|SUN|MON|TUE|WED|THU|FRI|SAT)-([0-7]|SUN|MON|TUE|WED|THU|FRI|SAT))(\/[1-9][0-9]?)?)(,(([0-7]|SUN|MON|TUE|WED|THU|FRI|SAT)|([*]|([0-7]|SUN|MON|TUE|WED|THU|FRI|SAT)-([0-7]|SUN|MON|TUE|WED|THU|FRI|SAT))(\/[1-9][0-9]?)?))*$')
+                          message: 'must be a schedule of five fields: minute, hour, day of the month, month, day of the week; "0 2 * * *" is each night at two'
+                          messageExpression: "'\"' + self + '\": must be a schedule of five fields: minute, hour, day of the month, month, day of the week; \"0 2 * * *\" is each night at two'"
+                    timeZone:
+                      default: UTC
+                      description: "Of the schedule, as the IANA time zone database names it, such as Europe/Vienna. Default: UTC."
+                      type: string
+                      maxLength: 64
+                      x-kubernetes-validations:
+                        - rule: self.matches(r'^[A-Za-z][A-Za-z0-9_+-]*(\/[A-Za-z0-9_+-]+)*$')
+                          message: must be a name of the IANA time zone database, such as Europe/Berlin
+                          messageExpression: "'\"' + self + '\": must be a name of the IANA time zone database, such as Europe/Berlin'"
+                    drift:
+                      description: Starts a copy when the answers have changed, once a day at most.
+                      type: object
+                      properties:
+                        nodesPercent:
+                          type: integer
+                          minimum: 1
+                          maximum: 100
+                          description: Percentage of the serving nodes that must answer unlike on the first day of the version. Each day counts that has 1,000 answers on a node.
+                      required:
+                        - nodesPercent
+                  required:
+                    - federatedRoundRef
+                  x-kubernetes-validations:
+                    - rule: has(self.schedule) || has(self.drift)
+                      message: retraining needs a schedule, or drift, or both
+                    - rule: has(self.schedule) || self.timeZone == 'UTC'
+                      message: "goes with schedule: leave it out"
+                      messageExpression: "'\"' + self.timeZone + '\": goes with schedule: leave it out'"
+                      fieldPath: .timeZone
+                  description: "Trains the model again by itself. Absent: only the campaigns that people create train it."
+                publishTo:
+                  minItems: 1
+                  maxItems: 4
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      storageUri:
+                        type: string
+                        maxLength: 200
+                        x-kubernetes-validations:
+                          - rule: self.matches(r'^(oci:\/\/[a-z0-9]([-a-z0-9.]*[a-z0-9])?(:[0-9]{1,5})?(\/[a-z0-9]+([._-]+[a-z0-9]+)*)*|s3:\/\/[a-z0-9][-a-z0-9.]*[a-z0-9](\/[a-zA-Z0-9_][-._a-zA-Z0-9]*)*)$')
+                            message: must be oci://HOST/PATH or s3://BUCKET/PATH, without a tag and without a slash at the end
+                            messageExpression: "'\"' + self + '\": must be oci://HOST/PATH or s3://BUCKET/PATH, without a tag and without a slash at the end'"
+                        description: A registry, oci://HOST/PATH, or a bucket, s3://BUCKET/PATH. The hub adds namespace and name of the EdgeModel, and the version.
+                    required:
+                      - storageUri
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys:
+                    - storageUri
+                  description: "Where each version is copied to, with its signature, once it is rolled out. Absent: nowhere."
               required:
                 - source
               x-kubernetes-validations:
@@ -389,15 +717,15 @@ spec:
                   type: string
                   maxLength: 32
                 latestVersion:
-                  description: Column VERSION, for example v4.
+                  description: "Column VERSION, for example v4: the latest version or, with spec.rollout, the one that the fleet gets."
                   type: string
                   maxLength: 16
                 updated:
-                  description: "Column UPDATED: agents that have loaded the latest version and are heard, of the serving nodes."
+                  description: "Column UPDATED: agents that have loaded this version and are heard, of the serving nodes."
                   type: string
                   maxLength: 32
                 metric:
-                  description: "Column METRIC: metric of the latest version."
+                  description: "Column METRIC: metric of this version."
                   type: string
                   maxLength: 32
                 parameterCount:
@@ -454,7 +782,7 @@ spec:
                       - digest
                       - createdAt
                 agents:
-                  description: Serving nodes whose agent has not loaded the latest version, is not heard or does not run.
+                  description: Serving nodes whose agent has not loaded the version that it should have, is held, is not heard or does not run.
                   maxItems: 50
                   type: array
                   items:
@@ -481,6 +809,100 @@ spec:
                       - version
                       - reason
                       - message
+                rollout:
+                  type: object
+                  properties:
+                    stableVersion:
+                      description: Version of the nodes that no step has reached.
+                      type: integer
+                      minimum: 1
+                    candidateVersion:
+                      description: Version on its way through the fleet.
+                      type: integer
+                      minimum: 1
+                    step:
+                      description: "Column STEP: step of steps."
+                      type: string
+                      maxLength: 16
+                    stepStartedAt:
+                      description: When the step began.
+                      type: string
+                      format: date-time
+                    refusedVersions:
+                      description: Versions that the fleet gave back, the newest 20.
+                      maxItems: 20
+                      type: array
+                      items:
+                        type: integer
+                        minimum: 1
+                    gates:
+                      description: What the gates say of the candidate.
+                      maxItems: 4
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          metric:
+                            type: string
+                            maxLength: 32
+                            description: Metric of the gate.
+                          verdict:
+                            type: string
+                            maxLength: 16
+                            description: Passed, Failed or Undecided.
+                          low:
+                            type: number
+                            minimum: 0
+                            maximum: 1
+                            description: "Least share of bad answers that what was counted allows: failed, too slow, others or wrong ones."
+                          high:
+                            type: number
+                            minimum: 0
+                            maximum: 1
+                            description: Greatest such share.
+                        required:
+                          - metric
+                          - verdict
+                          - low
+                          - high
+                    heldNodes:
+                      type: integer
+                      minimum: 0
+                      description: Serving nodes that keep their version, as somebody holds them.
+                  required:
+                    - heldNodes
+                  description: How far a new version has come. Absent without spec.rollout.
+                retraining:
+                  type: object
+                  properties:
+                    nextTime:
+                      description: When the next copy is due by the schedule.
+                      type: string
+                      format: date-time
+                    driftedNodes:
+                      description: Nodes that answer unlike on the first day of the version. Absent without spec.retraining.drift.
+                      type: integer
+                      minimum: 0
+                    last:
+                      description: The last copy.
+                      type: object
+                      properties:
+                        time:
+                          type: string
+                          format: date-time
+                          description: When it was made, or would have been.
+                        federatedRound:
+                          description: Its name; absent when none was made.
+                          type: string
+                          maxLength: 63
+                        message:
+                          type: string
+                          maxLength: 512
+                          description: Why it was made, or why not.
+                      required:
+                        - time
+                        - message
+                  description: Copies of a campaign that train the model again. Absent without spec.retraining.
                 conditions:
                   description: Conditions; docs/api.md lists the types and reasons.
                   maxItems: 16

@@ -1191,7 +1191,7 @@ spec:
                       properties:
                         type:
                           default: Full
-                          description: "Full: nodes fetch all parameters. Delta: nodes that have the parameters of the round before fetch the lossless difference, a half to two thirds of the bytes. Int8 and Int4: the hub rounds what a round changed, to a relative error of about 0.015 and 0.1, and makes up for it in the next; nodes that have the parameters of one of the last rounds fetch the few bytes of each round since. All but Full take the hub a moment longer for each round. Default: Full."
+                          description: "Full: nodes fetch all parameters. Delta: nodes that have the parameters of the round before fetch the lossless difference, a half to two thirds of the bytes. Int8 and Int4: the hub rounds what a round changed, to a relative error of about 0.015 and 0.1, and makes up for it in the next; nodes that have the parameters of one of the last rounds fetch the few bytes of each round since. The last round is rounded against the version before, so that agents fetch few bytes of the new version as well; its metrics are those of the rounded model. All but Full take the hub a moment longer for each round. Default: Full."
                           type: string
                           enum:
                             - Full
