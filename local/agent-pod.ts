@@ -2,7 +2,8 @@
 import { LABELS } from '#crds/names.ts'
 import type { Pod } from '#operator/kube/resources.ts'
 import type { Applied } from '#operator/kube/types.ts'
-import { onlyOn, TOKEN_FOLDER } from '#operator/federated-round/pod.ts'
+import { TOKEN_FOLDER } from '#operator/edge-pod.ts'
+import { onlyOn } from '#operator/federated-round/pod.ts'
 
 export interface AgentSettings {
   readonly namespace: string

@@ -20,7 +20,8 @@ import type { Clock } from '#operator/kube/clock.ts'
 import { readConfigMap } from '#operator/kube/config-map.ts'
 import { createKubeMetrics, type KubeMetrics } from '#operator/kube/metrics.ts'
 import type { Random } from '#operator/kube/types.ts'
-import { lead, startCaches, type Caches, type OperatorOptions } from '#operator/run-operator.ts'
+import { startCaches, type Caches } from '#operator/caches.ts'
+import { lead, type OperatorOptions } from '#operator/run-operator.ts'
 import type { AgentSettings } from './agent-pod.ts'
 import { createLocalKubeClient } from './kube/client.ts'
 import { ObjectStore } from './kube/store.ts'
@@ -130,6 +131,7 @@ async function startHub(
   const signing = generateKeyPairSync('ed25519')
   const account = (name: string): string => `system:serviceaccount:${NAMESPACE}:${name}`
   const hub = await runHub({
+    instance: randomUUID(),
     directory,
     tls: { key, certificate },
     signingKey: signing.privateKey,

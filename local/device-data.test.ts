@@ -1,6 +1,6 @@
 import { mkdirSync, mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { dirname, join } from 'node:path'
+import { basename, dirname, join } from 'node:path'
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import { pathIn, placeData } from './device-data.ts'
 
@@ -19,6 +19,11 @@ it.each([
     file: 'traffic/samples.csv',
     dataset: { hostPath: '/srv/traffic/samples.csv' },
   },
+  {
+    name: 'the readings of a sensor',
+    file: 'segments.sqlite',
+    dataset: { hostPath: '/var/lib/tributary-readings/default_gateway/segments.sqlite' },
+  },
   { name: 'files', file: 'day-1.csv', dataset: { hostPath: '/srv/traffic', files: 'day-*.csv' } },
   {
     name: 'files in their folder',
@@ -32,7 +37,7 @@ it.each([
   expect(placeData(disk, own, [dataset, { hostPath: '/srv/other.csv' }])).toEqual(['/srv/other.csv'])
   const placed = dataset.files === undefined ? dataset.hostPath : join(dataset.hostPath, 'day-1.csv')
   expect(readFileSync(join(disk, placed), 'utf8')).toBe(file)
-  expect(pathIn(own, dataset)).toBe(join(own, dirname(file), dataset.files ?? 'samples.csv'))
+  expect(pathIn(own, dataset)).toBe(join(own, dirname(file), dataset.files ?? basename(file)))
 })
 
 it('a file in the folder of another data set is no link among the data of a device', () => {

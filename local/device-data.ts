@@ -3,9 +3,9 @@
 // files of one name. Of a data set of several files the folder may be data/<device>/ itself.
 import { existsSync, mkdirSync, symlinkSync } from 'node:fs'
 import { basename, dirname, join, resolve } from 'node:path'
-import type { Dataset } from '#crds/dataset.ts'
+import type { FileDataset } from '#crds/readings.ts'
 
-type Place = Pick<Dataset, 'hostPath' | 'files'>
+type Place = Pick<FileDataset, 'hostPath' | 'files'>
 
 /** The file or folder of a device that stands for the hostPath. */
 function standInFor(folder: string, { hostPath, files }: Place): string | undefined {
@@ -13,6 +13,10 @@ function standInFor(folder: string, { hostPath, files }: Place): string | undefi
   const places = parts.map((_, index) => join(folder, ...parts.slice(index)))
   return [...places, ...(files === undefined ? [] : [folder])].find(existsSync)
 }
+
+/** Labelled rows that no device has, beside data/; readings are a database like those of the devices. */
+export const testFileOf = ({ collected }: Pick<FileDataset, 'collected'>): string =>
+  collected ? 'test.sqlite' : 'test.csv'
 
 /** The path of a device's data set in its folder, as readTable takes it. */
 export function pathIn(folder: string, dataset: Place): string {

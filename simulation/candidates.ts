@@ -1,12 +1,11 @@
 // Which devices may train in a campaign, where their data lie, and how much of their links they may use: what the
 // operator makes of the profiles.
-import type { DeviceProfileSpec, DeviceProfileStatus } from '#crds/device-profile.ts'
 import type { FederatedRoundSpec, FederatedRoundStatus } from '#crds/federated-round.ts'
 import type { CampaignFolder, Manifest } from '#local/folder/campaign-folder.ts'
 import { modelOf } from '#local/folder/model-of.ts'
 import { modelPart } from '#operator/federated-round/model-part.ts'
 import { candidates, type Candidate } from '#operator/federated-round/participants.ts'
-import { nodeView, observedOf } from '#operator/views.ts'
+import { dataProfileOf, nodeView, observedOf } from '#operator/views.ts'
 
 export function candidatesOf(
   folder: Pick<CampaignFolder, 'profiles' | 'models' | 'nodes'>,
@@ -15,7 +14,7 @@ export function candidatesOf(
   const own = folder.profiles.filter(({ metadata }) => metadata.namespace === round.metadata.namespace)
   const found = candidates(
     observedOf<FederatedRoundSpec, FederatedRoundStatus>(round),
-    own.map((profile) => observedOf<DeviceProfileSpec, DeviceProfileStatus>(profile)),
+    own.map((profile) => dataProfileOf(profile)),
     folder.nodes.map(nodeView),
     modelPart(modelOf(folder, round).spec),
   )

@@ -4,6 +4,7 @@ import { resolve } from 'node:path'
 import type { Table } from '#edge-agent/train/csv.ts'
 import { TrainingFailure } from '#edge-agent/train/failures.ts'
 import { Random } from '#training/runtime/random.ts'
+import { testFileOf } from '#local/device-data.ts'
 import type { Candidate } from '#operator/federated-round/participants.ts'
 import { rowsByDevice } from './column.ts'
 import type { DeviceParts } from './device.ts'
@@ -13,7 +14,6 @@ import type { Prepared } from './prepared.ts'
 import { divide } from './split.ts'
 import { readOwn, readShared, readTogether, rowsOf, type DeviceData } from './tables.ts'
 
-const TEST_FILE = 'test.csv'
 /** More say little more, and are looked at after every round. */
 const MOST_TEST_ROWS = 5000
 const SPLIT_STREAM = 0x73_70_6c_69
@@ -100,9 +100,10 @@ export async function testSetOf(
   { folder }: Prepared,
   candidates: Candidates,
 ): Promise<DeviceData | undefined> {
-  const path = resolve(folder, TEST_FILE)
   const [first] = candidates.values()
-  if (!first || !existsSync(path)) return undefined
+  if (!first) return undefined
+  const path = resolve(folder, testFileOf(first.dataset))
+  if (!existsSync(path)) return undefined
   const table = await orFleetError(readShared(path, first.dataset))
   return { table, rows: Uint32Array.from({ length: Math.min(MOST_TEST_ROWS, table.rows) }, (_, row) => row) }
 }

@@ -53,7 +53,8 @@ export async function openHub(parts: HubParts): Promise<SimulatedHub> {
   const version = { version: 1, ...(await blobs.put(model)), unlearnt: parts.unlearnt }
   const shared = { spares, clock, logger, metrics: hubMetrics(new Registry(), () => new Map()) }
   const turn = new Gate()
-  const root = new HubStages({ ...shared, blobs, compiler, kernels, baseVersion: () => version })
+  const versions = { baseVersion: () => version, published: () => undefined }
+  const root = new HubStages({ ...shared, blobs, compiler, kernels, ...versions })
   const sweep = (): void => {
     const all = [version.digest, ...campaigns.all().flatMap((campaign) => campaign.referencedBlobs())]
     blobs.sweep(() => new Set(all))
@@ -96,12 +97,16 @@ function clientOf(campaigns: Campaigns): HubClient {
     deleteModel: noModels,
     publishVersion: noModels,
     getModel: (uid) => Promise.resolve(ModelState.fromPartial({ uid, phase: Phase.READY })),
-    applyCampaign: async (plan) => campaignState(await campaigns.apply(checkCampaignPlan(plan)), undefined),
+    applyCampaign: async (plan) => {
+      await campaigns.apply(checkCampaignPlan(plan))
+    },
     getCampaign: (uid) => {
       const campaign = campaigns.get(uid)
       return Promise.resolve(campaign ? campaignState(campaign, undefined) : unknownCampaign(uid))
     },
     deleteCampaign: (uid) => campaigns.delete(uid),
+    // Devices have files.
+    readCollection: () => Promise.resolve(undefined),
     watch: () => Promise.resolve(),
     close: () => undefined,
   }

@@ -15,11 +15,11 @@ export interface DevicesThreadSettings {
 const settings = workerData as Partial<DevicesThreadSettings> | null
 if (parentPort && settings?.role === 'devices') {
   const { data, shardEntry } = settings as DevicesThreadSettings
-  const readTable = (device = ''): Promise<ReturnType<typeof tableOf>> =>
+  const readData = (device = ''): Promise<ReturnType<typeof tableOf>> =>
     new Promise((resolve) => {
       const own = data.get(device)
       if (!own) throw new Error(`there is no device ${device}`)
       resolve(tableOf(own))
     })
-  serveJobs(parentPort, new Workbench({ shardEntry, readTable }))
+  serveJobs(parentPort, new Workbench({ shardEntry, readData }))
 }

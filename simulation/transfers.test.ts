@@ -23,3 +23,9 @@ it.each([
   expect(fetched.bytes).toBe(bytes)
   expect([...fetched.held].sort()).toEqual(['c', 'e', 'm', 'p3', 't'])
 })
+
+it('a device keeps the parameters that the hub names, if it has them', () => {
+  const value = { ...assignment, keptParameters: 'p0' }
+  expect(fetchFor({ kind: 'train', value }, new Set(['p0'])).held).toContain('p0')
+  expect(fetchFor({ kind: 'train', value }, new Set(['p1'])).held).not.toContain('p0')
+})

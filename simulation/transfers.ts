@@ -11,7 +11,7 @@ export interface Fetched {
 
 export function fetchFor({ kind, value: assignment }: Work, held: ReadonlySet<string>): Fetched {
   if (kind === 'survey') return { bytes: 0, held }
-  const { graphs, parameters, deltas } = assignment
+  const { graphs, parameters, deltas, keptParameters = '' } = assignment
   const control = 'serverControl' in assignment ? assignment.serverControl : undefined
   const whole = [
     ...[graphs?.manifest, graphs?.trainingStep, graphs?.evaluation],
@@ -20,7 +20,10 @@ export function fetchFor({ kind, value: assignment }: Work, held: ReadonlySet<st
   const missing = whole.filter(({ digest }) => !held.has(digest))
   return {
     bytes: sizeOf(missing) + (parameters ? bytesOfParameters(parameters, deltas, held) : 0),
-    held: new Set([...whole, ...(parameters ? [parameters] : [])].map(({ digest }) => digest)),
+    held: new Set([
+      ...[...whole, ...(parameters ? [parameters] : [])].map(({ digest }) => digest),
+      ...(held.has(keptParameters) ? [keptParameters] : []),
+    ]),
   }
 }
 

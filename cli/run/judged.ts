@@ -3,14 +3,13 @@ import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import type { FederatedRoundSpec } from '#crds/federated-round.ts'
 import type { Table } from '#edge-agent/train/csv.ts'
+import { testFileOf } from '#local/device-data.ts'
 import type { CampaignFolder, Manifest } from '#local/folder/campaign-folder.ts'
 import { withoutRowNumbers } from '#edge-agent/train/table/row-numbers.ts'
 import { datasetOf } from '#local/folder/dataset.ts'
 import { readColumns } from '../arms.ts'
 import { indexOfLargest, predict, servedModel } from './inference.ts'
 
-/** Lies beside the manifests' folder and data/. */
-export const TEST_FILE = 'test.csv'
 /** Rows that each agent is asked for at most, and at one time. */
 const MOST_ROWS = 5000
 const AT_ONCE = 200
@@ -21,9 +20,10 @@ export async function readTestSet(
   folder: CampaignFolder,
   round: Manifest<FederatedRoundSpec>,
 ): Promise<Table | undefined> {
-  const file = join(path, TEST_FILE)
+  const dataset = datasetOf(folder, round)
+  const file = join(path, testFileOf(dataset))
   if (!existsSync(file)) return undefined
-  const table = await readColumns(file, datasetOf(folder, round))
+  const table = await readColumns(file, dataset)
   const rows = Math.min(MOST_ROWS, table.rows)
   return {
     ...table,

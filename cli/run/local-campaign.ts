@@ -9,6 +9,7 @@ import { placeData } from '#local/device-data.ts'
 import type { CampaignFolder } from '#local/folder/campaign-folder.ts'
 import { freePorts } from '#local/free-ports.ts'
 import { diskOf, LocalNodes } from '#local/pods/nodes.ts'
+import { dataProfileOf } from '#operator/views.ts'
 import type { Fetch } from '#operator/hub/outbound.ts'
 import type { Clock } from '#operator/kube/clock.ts'
 import { configMaps, nodes, pods } from '#operator/kube/resources.ts'
@@ -86,7 +87,7 @@ async function placeAllData(
     const own = data.get(name)
     const wanted = profiles
       .filter(({ spec }) => matches(spec.nodeSelector, labels))
-      .flatMap(({ spec }) => spec.datasets)
+      .flatMap((profile) => dataProfileOf(profile).spec.datasets)
     const lacks = own === undefined ? [] : placeData(diskOf(root, name), own, wanted)
     if (lacks.length > 0) missing.set(name, lacks)
   }

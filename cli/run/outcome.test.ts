@@ -34,6 +34,12 @@ describe('a run', () => {
     expect(assess([completed], [served], NOW)).toBe('completed')
   })
 
+  it('is completed when the agents gave it back and serve the version before', () => {
+    const status = { latestVersion: 'v1', conditions: condition('Ready') }
+    const back = model({ ...status, rollout: { refusedVersions: [2], heldNodes: 0 } })
+    expect(assess([completed], [back], NOW)).toBe('completed')
+  })
+
   it('awaits no version of a model that has its name in another namespace', () => {
     const other = model({ latestVersion: 'v1', conditions: condition('Ready') })
     const elsewhere = { ...other, metadata: { ...other.metadata, namespace: 'elsewhere' } }

@@ -1,7 +1,7 @@
 // Waits until every campaign is over and every agent serves the result, or until something fails that will not mend by
 // itself.
 import { isTrue } from '#operator/conditions.ts'
-import type { Caches } from '#operator/run-operator.ts'
+import type { Caches } from '#operator/caches.ts'
 import type { EdgeModelResource, FederatedRoundResource } from '#operator/resources.ts'
 
 export type Outcome = 'completed' | { readonly failed: FederatedRoundResource | EdgeModelResource }
@@ -61,7 +61,7 @@ export function assess(
   return isOver && isServed ? 'completed' : undefined
 }
 
-/** The version that a campaign has published last, by all agents. */
+/** The version that a campaign has published last, by all agents, unless they gave it back. */
 function isServing(
   { metadata, status }: EdgeModelResource,
   campaigns: readonly FederatedRoundResource[],
@@ -70,6 +70,7 @@ function isServing(
     .filter((campaign) => campaign.metadata.namespace === metadata.namespace)
     .filter(({ spec }) => spec.modelRef.name === metadata.name)
     .map(({ status: told }) => versionOf(told?.modelVersion))
+    .filter((version) => !status?.rollout?.refusedVersions?.includes(version))
   return isTrue(status?.conditions, 'Ready') && versionOf(status?.latestVersion) >= Math.max(0, ...published)
 }
 

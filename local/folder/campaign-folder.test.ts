@@ -107,11 +107,31 @@ describe('a folder is refused', () => {
       ],
     },
     {
+      because: 'a model would copy a campaign that is not there',
+      of: () => {
+        const retraining = 'retraining: { federatedRoundRef: { name: digit }, schedule: "0 2 * * *" }'
+        change('manifests/edge-model.yaml', 'spec:', `spec:\n  ${retraining}`)
+      },
+      says: [
+        'EdgeModel "digits": spec.retraining.federatedRoundRef.name: there is no FederatedRound "digit" in ',
+        'that trains the model; there is "digits"',
+      ],
+    },
+    {
       because: 'no profile has the data set',
       of: () => {
         change('manifests/federated-round.yaml', 'dataset: digits', 'dataset: numbers')
       },
       says: ['spec.dataset: its profiles have no data set "numbers"; there is "digits"'],
+    },
+    {
+      because: 'labels come from a data set that no sensor fills',
+      of: () => {
+        const later = '{ dataset: findings, withinSeconds: 60 }'
+        const outputs = `  outputs: [{ column: label, later: ${later} }]`
+        change('manifests/edge-model.yaml', '  serving:', `${outputs}\n  serving:`)
+      },
+      says: ['spec.dataset: labels come from data set "findings"; its profile must have both'],
     },
     {
       because: 'two objects have one name',

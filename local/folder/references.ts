@@ -5,7 +5,9 @@
 import type { DeviceProfileSpec } from '#crds/device-profile.ts'
 import type { EdgeModelSpec } from '#crds/edge-model.ts'
 import type { FederatedRoundSpec } from '#crds/federated-round.ts'
+import { hasLabels } from '#operator/federated-round/undeclared.ts'
 import type { KubeObject } from '#operator/kube/types.ts'
+import { dataProfileOf } from '#operator/views.ts'
 
 interface Parts {
   readonly profiles: readonly (KubeObject & { spec: DeviceProfileSpec })[]
@@ -15,6 +17,26 @@ interface Parts {
 
 export function referenceFaults(folder: string, { profiles, models, rounds }: Parts): string[] {
   if (rounds.length === 0) return [`${folder}: there is no FederatedRound in it, so nothing would train`]
+  return [
+    ...roundFaults(folder, { profiles, models, rounds }),
+    ...retrainingFaults(folder, { models, rounds }),
+  ]
+}
+
+function retrainingFaults(folder: string, { models, rounds }: Pick<Parts, 'models' | 'rounds'>): string[] {
+  return models.flatMap(({ metadata, spec }) => {
+    const name = spec.retraining?.federatedRoundRef.name
+    const own = rounds
+      .filter((round) => round.metadata.namespace === metadata.namespace)
+      .filter((round) => round.spec.modelRef.name === metadata.name)
+      .map((round) => round.metadata.name)
+    if (name === undefined || own.includes(name)) return []
+    const text = `there is no FederatedRound ${JSON.stringify(name)} in ${folder} that trains the model; ${listed(own)}`
+    return [`EdgeModel ${JSON.stringify(metadata.name)}: spec.retraining.federatedRoundRef.name: ${text}`]
+  })
+}
+
+function roundFaults(folder: string, { profiles, models, rounds }: Parts): string[] {
   return rounds.flatMap(({ metadata, spec }) => {
     const inReach = <Object extends KubeObject>(objects: readonly Object[]): Object[] =>
       objects.filter((object) => object.metadata.namespace === metadata.namespace)
@@ -36,6 +58,13 @@ export function referenceFaults(folder: string, { profiles, models, rounds }: Pa
     const datasets = known.flatMap((profile) => profile.spec.datasets.map(({ name }) => name))
     if (faults.length === 0 && !datasets.includes(spec.dataset)) {
       const text = `its profiles have no data set ${JSON.stringify(spec.dataset)}; ${listed(datasets)}`
+      faults.push(fault('spec.dataset', text))
+    }
+    const model = inReach(models).find((object) => object.metadata.name === spec.modelRef.name)
+    const source = model?.spec.outputs?.[0]?.later?.dataset
+    const files = known.map((profile) => dataProfileOf(profile))
+    if (faults.length === 0 && source !== undefined && !hasLabels(files, spec.dataset, source)) {
+      const text = `labels come from data set ${JSON.stringify(source)}; its profile must have both, each with a sensor`
       faults.push(fault('spec.dataset', text))
     }
     return faults

@@ -1,8 +1,9 @@
 // A Pod manifest as the command of a process. A container sees its volumes where they are mounted; a process is told where
 // they lie. The node's disk is a folder, in which every hostPath has its place.
 import { join } from 'node:path'
+import { TOKEN_FOLDER } from '#operator/edge-pod.ts'
 import { STATE_FOLDER } from '#operator/federated-round/edge-controllers/manifest.ts'
-import { TOKEN_FOLDER, WORK_FOLDER } from '#operator/federated-round/pod.ts'
+import { WORK_FOLDER } from '#operator/federated-round/pod.ts'
 import { DATA_FOLDER } from '#operator/federated-round/profile-part.ts'
 import type { Container, Pod, Volume } from '#operator/kube/resources.ts'
 
