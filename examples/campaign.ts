@@ -7,6 +7,7 @@ import { join } from 'node:path'
 import { parse } from 'yaml'
 
 import { DeviceProfileSpec } from '#crds/device-profile.ts'
+import { withFiles } from '#crds/readings.ts'
 import { EdgeModelSpec } from '#crds/edge-model.ts'
 import { FederatedRoundSpec } from '#crds/federated-round.ts'
 import { type Arm, type Campaign, openCampaign, readTables, trainingParts } from '#cli/arms.ts'
@@ -21,12 +22,13 @@ export async function openExample(example: string): Promise<Campaign> {
   const folder = exampleFolder(example)
   const spec = FederatedRoundSpec.parse(readSpec(join(folder, 'manifests/federated-round.yaml')))
   const profile = DeviceProfileSpec.parse(readSpec(join(folder, 'manifests/device-profile.yaml')))
-  const dataset = profile.datasets.find(({ name }) => name === spec.dataset)
+  const { datasets } = withFiles({ namespace: 'default', name: example, spec: profile })
+  const dataset = datasets.find(({ name }) => name === spec.dataset)
   if (!dataset) throw new Error(`${example}: the device profile has no data set ${spec.dataset}`)
   const described = EdgeModelSpec.parse(readSpec(join(folder, 'manifests/edge-model.yaml')))
   const [file, data] = [readFileSync(join(folder, 'model.onnx')), dataOf(described)]
   const model = data === '' ? file : describedModel(file, data)
-  return await openCampaign(spec, model, datasetPart(dataset, modelPart(described)))
+  return await openCampaign(spec, model, datasetPart(dataset, modelPart(described), datasets))
 }
 
 export async function armsOf(campaign: Campaign, data: PreparedData, seed: number): Promise<Arm[]> {

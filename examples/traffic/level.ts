@@ -9,16 +9,20 @@ const FREE_FROM = 0.67
 const JAMMED_BELOW = 0.4
 
 /**
- * Mean over the vehicles, not over the minutes: a minute counts by how dense the traffic was. An empty road is free.
+ * Mean speed of the vehicles, not of the minutes: a minute counts by how dense the traffic was. An empty road is free.
  * @param speed as a part of the limit, minute by minute  @param density of the same minutes, in any unit
  */
-export function levelOf(speed: ArrayLike<number>, density: ArrayLike<number>): number {
+export function serviceOf(speed: ArrayLike<number>, density: ArrayLike<number>): number {
   let [vehicles, weighted] = [0, 0]
   for (let minute = 0; minute < speed.length; minute++) {
     vehicles += density[minute] ?? 0
     weighted += (density[minute] ?? 0) * (speed[minute] ?? 0)
   }
-  const mean = vehicles > 0 ? weighted / vehicles : 1
+  return vehicles > 0 ? weighted / vehicles : 1
+}
+
+export function levelOf(speed: ArrayLike<number>, density: ArrayLike<number>): number {
+  const mean = serviceOf(speed, density)
   if (mean < JAMMED_BELOW) return LEVELS.indexOf('jammed')
   return LEVELS.indexOf(mean < FREE_FROM ? 'slow' : 'free')
 }

@@ -15,7 +15,7 @@ import {
   readSegments,
   type Segment,
 } from './history.ts'
-import { HISTORY_MINUTES, levelOf } from './level.ts'
+import { HISTORY_MINUTES, levelOf, serviceOf } from './level.ts'
 
 const AHEAD_MINUTES = 10
 /** The level is that of the five minutes around the minute that is forecast: one alone is mostly signal phase. */
@@ -25,7 +25,7 @@ const EVERY_MINUTES = 20
 const TEST_DAYS = 1
 const SPLIT_STREAM = 102
 const SCALES = { density: 1 / 60, flow: 1 / 10, limit: 1 / 13.89 }
-const SERIES = [
+export const SERIES = [
   'speed',
   'density',
   'entered',
@@ -37,7 +37,7 @@ const SERIES = [
   'limit',
 ] as const
 
-interface Place {
+export interface Place {
   readonly segments: readonly Segment[]
   readonly segment: Segment
   readonly index: number
@@ -72,7 +72,7 @@ function header(): string {
   return [...SERIES.flatMap((series) => minutes.map((ago) => `${series}_${ago}`)), 'level'].join(',')
 }
 
-function* samplesOf(
+export function* samplesOf(
   measurements: Measurements,
   segments: readonly Segment[],
 ): Generator<{ district: string; row: string }> {
@@ -87,13 +87,22 @@ function* samplesOf(
 }
 
 function features(measurements: Measurements, place: Place, now: number): string[] {
+  return seriesOf(measurements, place).flatMap((value) =>
+    Array.from({ length: HISTORY_MINUTES }, (_, step) =>
+      String(Math.round(1000 * value(now - HISTORY_MINUTES + 1 + step)) / 1000),
+    ),
+  )
+}
+
+/** The value of each series in a minute. */
+export function seriesOf(measurements: Measurements, place: Place): ((minute: number) => number)[] {
   const { segments, segment, index } = place
   const at = (series: Float64Array, minute: number, where: number): number =>
     series[minute * segments.length + where] ?? 0
   const around = (series: Float64Array, minute: number, where: readonly number[]): number =>
     where.reduce((sum, one) => sum + at(series, minute, one), 0) / where.length
   const { speed, density, entered, left } = measurements
-  const series: ((minute: number) => number)[] = [
+  return [
     (minute) => at(speed, minute, index),
     (minute) => at(density, minute, index) * SCALES.density,
     (minute) => at(entered, minute, index) * SCALES.flow,
@@ -104,17 +113,28 @@ function features(measurements: Measurements, place: Place, now: number): string
     (minute) => around(density, minute, segment.downstream) * SCALES.density,
     () => segment.limit * SCALES.limit,
   ]
-  return series.flatMap((value) =>
-    Array.from({ length: HISTORY_MINUTES }, (_, step) =>
-      String(Math.round(1000 * value(now - HISTORY_MINUTES + 1 + step)) / 1000),
-    ),
-  )
 }
 
-function levelAt(measurements: Measurements, { segments, index }: Place, minute: number): number {
-  const around = Array.from({ length: 2 * AROUND_MINUTES + 1 }, (_, step) => {
-    return (minute - AROUND_MINUTES + step) * segments.length + index
-  })
-  const values = (series: Float64Array): number[] => around.map((at) => series[at] ?? 0)
-  return levelOf(values(measurements.speed), values(measurements.density))
+function levelAt(measurements: Measurements, place: Place, minute: number): number {
+  return levelOf(...lastMinutes(measurements, place, minute + AROUND_MINUTES))
+}
+
+/** The level of service of the last five minutes, as a number. */
+export function serviceAt(measurements: Measurements, place: Place, minute: number): number {
+  return serviceOf(...lastMinutes(measurements, place, minute))
+}
+
+/** Speed and density. */
+function lastMinutes(
+  { speed, density }: Measurements,
+  { segments, index }: Place,
+  last: number,
+): [number[], number[]] {
+  const count = 2 * AROUND_MINUTES + 1
+  const places = Array.from(
+    { length: count },
+    (_, step) => (last - count + 1 + step) * segments.length + index,
+  )
+  const values = (series: Float64Array): number[] => places.map((at) => series[at] ?? 0)
+  return [values(speed), values(density)]
 }

@@ -1,0 +1,39 @@
+import { createSocket } from 'node:dgram'
+import { once } from 'node:events'
+
+import { createServer } from 'coap'
+import { connectAsync } from 'mqtt'
+import { expect, it } from 'vitest'
+
+import { Mosquitto } from '#e2e/broker/mosquitto.ts'
+
+import { runBridge } from './bridge.ts'
+
+it('publishes what a device holds, and puts there what is sent to it', async () => {
+  const broker = await Mosquitto.start()
+  let held = '7.5'
+  const device = createServer((request, response) => {
+    if (request.method === 'PUT') held = request.payload.toString()
+    response.end(held)
+  })
+  const socket = createSocket('udp4').bind(0, '127.0.0.1')
+  await once(socket, 'listening')
+  device.listen(socket)
+  const heard: string[] = []
+  const address = `mqtt://127.0.0.1:${broker.port}`
+  const client = await connectAsync(address)
+  client.on('message', (topic, payload) => heard.push(`${topic} ${payload.toString()}`))
+  await client.subscribeAsync('coap/+')
+  const ending = new AbortController()
+  const resources = new Map([['valve', new URL(`coap://127.0.0.1:${socket.address().port}/valve`)]])
+  const bridge = runBridge({ broker: address, resources, everyMs: 50, signal: ending.signal })
+  await expect.poll(() => heard.at(-1)).toBe('coap/valve 7.5')
+  await client.publishAsync('coap/valve/set', '3', { qos: 1 })
+  await expect.poll(() => heard.at(-1)).toBe('coap/valve 3')
+  ending.abort()
+  await bridge
+  await client.endAsync()
+  device.close()
+  socket.close()
+  await broker.remove()
+})

@@ -1,0 +1,90 @@
+/*
+ * What nodes hear from the roadside gives the samples that somebody has prepared for the example: from the message to the row on the disk,
+ * and from there to the sample.
+ */
+import { mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { dirname, join } from 'node:path'
+
+import { afterAll, beforeAll, expect, it } from 'vitest'
+import { parse } from 'yaml'
+
+import { DeviceProfileSpec } from '#crds/device-profile.ts'
+import { EdgeModelSpec } from '#crds/edge-model.ts'
+import { withFiles } from '#crds/readings.ts'
+import { CollectionConfiguration } from '#edge-agent/collect/configuration.ts'
+import { Intake } from '#edge-agent/collect/intake.ts'
+import type { Row } from '#edge-agent/collect/row.ts'
+import { SensorDatabase } from '#edge-agent/collect/store/database.ts'
+import { readDataset } from '#edge-agent/train/dataset.ts'
+import { DatasetConfiguration } from '#edge-agent/train/dataset-configuration.ts'
+import { datasetPart, modelPart } from '#operator/federated-round/model-part.ts'
+
+import { readDay, readSegments } from './history.ts'
+import { reportsOf } from './reports.ts'
+import { samplesOf } from './samples.ts'
+
+/** A part of the data, to be quick: the others are alike. */
+const [DAY, DISTRICT] = [1, 'northwest']
+const BEGIN = Date.UTC(2026, 2, 1, 7)
+const HOUR_MS = 3_600_000
+/** To which the example's files are rounded. */
+const ROUNDING = 0.0005 + 1e-6
+
+const specOf = (kind: string): unknown =>
+  (parse(readFileSync(join(import.meta.dirname, `sensors/${kind}.yaml`), 'utf8')) as { spec: unknown }).spec
+
+let folder: string
+beforeAll(() => {
+  folder = mkdtempSync(join(tmpdir(), 'tributary-reports-'))
+})
+afterAll(() => {
+  rmSync(folder, { recursive: true })
+})
+
+it('one message a minute and road gives the samples of the files', async () => {
+  const spec = DeviceProfileSpec.parse(specOf('device-profile'))
+  const { datasets } = withFiles({ namespace: 'city', name: 'traffic', spec }, folder)
+  const [dataset] = datasets
+  const { hostPath: path, ...part } = datasetPart(
+    dataset!,
+    modelPart(EdgeModelSpec.parse(specOf('edge-model'))),
+    datasets,
+  )
+  collect(spec, path)
+
+  const { features, labels } = await readDataset(DatasetConfiguration.parse({ path, ...part }))
+  const segments = readSegments()
+  const prepared = [...samplesOf(readDay(DAY, segments), segments)]
+    .filter(({ district }) => district === DISTRICT)
+    .map(({ row }) => row.split(',').map(Number))
+  expect(prepared).toHaveLength(700)
+  expect([...labels]).toEqual(prepared.map((row) => row.at(-1)))
+  const wanted = prepared.flatMap((row) => row.slice(0, -1))
+  expect(features).toHaveLength(wanted.length)
+  expect(wanted.filter((value, at) => Math.abs(value - (features[at] ?? NaN)) > ROUNDING)).toEqual([])
+})
+
+function collect({ sensors = [] }: DeviceProfileSpec, file: string): void {
+  const { sensors: configured } = CollectionConfiguration.parse({
+    sensors: sensors.map(({ maximumSize: _size, ...sensor }) => ({ ...sensor, maximumBytes: 2 ** 30 })),
+  })
+  const [sensor] = configured
+  const rows: Row[] = []
+  const intake = new Intake(sensor!, 'node', (row) => rows.push(row))
+  let nowMs = BEGIN
+  for (const { district, segment, timeMs, message } of reportsOf(DAY, BEGIN)) {
+    if (district !== DISTRICT) continue
+    nowMs = timeMs
+    const payload = Buffer.from(JSON.stringify(message))
+    intake.take({ topic: `traffic/node/${segment}/minute`, payload, arrivedMs: nowMs })
+  }
+  intake.endSteps(nowMs + HOUR_MS)
+  mkdirSync(dirname(file), { recursive: true })
+  const columns = sensor!.properties.map(({ name }) => name)
+  const database = new SensorDatabase({
+    ...{ file, columns, isStepped: true, retentionMs: Infinity, maximumBytes: 2 ** 30 },
+  })
+  database.append(rows)
+  database.close()
+}

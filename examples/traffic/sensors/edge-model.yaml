@@ -1,0 +1,28 @@
+# In place of ../manifests/edge-model.yaml: the same network, and which windows and labels nodes cut from what they heard.
+apiVersion: tributary.dev/v1alpha1
+kind: EdgeModel
+metadata:
+  name: traffic
+spec:
+  source:
+    storageUri: configmap://traffic-model/model.onnx
+    digest: sha256:196467ee06280a6adff91c1c96cb7f998707e2d7067f9a5db2e28c9d7c0bf0a8
+  inputs:
+    - columns:
+        - { name: speed }
+        - { name: density }
+        - { name: entered }
+        - { name: left }
+        - { name: upstream_speed }
+        - { name: upstream_density }
+        - { name: downstream_speed }
+        - { name: downstream_density }
+        - { name: limit }
+      window: { rows: 10, order: ColumnsFirst, everySeconds: 1200 }
+  outputs:
+    # Service is the mean speed of the last five minutes as a part of the limit: that of the minutes around the tenth from now.
+    - { column: service, ahead: 12, below: [0.67, 0.4], classes: [free, slow, jammed] }
+  serving:
+    nodeSelector:
+      matchExpressions:
+        - { key: node-role.kubernetes.io/edge, operator: Exists }
