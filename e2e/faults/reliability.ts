@@ -20,6 +20,11 @@ export const RELIABILITY: Page = {
         'Hubs and edge controllers are killed at random moments of a round, or around a write to the disk, and started again. The round must ' +
         'end with all updates, and no node may train again what was accepted.',
     },
+    collector: {
+      text:
+        'A device counts, and the collector of its node is killed at random moments. Then messages come ten times as fast as it is made for, ' +
+        'and some that are no readings.',
+    },
     reconcilers: {
       text:
         'Ten scenarios run on a real API server, first without a fault. Then each plan breaks one write, read, event or call ' +
@@ -39,10 +44,28 @@ export const RELIABILITY: Page = {
     upgrade: {
       text: 'A campaign goes on while Helm upgrades the cluster from 0.1.0 to today’s release.',
     },
+    'older-agents': {
+      text: 'Agents of 0.1.0 with today’s operator and hub: a version reaches them in steps, and each by a pin.',
+    },
     tiers: {
       text:
         'The same campaign without zones and with an edge controller in each of four zones: the same model, and fewer ' +
         'bytes at the hub.',
+    },
+    gates: {
+      text:
+        'The gate of a rollout judges fleets whose answers are exactly as bad as it allows, after every ten answers of each of five nodes. ' +
+        'Whatever it fails there, it fails by chance.',
+    },
+    rollouts: {
+      text:
+        'Two agents answer without a pause while the version of their model goes back and forth. Then one rollout has ended and another ' +
+        'one waits, and nobody may write anything.',
+    },
+    installs: {
+      text:
+        'An agent is killed at every operation on the disk while it installs a version, goes back to one, or lets one take over that waited. ' +
+        'After the restart the old or the new version must answer, whole.',
     },
     models: {
       text:

@@ -1,6 +1,6 @@
 // Builds both container images as OCI archives, without a registry, and says how large they are: `node
 // e2e/images/build.ts [amd64|arm64]`. An image above the limit fails the build; one whose inputs have not changed stays.
-import { copyFile, cp, mkdir, rm, stat } from 'node:fs/promises'
+import { cp, mkdir, rm, stat } from 'node:fs/promises'
 import path from 'node:path'
 import { ensurePackages, imagePackages } from '#e2e/cluster/packages.ts'
 import { checkoutFolder, imagesFolder } from '#e2e/cluster/paths.ts'
@@ -62,7 +62,7 @@ async function buildOne(
 ): Promise<void> {
   await mkdir(path.dirname(folders.context), { recursive: true })
   await cp(folders.base, folders.context, { recursive: true, preserveTimestamps: true })
-  await copyFile(bundlePath(image), path.join(folders.context, 'main.mjs'))
+  await cp(path.dirname(bundlePath(image)), folders.context, { recursive: true })
   await buildImage({
     reference: imageReference(image),
     containerfile: path.join(checkoutFolder, image, 'Containerfile'),

@@ -1,6 +1,7 @@
-// Each side of Tributary, and its command-line tool, as one file that Node.js runs: everything but the native ONNX
-// Runtime is inside. Run by itself it writes all bundles into dist/.
-import { chmod, cp, glob } from 'node:fs/promises'
+// Each side of Tributary, and its command-line tool, as files that Node.js runs: everything but the native ONNX Runtime is inside. What is
+// imported only when it is needed lies in files of its own, since Node.js keeps all that it has read. Run by itself it writes all bundles into
+// dist/.
+import { chmod, cp, glob, rm } from 'node:fs/promises'
 import path from 'node:path'
 import { build, type Plugin } from 'esbuild'
 import { checkoutFolder } from '#e2e/cluster/paths.ts'
@@ -33,17 +34,30 @@ export function bundlePath(image: ImageName): string {
   return path.join(checkoutFolder, 'dist', image, 'main.mjs')
 }
 
+/** @param output a file whose name ends with .mjs; other files come beside it */
 export async function bundle(entry: string, output: string): Promise<void> {
+  await bundleTogether({ [path.basename(output, '.mjs')]: entry }, path.dirname(output))
+}
+
+/** Programs that share the files beside them. @param entries by the name of their file, without .mjs */
+export async function bundleTogether(
+  entries: Readonly<Record<string, string>>,
+  folder: string,
+): Promise<void> {
   await build({
     absWorkingDir: checkoutFolder,
-    entryPoints: [entry],
-    outfile: output,
+    entryPoints: { ...entries },
+    outdir: folder,
+    outExtension: { '.js': '.mjs' },
+    splitting: true,
     bundle: true,
     platform: 'node',
     format: 'esm',
     target: 'node24',
     banner: { js: requireBanner },
     plugins: [lazyOnnxRuntime],
+    // One of two ways to lock files that a package of node-opcua knows. It takes the other.
+    external: ['proper-lockfile'],
     legalComments: 'none',
     // Node.js keeps the text of a program in memory. Names stay: stack traces are read.
     minifyWhitespace: true,
@@ -54,7 +68,11 @@ export async function bundle(entry: string, output: string): Promise<void> {
 
 export async function bundleImages(): Promise<void> {
   await Promise.all(
-    images.map((image) => bundle(path.join(checkoutFolder, image, 'main.ts'), bundlePath(image))),
+    images.map(async (image) => {
+      // Files of another build would get into the image.
+      await rm(path.dirname(bundlePath(image)), { recursive: true, force: true })
+      await bundle(path.join(checkoutFolder, image, 'main.ts'), bundlePath(image))
+    }),
   )
 }
 

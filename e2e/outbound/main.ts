@@ -1,6 +1,9 @@
 // A whole campaign in one network namespace without a way out: operator, hub, edge controller, training pod, agent and tool, each
 // as a program of its own under strace. Writes what each of them did, by name, as JSON.
+import { once } from 'node:events'
 import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { rowsAsCsv } from '#edge-agent/testing/campaign.ts'
 import { checkoutFolder, stateFolder } from '#e2e/cluster/paths.ts'
@@ -45,9 +48,14 @@ const api = await startApiStandIn({
     },
   },
 })
+/** Says of everything that it is not there. */
+const registry = createServer((_request, response) => response.writeHead(404).end()).listen(0, '127.0.0.1')
+await once(registry, 'listening')
+const registryAddress = `127.0.0.1:${(registry.address() as AddressInfo).port}`
 const ports = { hub: await lastingPort(), controller: await lastingPort(), agent: await lastingPort() }
 const servers = new Map([
   [`127.0.0.1:${api.port}`, 'API server'],
+  [registryAddress, 'registry'],
   [`127.0.0.1:${ports.hub}`, 'hub'],
   [`127.0.0.1:${ports.controller}`, 'edge controller'],
 ])
@@ -118,11 +126,15 @@ async function startCloud(): Promise<string> {
   await write('tls.key', await secret('tributary-hub-tls', 'tls.key'))
   await write('tls.crt', await secret('tributary-hub-tls', 'tls.crt'))
   await write('signing.key', await secret('tributary-signing-key', 'signing.key'))
+  await mkdir(join(folder, 'registries'))
+  const auths = { [`http://${registryAddress}`]: {} }
+  await write('registries/.dockerconfigjson', JSON.stringify({ auths }))
   await start('hub', [cloud, 'hub'], {
     ...shared,
     TRIBUTARY_TLS_FOLDER: folder,
     TRIBUTARY_SIGNING_FOLDER: folder,
     TRIBUTARY_DATA_FOLDER: join(folder, 'volume'),
+    TRIBUTARY_PUBLISHING_FOLDER: folder,
     TRIBUTARY_LISTEN_PORT: String(ports.hub),
   })
   const spoke = async (): Promise<true | undefined> =>
@@ -204,15 +216,19 @@ async function runCampaign(control: Control, token: string): Promise<void> {
     storageUri: 'configmap://model/model.onnx',
     digest: '',
   }
+  // The hub speaks with the first alone: the installation does not name the other.
+  const storageUris = [`oci://${registryAddress}/models`, `oci://127.0.0.1:${ports.agent}/models`]
+  const publishing = { storageUris, rolledOut: 1 }
   const modelState = async (): Promise<ModelState> =>
     await call<ModelPlan, ModelState>(
       control.applyModel.bind(control),
-      { ...model, servingNodes: [NODE], data: '' },
+      { ...model, servingNodes: [NODE], data: '', publishing },
       token,
     )
   const wait = async (what: string, condition: () => Promise<boolean>): Promise<true> =>
     await waitFor({ what, timeoutMs: 90_000 }, async () => (await condition()) || undefined)
   await wait('the model', async () => (await modelState()).phase === ModelState_Phase.READY)
+  await wait('both places', async () => (await modelState()).places.every(({ reason }) => reason !== ''))
   await apply({})
   await startPods()
   await wait('the round', async () => (await apply({})).current?.phase === RoundState_Phase.DONE)
@@ -272,5 +288,6 @@ try {
 } finally {
   for (const program of programs.values()) program.kill()
   api.close()
+  registry.close()
   await rm(folder, { recursive: true, force: true, maxRetries: 5 })
 }

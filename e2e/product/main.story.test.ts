@@ -10,6 +10,7 @@ import { waitForCompletion, waitForRollout, waitForRound } from './campaign.ts'
 import { placeData } from './example.ts'
 import type { LabelledSample } from './example.ts'
 import { predictClasses } from './inference.ts'
+import { learnFromDevices } from './device-stories.ts'
 import { edgeNodes, listObjects } from './install.ts'
 import { disturbed, everyUpdateCounts, undisturbed } from './disturbed-campaigns.ts'
 import { operatorWrites, restartEverything } from './idle.ts'
@@ -122,6 +123,18 @@ describe('a campaign', () => {
       expect(status?.conditions?.find((condition) => condition.type === 'Complete')?.reason).toBe(
         'TargetReached',
       )
+    }))
+})
+
+describe('nodes that hear devices', () => {
+  it('learn from them, and tell others what the model says', () =>
+    story('story-devices', async ({ namespace }) => {
+      const seen = await learnFromDevices(cluster, { namespace, name: 'traffic' })
+      expect(seen.profile).toMatchObject({ devices: 80 })
+      expect(seen.round.status).toMatchObject({ roundProgress: '10/10', updatesProgress: '4/4' })
+      // From files it is 0.747.
+      expect(Number(seen.round.status?.metric)).toBeGreaterThan(0.72)
+      expect(seen.signals).toEqual(['relief', 'normal'])
     }))
 })
 

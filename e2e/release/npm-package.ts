@@ -1,4 +1,4 @@
-// `tributary` as an npm package that needs no other: the program as one file, ONNX Runtime and the kernels of merging for both
+// `tributary` as an npm package that needs no other: the program, ONNX Runtime and the kernels of merging for both
 // architectures, and the examples that `tributary new` writes.
 import { cp, rm, stat, writeFile } from 'node:fs/promises'
 import path from 'node:path'

@@ -1,10 +1,10 @@
 // Global set-up of the loopback suite: bundles the programs that its tests start, once for all of them.
 import { execFile } from 'node:child_process'
-import { mkdir, rename, rm, symlink } from 'node:fs/promises'
+import { mkdir, readdir, rename, rm, symlink } from 'node:fs/promises'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { checkoutFolder } from '#e2e/cluster/paths.ts'
-import { bundle } from '#e2e/images/bundle.ts'
+import { bundleTogether } from '#e2e/images/bundle.ts'
 import { ensureAddon } from '#kernels/native/build.ts'
 import { BUNDLES, bundleName, COMPILED_ONCE } from '#federation/process/testing/startable.ts'
 
@@ -16,14 +16,16 @@ export default async function setup(): Promise<void> {
   await mkdir(folder, { recursive: true })
   await ensureAddon()
   await linkAddon(folder)
-  await Promise.all(
-    [...PROGRAMS, ...FOR_TESTS].map(async (entry) => {
-      const path = join(folder, bundleName(entry))
-      // Whole at any time, also for a run that has begun before this one.
-      await bundle(entry, `${path}.${process.pid}`)
-      await rename(`${path}.${process.pid}`, path)
-    }),
-  )
+  // Whole at any time, also for a run that has begun before this one.
+  const making = `${folder}.${process.pid}`
+  const entries = [...PROGRAMS, ...FOR_TESTS].map((entry) => [bundleName(entry).replace('.mjs', ''), entry])
+  await bundleTogether(Object.fromEntries(entries) as Record<string, string>, making)
+  const isEntry = (name: string) => entries.some(([entry]) => name === `${entry}.mjs`)
+  const names = await readdir(making)
+  for (const name of names.toSorted((one, other) => Number(isEntry(one)) - Number(isEntry(other)))) {
+    await rename(join(making, name), join(folder, name))
+  }
+  await rm(making, { recursive: true })
   for (const entry of PROGRAMS) await compileOnce(join(folder, bundleName(entry)))
   process.env[BUNDLES] = folder
 }

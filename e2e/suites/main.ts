@@ -154,8 +154,8 @@ function title(text: string): string {
 function report(all: readonly Outcome[]): void {
   const failures = all.flatMap((outcome) => outcome.failures)
   const times = all.flatMap((outcome) => outcome.times)
-  if (failures.length > 0) process.stdout.write(title('failed') + describeFailures(failures))
   if (times.length > 0) process.stdout.write(title('slowest tests') + describeSlowest(times))
+  if (failures.length > 0) process.stdout.write(title('failed') + describeFailures(failures))
   process.stdout.write(title('results'))
   for (const { suite, tally, seconds } of all) {
     process.stdout.write(`${suite.padEnd(9)} ${summary(tally)} in ${seconds} s\n`)

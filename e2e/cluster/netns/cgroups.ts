@@ -34,6 +34,21 @@ export async function systemProcsFiles(cgroup: string): Promise<string[]> {
   return marking.map((one) => path.join(one.folder, cgroup, systemGroup, 'cgroup.procs'))
 }
 
+/**
+ * Limits the memory of the node's processes.
+ * @returns the file to which a process writes its pid to come below the limit
+ */
+export async function limitMemory(cgroup: string, bytes: number): Promise<string> {
+  const limiting = hierarchiesInUse(await hierarchies()).find(
+    (one) => one.version === 2 || one.controllers.includes('memory'),
+  )
+  if (!limiting) throw new Error('no hierarchy of control groups limits memory')
+  const folder = path.join(limiting.folder, cgroup, systemGroup)
+  const file = limiting.version === 2 ? 'memory.max' : 'memory.limit_in_bytes'
+  await writeFile(path.join(folder, file), String(bytes))
+  return path.join(folder, 'cgroup.procs')
+}
+
 /** Pids of all processes in the group and below it. */
 export async function processesIn(cgroup: string): Promise<number[]> {
   const found = new Set<number>()

@@ -81,10 +81,18 @@ function becameRequired(before: Schema, after: Schema): string[] {
 /** A rule about a field that did not exist refuses nothing that was accepted. */
 function addedRules(before: Schema, after: Schema): string[] {
   const known = new Set(rulesOf(before))
-  const added = Object.keys(fieldsOf(after)).filter((name) => !(name in fieldsOf(before)))
+  const added = addedFields(before, after)
   return rulesOf(after)
-    .filter((rule) => !known.has(rule) && !added.some((name) => rule.includes(`has(self.${name})`)))
+    .filter((rule) => !known.has(rule) && !added.some((path) => rule.includes(`has(self.${path})`)))
     .map((rule) => `there is another rule: ${rule}`)
+}
+
+/** Their paths, such as spec.sensors. */
+function addedFields(before: Schema, after: Schema): string[] {
+  return Object.entries(fieldsOf(after)).flatMap(([name, field]) => {
+    const known = fieldsOf(before)[name]
+    return known ? addedFields(known, field).map((path) => `${name}.${path}`) : [name]
+  })
 }
 
 function rulesOf(schema: Schema): string[] {

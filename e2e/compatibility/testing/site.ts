@@ -21,11 +21,13 @@ import {
 import { blobPath } from '#federation/wire/names.ts'
 import { type TestCertificate, testCertificate } from '#federation/wire/testing/certificate.ts'
 import { lastingPort } from '#federation/wire/testing/lasting-port.ts'
-import { call, clientsOf, http } from '#operator/hub/testing/clients.ts'
+import { createControlClient, type HubClient } from '#operator/hub-client/hub-client.ts'
+import { http } from '#operator/hub/testing/clients.ts'
 
 import { type ClusterApi, startClusterApi } from './api-server.ts'
 import { CAMPAIGN, MODEL, type NodeName, type ZoneName, nodePod, samplesOf, zonePod } from './campaign.ts'
 import { clockAt } from './clock-at.ts'
+import { type Decisions, decisionsOn } from './operator.ts'
 import { Program, type ProgramStart } from './program.ts'
 
 const SYSTEM = 'tributary-system'
@@ -51,7 +53,7 @@ export class Site {
   readonly signingKey: string
   readonly #parts: Parts
   /** New for each hub: a client of one that was killed waits ever longer between attempts. */
-  #clients: ReturnType<typeof clientsOf>
+  #operator: HubClient
   /** By its folder: whoever starts there takes the place of the one before. */
   readonly #programs = new Map<string, Program>()
 
@@ -59,7 +61,7 @@ export class Site {
     this.#parts = parts
     this.folder = parts.folder
     this.signingKey = signingKey
-    this.#clients = this.#newClients()
+    this.#operator = this.#newOperator()
   }
 
   /** @param unixMs what the programs' clocks show when they start; the time that it is unless given */
@@ -87,7 +89,7 @@ export class Site {
 
   async close(): Promise<void> {
     await this.killAll()
-    this.#clients.close()
+    this.#operator.close()
     this.#parts.api.close()
     await rm(join(this.folder, '..'), { recursive: true, force: true })
   }
@@ -109,8 +111,8 @@ export class Site {
     })
     await this.until(async () => !program.isRunning || (await isOpen(port)), 'the hub listens')
     if (!program.isRunning && preloads.length === 0) throw new Error(`the hub ended:\n${program.lastWords}`)
-    this.#clients.close()
-    this.#clients = this.#newClients()
+    this.#operator.close()
+    this.#operator = this.#newOperator()
     return program
   }
 
@@ -162,18 +164,16 @@ export class Site {
     })
   }
 
-  async apply(plan: CampaignPlan): Promise<CampaignState> {
-    const { control } = this.#clients
-    return await call(control.applyCampaign.bind(control), plan, await this.#operator())
+  async apply(plan: CampaignPlan): Promise<void> {
+    await this.#operator.applyCampaign(plan)
   }
 
   async campaign(): Promise<CampaignState> {
-    const { control } = this.#clients
-    return await call(control.getCampaign.bind(control), { uid: CAMPAIGN }, await this.#operator())
+    return await this.#operator.getCampaign(CAMPAIGN)
   }
 
-  async applyModel(): Promise<ModelState> {
-    const { control } = this.#clients
+  /** @param rollout of the EdgeModel's spec; without it a new version goes to all nodes at once */
+  async applyModel(rollout?: { readonly version?: number }): Promise<void> {
     const place = { storageUri: 'configmap://model/model.onnx', digest: '' }
     const plan: ModelPlan = {
       uid: MODEL,
@@ -181,20 +181,23 @@ export class Site {
       name: 'traffic',
       servingNodes: ['edge-a'],
       data: '',
+      rollout: rollout && { rollout: JSON.stringify(rollout), steps: [], heldNodes: [] },
       ...place,
     }
-    return await call(control.applyModel.bind(control), plan, await this.#operator())
+    await this.#operator.applyModel(plan)
+  }
+
+  /** What today's operator makes of what the hub answers. */
+  async decisions(rollout?: object): Promise<Decisions> {
+    return await decisionsOn(this.#operator, rollout)
   }
 
   async model(): Promise<ModelState> {
-    const { control } = this.#clients
-    return await call(control.getModel.bind(control), { uid: MODEL }, await this.#operator())
+    return await this.#operator.getModel(MODEL)
   }
 
   async publish(round: number): Promise<ModelVersion> {
-    const { control } = this.#clients
-    const request = { modelUid: MODEL, campaign: CAMPAIGN, round }
-    return await call(control.publishVersion.bind(control), request, await this.#operator())
+    return await this.#operator.publishVersion({ modelUid: MODEL, campaign: CAMPAIGN, round })
   }
 
   async agentServes(version: number): Promise<void> {
@@ -223,7 +226,10 @@ export class Site {
   async blob(digest: string): Promise<Buffer> {
     const { port, certificate } = this.#parts
     const endpoint = { port, authority: certificate.authority }
-    const { status, body } = await http(endpoint, { path: blobPath(digest), token: await this.#operator() })
+    const { status, body } = await http(endpoint, {
+      path: blobPath(digest),
+      token: await this.#operatorToken(),
+    })
     if (status !== 200) throw new Error(`the hub answers ${status} for ${digest}`)
     return body
   }
@@ -238,9 +244,12 @@ export class Site {
     }
   }
 
-  #newClients(): ReturnType<typeof clientsOf> {
+  /** Today's, whatever release the hub is of. */
+  #newOperator(): HubClient {
     const { port, certificate } = this.#parts
-    return clientsOf({ port, authority: certificate.authority })
+    const readToken = async (): Promise<string> => await this.#operatorToken()
+    const endpoint = { host: '127.0.0.1', port, authority: certificate.authority, readToken }
+    return createControlClient({ endpoint, random: () => 0, onTrouble: () => undefined }, () => Date.now())
   }
 
   #lastWords(): string {
@@ -260,7 +269,7 @@ export class Site {
     return { TRIBUTARY_HUB_ADDRESS: `127.0.0.1:${port}`, TRIBUTARY_HUB_CA: certificate.authority }
   }
 
-  async #operator(): Promise<string> {
+  async #operatorToken(): Promise<string> {
     const pod = { node: 'cloud', pod: 'operator', namespace: SYSTEM, serviceAccount: 'tributary-operator' }
     return await this.#parts.issuer.token(pod)
   }

@@ -62,6 +62,13 @@ describe.skipIf(!(await hasCommit(RELEASED)))(
       for (const node of MEMBERS) await site.startPod(PRESENT, node)
       await site.apply(plan(1))
       expect(await finish(1)).toBe(MEMBERS.length)
+
+      // It would send a version to all nodes at once.
+      await site.applyModel({})
+      const outdated = { rolledOut: 'HubOutdated', progressing: 'HubOutdated', publishes: false }
+      expect(await site.decisions({})).toEqual(outdated)
+      await site.applyModel()
+      expect(await site.decisions()).toMatchObject({ progressing: 'RoundRunning', publishes: true })
       await publishTo(PRESENT, 1)
     })
 
@@ -78,6 +85,11 @@ describe.skipIf(!(await hasCommit(RELEASED)))(
       await site.startPod(released, OF_ZONE)
       expect(await finish(1)).toBe(MEMBERS.length)
       await publishTo(released, 1)
+      // An agent of the release takes a lower version only if it was signed later.
+      await site.applyModel({ version: 1 })
+      await site.agentServes(1)
+      await site.applyModel({})
+      await site.agentServes(2)
 
       await site.apply(plan(2))
       await site.startController(PRESENT, 'east')

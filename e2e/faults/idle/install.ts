@@ -13,92 +13,153 @@ import { freePorts } from '#local/free-ports.ts'
 import { waitFor } from '#e2e/cluster/wait.ts'
 import { HUB_TLS_SECRET, SIGNING_SECRET } from '#operator/bootstrap/trust.ts'
 
+const PARTS = ['operator', 'hub'] as const
+export type Part = (typeof PARTS)[number]
+
+export interface InstallOptions {
+  /** The operator speaks to this port instead of the hub's own: whoever listens there passes it on. */
+  readonly operatorsHubPort?: number
+  /** What is started instead of a part's own command: the same one with a profiler, or below a limit. */
+  readonly launched?: (part: Part, command: readonly string[]) => readonly string[]
+}
+
 export interface Install {
-  /** Kills the operator without warning and starts another. */
-  restartOperator(): Promise<void>
+  /** Where edge nodes reach the hub. */
+  readonly hub: { readonly host: string; readonly port: number; readonly authority: string }
+  /** What the hub shows to its clients, PEM. */
+  readonly hubTls: { readonly key: string; readonly cert: string }
+  /** Ports that answer `/readyz` and `/metrics`. */
+  readonly healthPorts: Readonly<Record<Part, number>>
+  pidOf(part: Part): number
+  /** Kills the part without warning and starts it again. */
+  restart(part: Part): Promise<void>
   /** What has ended that should not have. */
-  ended(): string[]
+  ended(): Part[]
   stop(): Promise<void>
 }
 
 const ENTRY = join(import.meta.dirname, '../../../operator/main.ts')
 const ACCOUNTS = `system:serviceaccount:${NAMESPACE}`
+const HOST = '127.0.0.1'
 
-export async function startInstall(server: ApiServer, kubectl: Kubectl): Promise<Install> {
+interface Place {
+  readonly server: ApiServer
+  readonly kubectl: Kubectl
+  readonly hubPort: number
+  readonly healthPorts: Readonly<Record<Part, number>>
+}
+
+export async function startInstall(
+  server: ApiServer,
+  kubectl: Kubectl,
+  options: InstallOptions = {},
+): Promise<Install> {
   const [hubPort = 0, hubHealth = 0, operatorHealth = 0] = await freePorts(3)
-  const address = `127.0.0.1:${String(hubPort)}`
+  const place = { server, kubectl, hubPort, healthPorts: { operator: operatorHealth, hub: hubHealth } }
   await kubectl(['create', 'namespace', NAMESPACE])
   await helm(
     [
       ...['upgrade', '--install', 'tributary', CHART, `--namespace=${NAMESPACE}`],
       `--kubeconfig=${server.kubeconfig}`,
     ],
-    { hub: { address } },
+    { hub: { address: `${HOST}:${String(hubPort)}` } },
   )
-  const account = async (name: string): Promise<string> =>
-    server.kubeconfigFor(`${ACCOUNTS}:${name}`, [
-      'system:serviceaccounts',
-      `${ACCOUNTS}s`,
-      'system:authenticated',
-    ])
+  const launched = options.launched ?? ((_part, command) => command)
+  const environments: Partial<Record<Part, Record<string, string>>> = {}
+  const children: Partial<Record<Part, ChildProcess>> = {}
+  const begin = (part: Part): void => {
+    const command = launched(part, [process.execPath, ENTRY, part])
+    // The kernel ends it when this process dies, however it dies.
+    children[part] = spawn('setpriv', ['--pdeathsig', 'KILL', ...command], {
+      env: environments[part],
+      stdio: ['ignore', 'inherit', 'inherit'],
+    })
+  }
+  environments.operator = await operatorEnvironment(place, options.operatorsHubPort)
+  begin('operator')
+  const tls = await secretInFolder(place, HUB_TLS_SECRET, 'tls')
+  await secretInFolder(place, SIGNING_SECRET, 'signing')
+  environments.hub = await hubEnvironment(place)
+  begin('hub')
+  return {
+    hub: { host: HOST, port: hubPort, authority: tls['ca.crt'] ?? '' },
+    hubTls: { key: tls['tls.key'] ?? '', cert: tls['tls.crt'] ?? '' },
+    healthPorts: place.healthPorts,
+    pidOf: (part) => children[part]?.pid ?? 0,
+    restart: async (part) => {
+      await end(children[part])
+      begin(part)
+    },
+    ended: () =>
+      PARTS.filter((part) => {
+        const child = children[part]
+        return child !== undefined && (child.exitCode !== null || child.signalCode !== null)
+      }),
+    stop: async () => {
+      await Promise.all(Object.values(children).map(end))
+    },
+  }
+}
+
+async function operatorEnvironment(
+  { server, kubectl, hubPort, healthPorts }: Place,
+  operatorsHubPort = hubPort,
+): Promise<Record<string, string>> {
   const token = await kubectl([
     ...['create', 'token', 'tributary-operator', `--namespace=${NAMESPACE}`],
     ...['--audience=tributary-hub', '--duration=2h'],
   ])
-  const file = (name: string): string => join(server.folder, name)
-  writeFileSync(file('token'), token.trim())
-  const shared = { POD_NAMESPACE: NAMESPACE, TRIBUTARY_LOG_LEVEL: 'warn', PATH: '/usr/bin:/bin' }
-  const operatorEnvironment = {
-    ...{ ...shared, POD_NAME: 'operator-0', KUBECONFIG: await account('tributary-operator') },
-    ...{ TRIBUTARY_HUB_ADDRESS: address, TRIBUTARY_TOKEN_FILE: file('token') },
-    ...{ TRIBUTARY_EDGE_AGENT_IMAGE: 'tributary/edge-agent:idle' },
-    TRIBUTARY_HEALTH_PORT: String(operatorHealth),
-  }
-  let operator = start('operator', operatorEnvironment)
-  const folders = { tls: HUB_TLS_SECRET, signing: SIGNING_SECRET }
-  for (const [folder, secret] of Object.entries(folders)) {
-    mkdirSync(file(folder), { mode: 0o700 })
-    for (const [name, content] of Object.entries(await secretOf(kubectl, secret)))
-      writeFileSync(join(file(folder), name), Buffer.from(content, 'base64'), { mode: 0o600 })
-  }
-  const hub = start('hub', {
-    ...{ ...shared, KUBECONFIG: await account('tributary-hub'), TRIBUTARY_LISTEN_PORT: String(hubPort) },
-    ...{ TRIBUTARY_TLS_FOLDER: file('tls'), TRIBUTARY_SIGNING_FOLDER: file('signing') },
-    ...{ TRIBUTARY_DATA_FOLDER: file('hub-data'), TRIBUTARY_HEALTH_PORT: String(hubHealth) },
-  })
+  const tokenFile = join(server.folder, 'token')
+  writeFileSync(tokenFile, token.trim())
   return {
-    restartOperator: async () => {
-      await end(operator)
-      operator = start('operator', operatorEnvironment)
-    },
-    ended: () =>
-      Object.entries({ operator, hub })
-        .filter(([, child]) => child.exitCode !== null || child.signalCode !== null)
-        .map(([name]) => name),
-    stop: async () => {
-      await Promise.all([end(operator), end(hub)])
-    },
+    ...(await sharedEnvironment(server, 'tributary-operator')),
+    POD_NAME: 'operator-0',
+    TRIBUTARY_HUB_ADDRESS: `${HOST}:${String(hubPort)}`,
+    TRIBUTARY_HUB_SERVICE_HOST: HOST,
+    TRIBUTARY_HUB_SERVICE_PORT: String(operatorsHubPort),
+    TRIBUTARY_TOKEN_FILE: tokenFile,
+    TRIBUTARY_EDGE_AGENT_IMAGE: 'tributary/edge-agent:idle',
+    TRIBUTARY_HEALTH_PORT: String(healthPorts.operator),
   }
 }
 
-function start(command: string, environment: Record<string, string>): ChildProcess {
-  return spawn(process.execPath, [ENTRY, command], {
-    env: environment,
-    stdio: ['ignore', 'inherit', 'inherit'],
-  })
+async function hubEnvironment({ server, hubPort, healthPorts }: Place): Promise<Record<string, string>> {
+  return {
+    ...(await sharedEnvironment(server, 'tributary-hub')),
+    TRIBUTARY_LISTEN_PORT: String(hubPort),
+    TRIBUTARY_TLS_FOLDER: join(server.folder, 'tls'),
+    TRIBUTARY_SIGNING_FOLDER: join(server.folder, 'signing'),
+    TRIBUTARY_DATA_FOLDER: join(server.folder, 'hub-data'),
+    TRIBUTARY_HEALTH_PORT: String(healthPorts.hub),
+  }
 }
 
-async function end(child: ChildProcess): Promise<void> {
-  if (child.exitCode !== null || child.signalCode !== null) return
+async function sharedEnvironment(server: ApiServer, account: string): Promise<Record<string, string>> {
+  const groups = ['system:serviceaccounts', `${ACCOUNTS}s`, 'system:authenticated']
+  return {
+    POD_NAMESPACE: NAMESPACE,
+    TRIBUTARY_LOG_LEVEL: 'warn',
+    PATH: '/usr/bin:/bin',
+    KUBECONFIG: await server.kubeconfigFor(`${ACCOUNTS}:${account}`, groups),
+  }
+}
+
+/** The operator makes the Secrets before anything else; the hub finds them as files. */
+async function secretInFolder(place: Place, name: string, folder: string): Promise<Record<string, string>> {
+  const data = await waitFor({ what: `Secret ${name}`, timeoutMs: 60_000 }, async () => {
+    const text = await place.kubectl(['get', 'secret', name, `--namespace=${NAMESPACE}`, '--output=json'])
+    return (JSON.parse(text) as { data?: Record<string, string> }).data
+  })
+  mkdirSync(join(place.server.folder, folder), { mode: 0o700 })
+  const files = Object.entries(data).map(([key, content]) => [key, Buffer.from(content, 'base64').toString()])
+  for (const [key = '', content = ''] of files)
+    writeFileSync(join(place.server.folder, folder, key), content, { mode: 0o600 })
+  return Object.fromEntries(files) as Record<string, string>
+}
+
+async function end(child: ChildProcess | undefined): Promise<void> {
+  if (child?.exitCode !== null || child.signalCode !== null) return
   const exited = once(child, 'exit')
   child.kill('SIGKILL')
   await exited
-}
-
-/** The operator makes it before anything else. */
-async function secretOf(kubectl: Kubectl, name: string): Promise<Record<string, string>> {
-  return waitFor({ what: `Secret ${name}`, timeoutMs: 60_000 }, async () => {
-    const text = await kubectl(['get', 'secret', name, `--namespace=${NAMESPACE}`, '--output=json'])
-    return (JSON.parse(text) as { data?: Record<string, string> }).data
-  })
 }

@@ -53,7 +53,7 @@ async function watchIdle(api: ApiServer, running: Install): Promise<void> {
     await beat(kubectl)
     await sleep(10_000)
     if (isRestarted || performance.now() < half) continue
-    await running.restartOperator()
+    await running.restart('operator')
     isRestarted = true
   }
   const ended = running.ended()

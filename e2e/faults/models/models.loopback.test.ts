@@ -10,7 +10,7 @@ const MIB = 1024 * 1024
 
 it('a model is compiled and published with about four times its size', async () => {
   const folder = await mkdtemp(join(tmpdir(), 'models-'))
-  const compiler = startModelCompiler({ folder, memoryBytes: 300 * MIB })
+  const compiler = startModelCompiler({ folder, memoryBytes: () => 300 * MIB })
   try {
     const model = join(folder, 'model.onnx')
     await writeFile(model, textModel(50))
@@ -36,7 +36,7 @@ it('models that want more than there is are refused while a campaign goes on', a
     const names = ['constant-of-shape', 'ordinary']
     for (const name of names) await writeFile(join(folder, `${name}.onnx`), MODEL_FILES[name]?.() ?? '')
     await writeFile(join(folder, 'model.onnx'), MODEL_FILES['ordinary']?.() ?? '')
-    const verdicts = await tryModels(folder, names, { memoryBytes: 300 * MIB })
+    const verdicts = await tryModels(folder, names, { memoryBytes: () => 300 * MIB })
     expect(verdicts).toMatchObject([
       { outcome: 'refused', message: expect.stringContaining('hub.resources.limits.memory') as string },
       { outcome: 'trains' },

@@ -32,8 +32,8 @@ export const MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'operator/federated-round/participants.ts',
-        from: '.update(`${campaign.uid}/${node}`)',
-        to: '.update(`${campaign.uid}/${node}/${performance.now()}`)',
+        from: '`${campaign.uid}/${node}`',
+        to: '`${campaign.uid}/${node}/${performance.now()}`',
       },
     ],
   },

@@ -3,6 +3,8 @@
 import type {
   CampaignPlan,
   CampaignState,
+  CollectionRequest,
+  CollectionState,
   ModelPlan,
   ModelState,
   ModelVersion,
@@ -37,7 +39,7 @@ export class HubPort implements HubClient {
     this.#dead = true
   }
 
-  applyModel(plan: ModelPlan): Promise<ModelState> {
+  applyModel(plan: ModelPlan): Promise<void> {
     return this.#call('applyModel', '', () => {
       this.#options.planned(plan.uid, false)
       return this.#options.hub.applyModel(plan)
@@ -52,14 +54,13 @@ export class HubPort implements HubClient {
     return this.#call('deleteModel', '', () => this.#options.hub.deleteModel(uid))
   }
 
-  async applyCampaign(plan: CampaignPlan): Promise<CampaignState> {
+  async applyCampaign(plan: CampaignPlan): Promise<void> {
     const { round } = plan
     const detail = round ? `round ${String(round.round)}.${String(round.attempt)}` : 'finished'
     return this.#call('applyCampaign', detail, async () => {
       this.#options.planned(plan.uid, round !== undefined)
-      const state = await this.#options.hub.applyCampaign(plan)
-      this.#options.took(state)
-      return state
+      await this.#options.hub.applyCampaign(plan)
+      this.#options.took(await this.#options.hub.getCampaign(plan.uid))
     })
   }
 
@@ -74,6 +75,10 @@ export class HubPort implements HubClient {
   publishVersion(request: PublishRequest): Promise<ModelVersion> {
     const detail = `round ${String(request.round)}`
     return this.#call('publishVersion', detail, () => this.#options.hub.publishVersion(request))
+  }
+
+  readCollection(request: CollectionRequest): Promise<CollectionState | undefined> {
+    return this.#call('readCollection', '', () => this.#options.hub.readCollection(request))
   }
 
   watch(news: HubNews, signal: AbortSignal): Promise<void> {

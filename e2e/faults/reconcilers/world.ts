@@ -67,7 +67,7 @@ export class World {
   }
 
   /** Pods of the round that live. */
-  running(): Pod[] {
+  running(): readonly Pod[] {
     return this.truth.pods.list(
       (pod) => pod.status?.phase === 'Running' && pod.metadata.deletionTimestamp === undefined,
     )

@@ -1,0 +1,99 @@
+// A real MQTT broker on 127.0.0.1, which goes away and comes back under the same port.
+import { type ChildProcess, spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { mkdtemp, readdir, rm, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import path from 'node:path'
+import { createInterface } from 'node:readline'
+import { run } from '#e2e/cluster/run.ts'
+import { lastingPort } from '#federation/wire/testing/lasting-port.ts'
+import { unpackedProgram } from './package.ts'
+
+export interface BrokerOptions {
+  /** Whoever does not know them is turned away. */
+  readonly user?: { readonly name: string; readonly password: string }
+  /** PEM. With clientAuthority, clients need a certificate. */
+  readonly tls?: { readonly certificate: string; readonly key: string; readonly clientAuthority?: string }
+  /** More lines of mosquitto.conf. */
+  readonly settings?: readonly string[]
+}
+
+export class Mosquitto {
+  readonly port: number
+  readonly #folder: string
+  readonly #program: string
+  readonly #environment: Record<string, string>
+  #process: ChildProcess | undefined
+
+  private constructor(port: number, folder: string, files: string, libraries: string) {
+    this.port = port
+    this.#folder = folder
+    this.#program = path.join(files, 'usr/sbin/mosquitto')
+    this.#environment = { LD_LIBRARY_PATH: libraries }
+  }
+
+  static async start(options: BrokerOptions = {}): Promise<Mosquitto> {
+    const files = await unpackedProgram('mosquitto')
+    const libraries = path.join(files, 'usr/lib')
+    const [architecture = ''] = (await readdir(libraries)).filter((name) => name.includes('linux'))
+    const folder = await mkdtemp(path.join(tmpdir(), 'broker-'))
+    const port = await lastingPort()
+    const broker = new Mosquitto(port, folder, files, path.join(libraries, architecture))
+    await broker.#configure(options, path.join(files, 'usr/bin/mosquitto_passwd'))
+    await broker.comeBack()
+    return broker
+  }
+
+  async comeBack(): Promise<void> {
+    const child = spawn(this.#program, ['-c', path.join(this.#folder, 'conf')], {
+      env: this.#environment,
+      stdio: ['ignore', 'ignore', 'pipe'],
+    })
+    this.#process = child
+    const said: string[] = []
+    for await (const line of createInterface(child.stderr)) {
+      said.push(line)
+      if (line.endsWith(' running')) break
+    }
+    if (child.exitCode !== null) throw new Error(`mosquitto ended: ${said.join('; ')}`)
+    child.stderr.resume()
+  }
+
+  /** Without a word to its clients. */
+  async goAway(): Promise<void> {
+    const child = this.#process
+    if (child?.exitCode !== null || child.signalCode !== null) return
+    child.kill('SIGKILL')
+    await once(child, 'exit')
+  }
+
+  async remove(): Promise<void> {
+    await this.goAway()
+    await rm(this.#folder, { recursive: true })
+  }
+
+  async #configure({ user, tls, settings = [] }: BrokerOptions, passwords: string): Promise<void> {
+    const lines = [`listener ${this.port} 127.0.0.1`, `allow_anonymous ${user === undefined}`, ...settings]
+    // Root becomes a user that the package would have made.
+    if (process.getuid?.() === 0) lines.push('user root')
+    const write = async (key: string, text: string) => {
+      const file = path.join(this.#folder, key)
+      await writeFile(file, text, { mode: 0o600 })
+      lines.push(`${key} ${file}`)
+      return file
+    }
+    if (user) {
+      const file = await write('password_file', '')
+      await run(passwords, ['-b', file, user.name, user.password], { environment: this.#environment })
+    }
+    if (tls) {
+      await write('certfile', tls.certificate)
+      await write('keyfile', tls.key)
+    }
+    if (tls?.clientAuthority !== undefined) {
+      await write('cafile', tls.clientAuthority)
+      lines.push('require_certificate true')
+    }
+    await writeFile(path.join(this.#folder, 'conf'), `${lines.join('\n')}\n`)
+  }
+}

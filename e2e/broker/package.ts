@@ -1,0 +1,53 @@
+// The programs of a Debian package with the libraries that this machine lacks, unpacked into a folder of ours: nothing is installed, so
+// that no service starts.
+import { mkdir, readFile, readdir, rm, writeFile } from 'node:fs/promises'
+import path from 'node:path'
+import { withLockInTurn } from '#e2e/cluster/lock.ts'
+import { stateFolder } from '#e2e/cluster/paths.ts'
+import { run, tryRun } from '#e2e/cluster/run.ts'
+
+const TIMEOUT_MS = 5 * 60_000
+
+export async function unpackedProgram(name: string): Promise<string> {
+  const folder = path.join(stateFolder, 'programs', name)
+  const lock = { file: `${folder}.lock`, what: `unpacking ${name}`, limitMs: TIMEOUT_MS }
+  await withLockInTurn(lock, async () => {
+    const stamp = path.join(folder, 'complete')
+    if ((await readFile(stamp, 'utf8').catch(() => undefined)) !== undefined) return
+    if ((await tryRun('apt-get', ['--version'])) === undefined)
+      throw new Error(`tests need the program ${name} of a Debian package, and this machine is no Debian`)
+    await rm(folder, { recursive: true, force: true })
+    await unpack(name, folder)
+    await writeFile(stamp, '')
+  })
+  return folder
+}
+
+async function unpack(name: string, folder: string): Promise<void> {
+  const apt = path.join(folder, 'apt')
+  const archives = path.join(apt, 'archives')
+  await mkdir(path.join(apt, 'lists', 'partial'), { recursive: true })
+  await mkdir(path.join(archives, 'partial'), { recursive: true })
+  const settings = {
+    'APT::Sandbox::User': 'root',
+    'Debug::NoLocking': 'true',
+    'Dir::State::lists': path.join(apt, 'lists'),
+    'Dir::Cache': apt,
+  }
+  const options = Object.entries(settings).flatMap(([key, value]) => ['-o', `${key}=${value}`])
+  const download = [
+    'install',
+    '--reinstall',
+    '--download-only',
+    '--yes',
+    '--no-install-recommends',
+    '-qq',
+    name,
+  ]
+  await run('apt-get', [...options, 'update', '-qq'], { timeoutMs: TIMEOUT_MS })
+  await run('apt-get', [...options, ...download], { timeoutMs: TIMEOUT_MS })
+  for (const file of (await readdir(archives)).filter((each) => each.endsWith('.deb'))) {
+    await run('dpkg-deb', ['--extract', path.join(archives, file), folder])
+  }
+  await rm(apt, { recursive: true })
+}

@@ -1,0 +1,84 @@
+// What today's operator decides on what a hub really answers, for the model of these tests and a campaign of one round.
+import { EdgeModelSpec } from '#crds/edge-model.ts'
+import { FederatedRoundSpec } from '#crds/federated-round.ts'
+import { API_VERSION, FINALIZER } from '#crds/names.ts'
+import { decide as decideModel } from '#operator/edge-model/decide.ts'
+import { observe as observeModel } from '#operator/edge-model/observe.ts'
+import { decide as decideCampaign } from '#operator/federated-round/decide.ts'
+import { observe as observeCampaign } from '#operator/federated-round/observe.ts'
+import type { HubClient } from '#operator/hub-client/hub-client.ts'
+import { Cache } from '#operator/kube/cache.ts'
+import type { KubeObject } from '#operator/kube/types.ts'
+import type { DeviceProfileResource, EdgeModelResource, FederatedRoundResource } from '#operator/resources.ts'
+
+import { CAMPAIGN, MODEL } from './campaign.ts'
+
+const NAMES = { namespace: 'city', name: 'traffic' }
+const [PLACE, FINALIZERS] = [{ apiVersion: API_VERSION }, [FINALIZER]]
+const CREATED = { generation: 1, resourceVersion: '1', creationTimestamp: '2026-01-01T00:00:00Z' }
+
+export interface Decisions {
+  /** Reason of the EdgeModel's condition. */
+  readonly rolledOut: string | undefined
+  /** Reason of the FederatedRound's condition. */
+  readonly progressing: string | undefined
+  readonly publishes: boolean
+}
+
+/** @param rollout of the EdgeModel, which the hub was told of */
+export async function decisionsOn(hub: HubClient, rollout?: object): Promise<Decisions> {
+  const serving = { nodeSelector: { matchLabels: { site: 'north' } } }
+  const model: EdgeModelResource = {
+    ...{ ...PLACE, kind: 'EdgeModel', status: { observedGeneration: 1 } },
+    metadata: { ...NAMES, ...CREATED, uid: MODEL, finalizers: FINALIZERS },
+    spec: EdgeModelSpec.parse({ source: { storageUri: 'configmap://model/model.onnx' }, serving, rollout }),
+  }
+  const campaign: FederatedRoundResource = {
+    ...{ ...PLACE, kind: 'FederatedRound' },
+    metadata: { ...NAMES, ...CREATED, uid: CAMPAIGN, finalizers: FINALIZERS },
+    spec: FederatedRoundSpec.parse({
+      ...{
+        modelRef: { name: NAMES.name },
+        dataset: 'samples',
+        rounds: 1,
+        participants: { profiles: ['gateways'] },
+      },
+      ...{
+        completion: { minUpdates: 2, deadlineSeconds: 60 },
+        training: { loss: { type: 'MeanSquaredError' } },
+      },
+    }),
+  }
+  const sources = {
+    ...{
+      models: cacheOf(model),
+      campaigns: cacheOf(campaign),
+      profiles: cacheOf<DeviceProfileResource>(),
+      nodes: cacheOf(),
+    },
+    ...{ pods: cacheOf(), ownPods: cacheOf(), listPods: async () => Promise.resolve([]) },
+    ...{ hub, now: () => Date.now() },
+  }
+  const [ofModel, ofCampaign] = [await observeModel(sources, NAMES), await observeCampaign(sources, NAMES)]
+  if (!ofModel || !ofCampaign) throw new Error('unreachable: both are in the caches')
+  const { status, actions } = decideCampaign(ofCampaign)
+  return {
+    rolledOut: reasonOf(decideModel(ofModel).status, 'RolledOut'),
+    progressing: reasonOf(status, 'Progressing'),
+    publishes: actions.some(({ kind }) => kind === 'publishVersion'),
+  }
+}
+
+type Conditioned = { conditions?: readonly { type: string; reason: string }[] | undefined } | undefined
+
+function reasonOf(status: Conditioned, condition: string): string | undefined {
+  return status?.conditions?.find(({ type }) => type === condition)?.reason
+}
+
+function cacheOf<T extends KubeObject>(...objects: T[]): Cache<T> {
+  const cache = new Cache<T>((error) => {
+    throw error
+  })
+  for (const object of objects) cache.receive({ type: 'applied', object }, (kept) => kept)
+  return cache
+}

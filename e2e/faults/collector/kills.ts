@@ -1,0 +1,51 @@
+// Kills a collector at random moments while a device counts, and judges what is on the disk: each number at most once, in order, and all that
+// was there before.
+import { setTimeout as delay } from 'node:timers/promises'
+
+import type { CollectorStage } from '#edge-agent/testing/collector-stage.ts'
+
+export interface Kills {
+  kills: number
+  /** Numbers that were on the disk and are not any more. */
+  lost: number
+  doubled: number
+  /** Numbers that are missing between others that one process heard. */
+  gaps: number
+  /** The most that the newest number on the disk was older than the kill. */
+  longestLossMs: number
+}
+
+const BETWEEN_MS = 5
+/** Over two commits. */
+const LONGEST_LIFE_MS = 2_500
+
+export async function killCollectors(stage: CollectorStage, wanted: number): Promise<Kills> {
+  const sentMs: number[] = []
+  const counting = setInterval(() => {
+    stage.device.publish('plant/press/count', `{"count":${sentMs.length}}`)
+    sentMs.push(performance.now())
+  }, BETWEEN_MS)
+  const found: Kills = { kills: 0, lost: 0, doubled: 0, gaps: 0, longestLossMs: 0 }
+  let kept: number[] = []
+  try {
+    while (found.kills < wanted) {
+      const collector = await stage.startCollector()
+      while (stage.counts().length === kept.length) await delay(50)
+      await delay(Math.random() * LONGEST_LIFE_MS)
+      const before = stage.counts()
+      const killedMs = performance.now()
+      await collector.kill('SIGKILL')
+      const after = stage.counts()
+      const own = after.slice(kept.length)
+      found.kills += 1
+      found.lost += before.filter((number, place) => after[place] !== number).length
+      found.doubled += after.length - new Set(after).size
+      found.gaps += own.filter((number, place) => place > 0 && number !== (own[place - 1] ?? 0) + 1).length
+      found.longestLossMs = Math.max(found.longestLossMs, killedMs - (sentMs[own.at(-1) ?? 0] ?? 0))
+      kept = after
+    }
+  } finally {
+    clearInterval(counting)
+  }
+  return found
+}

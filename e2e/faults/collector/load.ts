@@ -1,0 +1,49 @@
+// More messages than a collector is made for: what it holds, and whether it accounts for each of them.
+import { readFile } from 'node:fs/promises'
+import { setTimeout as delay } from 'node:timers/promises'
+
+import type { CollectorStage } from '#edge-agent/testing/collector-stage.ts'
+
+export interface Load {
+  readonly sent: number
+  /** In the report to the hub: stored, refused, late and dropped. */
+  readonly accounted: number
+  readonly dropped: number
+  /** On the disk. */
+  readonly stored: number
+  /** The most that the process held. */
+  readonly megabytes: number
+}
+
+const TICK_MS = 10
+const LONGEST_WAIT_MS = 150_000
+
+/** @param payload of a message, by its number */
+export async function loadCollector(
+  stage: CollectorStage,
+  { perSecond, seconds, payload }: { perSecond: number; seconds: number; payload: (n: number) => string },
+): Promise<Load> {
+  const collector = await stage.startCollector()
+  while (!collector.log().includes('"connected"')) await delay(TICK_MS)
+  const startMs = performance.now()
+  let sent = 0
+  while (sent < perSecond * seconds) {
+    const due = Math.min(perSecond * seconds, ((performance.now() - startMs) * perSecond) / 1000)
+    while (sent < due) stage.device.publish('plant/press/count', payload(++sent))
+    await delay(TICK_MS)
+  }
+  // Reports come each minute.
+  const endMs = performance.now() + LONGEST_WAIT_MS
+  while (stage.heard < sent && performance.now() < endMs) await delay(TICK_MS)
+  const status = await readFile(`/proc/${collector.pid}/status`, 'utf8')
+  const kilobytes = Number(/^VmHWM:\s+(\d+) kB$/m.exec(status)?.[1])
+  const result = {
+    sent,
+    accounted: stage.heard,
+    dropped: stage.report?.sensors[0]?.dropped ?? 0,
+    stored: stage.counts().length,
+    megabytes: (kilobytes * 1024) / 1e6,
+  }
+  await collector.kill('SIGTERM')
+  return result
+}

@@ -1,0 +1,65 @@
+/*
+ * Kills collectors, sends one ten times the messages that it is made for, and then messages that are no readings.
+ *
+ *   node e2e/faults/collector/main.ts [--out FILE]
+ */
+import { report, row } from '#bench/rows.ts'
+import { CollectorStage } from '#edge-agent/testing/collector-stage.ts'
+
+import { killCollectors } from './kills.ts'
+import { loadCollector } from './load.ts'
+
+const PER_SECOND = 10_000
+const WRONG = ['{"count":', 'text', '{"count":"text"}', '{"other":1}', '[]', 'null', '\0']
+
+const kills = await onStage(async (stage) => await killCollectors(stage, 200))
+const load = await onStage(
+  async (stage) =>
+    await loadCollector(stage, { perSecond: PER_SECOND, seconds: 60, payload: (n) => `{"count":${n}}` }),
+)
+const wrong = await onStage(
+  async (stage) =>
+    await loadCollector(stage, {
+      ...{ perSecond: PER_SECOND, seconds: 1 },
+      payload: (n) => WRONG[n % WRONG.length] ?? '',
+    }),
+)
+const atMost = { direction: 'atMost' } as const
+
+report({
+  rows: [
+    row({ name: 'kills of a collector at random moments', value: kills.kills, goal: 200, unit: 'kills' }),
+    row({
+      name: 'rows lost from the disk, written twice, or missing between others',
+      ...{ value: kills.lost + kills.doubled + kills.gaps, goal: 0, unit: 'rows', ...atMost },
+    }),
+    row({
+      name: 'age of the newest row on the disk at a kill, at the most',
+      ...{ value: kills.longestLossMs / 1000, goal: 2, unit: 's', ...atMost },
+      note: 'rows are written each second',
+    }),
+    row({
+      name: `memory at ${PER_SECOND} messages a second for a minute`,
+      ...{ value: load.megabytes, goal: 268, unit: 'MB', ...atMost },
+    }),
+    row({
+      name: 'messages of that minute that are neither stored nor counted',
+      ...{ value: Math.abs(load.sent - load.accounted), goal: 0, unit: 'messages', ...atMost },
+      note: `${load.sent} sent, ${load.stored} stored, ${load.dropped} dropped`,
+    }),
+    row({
+      name: `rows of ${PER_SECOND} messages that are no readings`,
+      ...{ value: wrong.stored, goal: 0, unit: 'rows', ...atMost },
+      note: `${wrong.accounted} counted`,
+    }),
+  ],
+})
+
+async function onStage<Outcome>(work: (stage: CollectorStage) => Promise<Outcome>): Promise<Outcome> {
+  const stage = await CollectorStage.set()
+  try {
+    return await work(stage)
+  } finally {
+    await stage.clear()
+  }
+}

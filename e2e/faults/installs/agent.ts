@@ -1,0 +1,56 @@
+// An agent on a folder, without a port: its installer with what the disk holds. The hub is a folder of blobs.
+import { copyFile, mkdir } from 'node:fs/promises'
+import { join } from 'node:path'
+
+import { pino } from 'pino'
+
+import { Catalogue } from '#edge-agent/agent/catalogue.ts'
+import { FirstMinutes } from '#edge-agent/agent/first-minutes.ts'
+import type { InstallerContext } from '#edge-agent/agent/installation.ts'
+import type { ModelLoader } from '#edge-agent/agent/model-loader.ts'
+import { ModelStore } from '#edge-agent/agent/model-store.ts'
+import { ModelThread } from '#edge-agent/agent/model-thread.ts'
+import { UnseenTrials } from '#edge-agent/agent/unseen-trials.ts'
+import { KEYS } from '#edge-agent/testing/published.ts'
+import { digestHex } from '#federation/wire/digest.ts'
+
+const ENTRY = new URL('../../../edge-agent/agent/thread.ts', import.meta.url)
+
+export interface AgentFolders {
+  /** Of the agent. */
+  readonly state: string
+  /** Of the hub: files by digest. */
+  readonly blobs: string
+}
+
+export function agentOn(
+  { state, blobs }: AgentFolders,
+  keys = [KEYS.publicKey],
+  load: ModelLoader['load'] = async (bytes) => await ModelThread.load(ENTRY, bytes),
+): InstallerContext {
+  const store = new ModelStore(join(state, 'models'))
+  const catalogue = new Catalogue()
+  const downloadFolder = join(state, 'downloads')
+  const circumstances = 'a pod'
+  return {
+    store,
+    catalogue,
+    firstMinutes: new FirstMinutes({ store, circumstances }),
+    trials: new UnseenTrials({ store, circumstances, counts: catalogue.counts }),
+    keys,
+    downloadFolder,
+    download: async ({ digest }) => {
+      await mkdir(downloadFolder, { recursive: true })
+      const path = join(downloadFolder, digestHex(digest))
+      await copyFile(join(blobs, digestHex(digest)), path)
+      return path
+    },
+    loader: {
+      guarded: async (_digest, work) => await work(),
+      tryOut: async () => await Promise.resolve(),
+      rebuild: async () => await Promise.resolve(),
+      load,
+    },
+    log: pino({ level: 'silent' }),
+  }
+}

@@ -1,0 +1,54 @@
+// Installs what is wanted, and kills its own process at one operation that changes the disk: before it, or while it is under way.
+//   node install-and-die.ts <JSON of DyingInstall>
+import { createPublicKey } from 'node:crypto'
+import promises from 'node:fs/promises'
+import { syncBuiltinESMExports } from 'node:module'
+
+import type { WantedModel } from '#edge-agent/agent/installation.ts'
+import type { ModelThread } from '#edge-agent/agent/model-thread.ts'
+
+import type { AgentFolders } from './agent.ts'
+
+export interface DyingInstall {
+  readonly folders: AgentFolders
+  readonly wanted: readonly WantedModel[]
+  readonly publicKey: string
+  readonly step: number
+  readonly isUnderWay: boolean
+}
+
+const { folders, wanted, publicKey, step, isUnderWay } = JSON.parse(process.argv[2] ?? '') as DyingInstall
+
+let steps = 0
+let isCounting = false
+for (const name of ['mkdir', 'open', 'rename', 'rm', 'copyFile'] as const) {
+  const original = promises[name] as (...given: unknown[]) => Promise<unknown>
+  const counted = async (...given: unknown[]): Promise<unknown> => {
+    const isLast = isCounting && ++steps === step
+    if (isLast && !isUnderWay) process.kill(process.pid, 'SIGKILL')
+    const operation = original(...given)
+    if (isLast) setImmediate(() => process.kill(process.pid, 'SIGKILL'))
+    return await operation
+  }
+  Object.assign(promises, { [name]: counted })
+}
+syncBuiltinESMExports()
+
+const { agentOn } = await import('./agent.ts')
+const { installModels } = await import('#edge-agent/agent/installer.ts')
+const { restoreModels } = await import('#edge-agent/agent/restoring.ts')
+
+// Nobody asks this process: whoever looks at the disk afterwards loads the models.
+const thread = {
+  alive: true,
+  retire: async () => Promise.resolve(),
+  terminate: async () => Promise.resolve(),
+}
+const agent = agentOn(folders, [createPublicKey(publicKey)], async () =>
+  Promise.resolve(thread as unknown as ModelThread),
+)
+await restoreModels(agent)
+isCounting = true
+await installModels(agent, wanted, new AbortController().signal)
+// The last operations may be over before the kill comes.
+if (steps < step) process.exit()

@@ -1,0 +1,143 @@
+// Kills an agent at operations on the disk while it installs a version, goes back to the one before, or lets one take over that waited.
+// After each kill it is started again, and has to answer with a whole version: the old one or the new one.
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { cp, mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+
+import type { InstallerContext, WantedModel } from '#edge-agent/agent/installation.ts'
+import { installModels } from '#edge-agent/agent/installer.ts'
+import { restoreModels } from '#edge-agent/agent/restoring.ts'
+import { KEYS, type PublishOptions, publish } from '#edge-agent/testing/published.ts'
+import { COMPILED_ONCE } from '#federation/process/testing/startable.ts'
+import { digestHex } from '#federation/wire/digest.ts'
+
+import { type AgentFolders, agentOn } from './agent.ts'
+import type { DyingInstall } from './install-and-die.ts'
+
+const PROGRAM = fileURLToPath(new URL('install-and-die.ts', import.meta.url))
+const TRAFFIC = { namespace: 'city', name: 'traffic' }
+const LATER = '2026-02-01T00:00:00.000Z'
+const TO_CONFIRM = { slowerThanSeconds: 0, comparedPercent: 0, shadowPercent: 0, confirm: true }
+const never = new AbortController().signal
+
+export const KINDS = {
+  'a new version': { before: 2, after: 3, prepared: false },
+  'a version of an EdgeModel that was made anew': { before: 2, after: 4, prepared: false },
+  'a version that waited': { before: 2, after: 3, prepared: true },
+  'the version before': { before: 2, after: 1, prepared: false },
+} as const
+export type Kind = keyof typeof KINDS
+
+export interface Point {
+  readonly kind: Kind
+  readonly step: number
+  readonly isUnderWay: boolean
+  /** Version that answers after the start, and the one after another try. */
+  readonly answers: number | undefined
+  readonly later: number | undefined
+}
+
+/** Kills at every n-th operation. @param onPoint hears of each as soon as it is judged */
+export async function killInstalls(
+  { every, kinds }: { every: number; kinds: readonly Kind[] },
+  onPoint: (point: Point) => void = () => undefined,
+): Promise<Point[]> {
+  const root = await mkdtemp(join(tmpdir(), 'installs-'))
+  const points: Point[] = []
+  try {
+    for (const kind of kinds) {
+      const node = await prepare(join(root, kind.replaceAll(' ', '-')), kind)
+      for (let step = 1, isOver = false; !isOver; step += every) {
+        const judged = await killTwice(node, step)
+        isOver = judged.length === 0
+        const further = judged.map((point) => ({ kind, ...point }))
+        further.forEach(onPoint)
+        points.push(...further)
+      }
+    }
+    return points
+  } finally {
+    await rm(root, { recursive: true })
+  }
+}
+
+/** Before the operation, and while it is under way. None when the installation has fewer operations. */
+async function killTwice({ folders, wanted }: Node, step: number): Promise<Omit<Point, 'kind'>[]> {
+  const ends = [false, true].map((isUnderWay) => ({ step, isUnderWay }))
+  const judged = await Promise.all(ends.map(async (end) => await killOnce(folders, wanted, end)))
+  return judged.flatMap((point) => point ?? [])
+}
+
+interface Node {
+  readonly folders: AgentFolders
+  readonly wanted: WantedModel
+}
+
+/** A node that has versions 1 and 2, and what it should serve next. */
+async function prepare(root: string, kind: Kind): Promise<Node> {
+  const folders = { state: join(root, 'state'), blobs: join(root, 'blobs') }
+  await mkdir(folders.blobs, { recursive: true })
+  const offer = async (options: PublishOptions): Promise<WantedModel> => {
+    const { wanted, manifest, envelope, model } = publish(options)
+    await writeFile(join(folders.blobs, digestHex(wanted.manifest.digest)), envelope)
+    await writeFile(join(folders.blobs, digestHex(manifest.model.digest)), model)
+    return wanted
+  }
+  const agent = agentOn(folders)
+  await restoreModels(agent)
+  for (const version of [1, 2]) await installModels(agent, [await offer({ version })], never)
+  const { after, prepared } = KINDS[kind]
+  const uid = after === 4 ? 'made-anew' : undefined
+  const wanted = await offer({ version: after, signed: { created: LATER, uid } })
+  if (prepared) await installModels(agent, [{ ...wanted, rules: TO_CONFIRM }], never)
+  await stop(agent)
+  return { folders, wanted }
+}
+
+/** Undefined when the installation ended before that operation. */
+async function killOnce(
+  { state, blobs }: AgentFolders,
+  wanted: WantedModel,
+  end: Pick<Point, 'step' | 'isUnderWay'>,
+): Promise<Omit<Point, 'kind'> | undefined> {
+  const folders = { blobs, state: `${state}-${end.step}-${end.isUnderWay}` }
+  await cp(state, folders.state, { recursive: true })
+  const publicKey = KEYS.publicKey.export({ type: 'spki', format: 'pem' }).toString()
+  const install: DyingInstall = { folders, wanted: [wanted], publicKey, ...end }
+  const env = { ...process.env, ...COMPILED_ONCE }
+  const child = spawn(process.execPath, [PROGRAM, JSON.stringify(install)], { stdio: 'inherit', env })
+  const [, signal] = (await once(child, 'exit')) as [number | null, NodeJS.Signals | null]
+  if (signal !== 'SIGKILL') return undefined
+  const agent = agentOn(folders)
+  try {
+    await restoreModels(agent)
+    const answers = await versionAnswering(agent)
+    await installModels(agent, [wanted], never)
+    return { ...end, answers, later: await versionAnswering(agent) }
+  } finally {
+    await stop(agent)
+    await rm(folders.state, { recursive: true })
+  }
+}
+
+/** The factor of a version is its number. */
+async function versionAnswering({ catalogue }: InstallerContext): Promise<number | undefined> {
+  const input = { name: 'x', type: 'float32', shape: [1, 3], data: Float32Array.of(1, 1, 1) } as const
+  const outputs = await catalogue.serving(TRAFFIC)?.thread.run([input], [])
+  return (outputs?.[0]?.data as Float32Array | undefined)?.[0]
+}
+
+async function stop({ catalogue, firstMinutes }: InstallerContext): Promise<void> {
+  await firstMinutes.close()
+  for (const { thread } of catalogue.all()) await thread.terminate()
+}
+
+/** What is wrong at a point; undefined when all is well. */
+export function findingAt({ kind, answers, later }: Point): string | undefined {
+  const { before, after } = KINDS[kind]
+  if (answers !== before && answers !== after) return `version ${answers} answers after the start`
+  return later === after ? undefined : `version ${later} answers after another try`
+}

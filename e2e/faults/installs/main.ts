@@ -1,0 +1,32 @@
+/*
+ * Kills an agent at every operation on the disk of an installation, before it and while it is under way.
+ *
+ *   node e2e/faults/installs/main.ts [--out FILE]
+ */
+import { report, row } from '#bench/rows.ts'
+
+import { KINDS, findingAt, type Kind, killInstalls, type Point } from './installs.ts'
+
+const points = await killInstalls({ every: 1, kinds: Object.keys(KINDS) as Kind[] }, (point) => {
+  const { kind, step, isUnderWay, answers } = point
+  const when = isUnderWay ? 'in' : 'before'
+  process.stdout.write(
+    `${kind}: killed ${when} operation ${step}: version ${answers} ${findingAt(point) ?? ''}\n`,
+  )
+})
+const isOld = ({ kind, answers }: Point): boolean => answers === KINDS[kind].before
+const old = points.filter(isOld).length
+
+report({
+  rows: [
+    row({
+      name: 'points of an installation at which an agent was killed',
+      ...{ value: points.length, goal: 200, unit: 'points' },
+      note: `then the old version answered ${old} times, the new one ${points.length - old} times`,
+    }),
+    row({
+      name: 'no whole version after the start, or not the wanted one after another try',
+      ...{ value: points.filter(findingAt).length, goal: 0, unit: 'findings', direction: 'atMost' },
+    }),
+  ],
+})

@@ -1,0 +1,92 @@
+/*
+ * `make faults T=e2e/faults/older-agents`: agents of the released images with today's operator and hub. A new version reaches them in steps,
+ * then all by a pin, and an older one by another pin.
+ */
+import { row } from '#bench/rows.ts'
+import type { Cluster } from '#e2e/cluster/cluster.ts'
+import { defaultTopology } from '#e2e/cluster/topology.ts'
+import { waitFor } from '#e2e/cluster/wait.ts'
+import { EXAMPLE, placeModel, startRound } from '#e2e/product/campaign-namespace.ts'
+import { modelOf, waitForCompletion, waitForRollout } from '#e2e/product/campaign.ts'
+import { predictClasses } from '#e2e/product/inference.ts'
+import { CHART, edgeNodes, installRelease } from '#e2e/product/install.ts'
+import { step } from '#e2e/product/up.ts'
+import { onCluster } from '../on-cluster.ts'
+import { installReleased } from '../upgrade/released.ts'
+
+const MINUTE = 60_000
+const REF = { namespace: 'older-agents', name: EXAMPLE }
+const PIXELS = 784
+/** Half of the nodes, one after the other; the rest waits for a pin. */
+const STEPS = [
+  { nodes: 1, minReadySeconds: 5 },
+  { nodes: '50%', minReadySeconds: 5 },
+]
+
+await onCluster(
+  { name: 'older-agents', topology: defaultTopology },
+  async (cluster, progress) => {
+    const nodes = edgeNodes(cluster)
+    await step(progress, 'helm upgrade: chart, operator and hub', () =>
+      installRelease(cluster, { chart: CHART, agentsStay: true }),
+    )
+    await placeModel(cluster, REF.namespace)
+    await waitForRollout(cluster, REF, 3 * MINUTE, 'v1')
+    await rollOut(cluster, { steps: STEPS })
+    await startRound(cluster, REF.namespace, { rounds: 1 })
+    await waitForCompletion(cluster, REF, 10 * MINUTE)
+    await reason(cluster, 'AwaitingPin')
+    const inSteps = await answering(cluster, 2)
+    await rollOut(cluster, { steps: STEPS, version: 2 })
+    await reason(cluster, 'Pinned', 'v2')
+    const pinned = await answering(cluster, 2)
+    await rollOut(cluster, { steps: STEPS, version: 1 })
+    await reason(cluster, 'Pinned', 'v1')
+    const back = await answering(cluster, 1)
+    return {
+      rows: [
+        row({
+          name: 'nodes with the new version after steps to 50%',
+          value: inSteps,
+          goal: nodes.length / 2,
+          unit: 'nodes',
+        }),
+        row({ name: 'nodes with it once it was pinned', value: pinned, goal: nodes.length, unit: 'nodes' }),
+        row({
+          name: 'nodes with the version before once that was pinned',
+          value: back,
+          goal: nodes.length,
+          unit: 'nodes',
+        }),
+      ],
+    }
+  },
+  installReleased,
+)
+
+async function rollOut(cluster: Cluster, rollout: object): Promise<void> {
+  const patch = JSON.stringify({ spec: { rollout } })
+  const object = ['edgemodel', REF.name, `--namespace=${REF.namespace}`]
+  await cluster.kubectl(['patch', ...object, '--type=merge', `--patch=${patch}`])
+}
+
+async function reason(cluster: Cluster, wanted: string, version = 'v2'): Promise<void> {
+  await waitFor(
+    { what: `RolledOut: ${wanted} ${version}`, timeoutMs: 5 * MINUTE, intervalMs: 1000 },
+    async () => {
+      const status = (await modelOf(cluster, REF))?.status
+      const found = status?.conditions?.find(({ type }) => type === 'RolledOut')
+      if (found?.reason === wanted && status?.latestVersion === version) return true
+      throw new Error(`${status?.latestVersion} ${status?.updated}, ${found?.reason}: ${found?.message}`)
+    },
+  )
+}
+
+/** Nodes whose agent answers with this version. */
+async function answering(cluster: Cluster, version: number): Promise<number> {
+  const sample = [Array.from({ length: PIXELS }, () => 0)]
+  const answers = await Promise.all(
+    edgeNodes(cluster).map((node) => predictClasses(cluster, node, `${REF.namespace}.${REF.name}`, sample)),
+  )
+  return answers.filter(({ modelVersion }) => modelVersion === String(version)).length
+}

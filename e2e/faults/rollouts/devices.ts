@@ -1,0 +1,109 @@
+// Two devices on this machine, each with its agent, that serve two models of two versions each. Hub, operator and agents are the real ones; the
+// objects of Kubernetes lie in memory.
+import { mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+
+import { pino } from 'pino'
+
+import { type LocalCampaign, startLocalCampaign } from '#cli/run/local-campaign.ts'
+import { writeCampaign } from '#cli/testing/campaign-folder.ts'
+import { Rollout } from '#crds/rollout.ts'
+import { waitFor } from '#e2e/cluster/wait.ts'
+import { COMPILED_ONCE, startable } from '#federation/process/testing/startable.ts'
+import { readCampaignFolder } from '#local/folder/campaign-folder.ts'
+import { createClock } from '#operator/kube/clock.ts'
+import { edgeModels } from '#operator/resources.ts'
+
+const ENTRY = startable(new URL('../../../cli/main.ts', import.meta.url))
+const PATIENCE_MS = 600_000
+
+/** Its versions go to all devices, and to whatever is pinned. */
+export const MODEL = 'forecast'
+/** Its second version reaches one device and waits for a word. */
+export const WAITING = 'waiting'
+
+export class Devices {
+  readonly #root: string
+  readonly #campaign: LocalCampaign
+
+  private constructor(root: string, campaign: LocalCampaign) {
+    this.#root = root
+    this.#campaign = campaign
+  }
+
+  /** Fulfilled when both models have their second version. */
+  static async start(): Promise<Devices> {
+    const root = await mkdtemp(join(tmpdir(), 'tributary-devices-'))
+    writeCampaign(join(root, 'campaign'), { rounds: 1 })
+    const folder = await readCampaignFolder(join(root, 'campaign'))
+    const metadata = { ...folder.models[0]?.metadata, name: WAITING }
+    const rollout = Rollout.parse({ steps: [{ nodes: 1, minReadySeconds: 0 }] })
+    const both = {
+      models: folder.models.flatMap((one) => [one, { ...one, metadata, spec: { ...one.spec, rollout } }]),
+      rounds: folder.rounds.flatMap((one) => [
+        one,
+        { ...one, metadata, spec: { ...one.spec, modelRef: { name: WAITING } } },
+      ]),
+    }
+    const { PATH = '' } = process.env
+    const campaign = await startLocalCampaign({ ...folder, ...both }, join(root, 'kept'), {
+      clock: createClock({ now: () => Date.now(), monotonic: () => performance.now() }),
+      ...{ random: Math.random, log: pino({ level: 'fatal' }), entry: ENTRY },
+      fetch: () => Promise.reject(new Error('nothing is fetched')),
+      program: [process.execPath, fileURLToPath(ENTRY), 'edge'],
+      environment: { PATH, ...COMPILED_ONCE },
+    })
+    const devices = new Devices(root, campaign)
+    try {
+      await devices.told(MODEL, 'AllAgentsUpdated', 2)
+      await devices.told(WAITING, 'AwaitingPin', 2)
+      return devices
+    } catch (error) {
+      await devices.stop()
+      throw error
+    }
+  }
+
+  /** Where the agents answer. */
+  get agents(): readonly string[] {
+    return [...this.#campaign.agents.values()]
+  }
+
+  get hubFolder(): string {
+    return join(this.#root, 'kept/hub')
+  }
+
+  /** Fulfilled when every agent answers with it. */
+  async pin(version: number): Promise<void> {
+    const ref = this.#model(MODEL).metadata
+    const spec = { rollout: Rollout.parse({ version }) }
+    const { metadata } = await this.#campaign.client.mergePatch(edgeModels, ref, { spec })
+    await this.told(MODEL, 'Pinned', version, metadata.generation)
+  }
+
+  /** Waits for what the EdgeModel says. */
+  async told(name: string, reason: string, version: number, generation = 1): Promise<void> {
+    const wanted = `${reason} v${version}`
+    await waitFor({ what: `${name}: ${wanted}`, timeoutMs: PATIENCE_MS, intervalMs: 50 }, async () => {
+      const { status = {} } = this.#model(name)
+      const rolledOut = status.conditions?.find(({ type }) => type === 'RolledOut')
+      const said = `${rolledOut?.reason ?? ''} ${status.latestVersion ?? ''}`
+      const isNew = (status.observedGeneration ?? 0) >= generation
+      if (!isNew || said !== wanted) throw new Error(`it says ${said}, ${status.updated ?? ''} updated`)
+      return await Promise.resolve(true)
+    })
+  }
+
+  async stop(): Promise<void> {
+    await this.#campaign.stop()
+    await rm(this.#root, { recursive: true })
+  }
+
+  #model(name: string) {
+    const found = this.#campaign.caches.models.list(({ metadata }) => metadata.name === name)[0]
+    if (!found) throw new Error(`there is no EdgeModel ${name}`)
+    return found
+  }
+}

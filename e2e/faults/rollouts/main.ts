@@ -1,0 +1,62 @@
+/*
+ * Two agents answer without a pause while their model's version goes back and forth. Then one rollout has ended and one waits, and nobody may
+ * write anything.
+ *
+ *   node e2e/faults/rollouts/main.ts [--out FILE] [--minutes N]    N minutes of rest (5)
+ */
+import { parseArgs } from 'node:util'
+
+import { report, row } from '#bench/rows.ts'
+
+import { Devices, MODEL } from './devices.ts'
+import { countWrites, writtenAtRest } from './rest.ts'
+import { askDuring } from './switches.ts'
+
+const { values } = parseArgs({
+  options: { out: { type: 'string' }, minutes: { type: 'string', default: '5' } },
+})
+const minutes = Number(values.minutes)
+const REQUESTS = 10_000
+const LEAST_SWITCHES = 20
+
+const writes = countWrites()
+const devices = await Devices.start()
+try {
+  let switches = 0
+  const asked = await askDuring(devices.agents, MODEL, async (requests) => {
+    while (switches < LEAST_SWITCHES || switches % 2 > 0 || requests() < REQUESTS) {
+      switches += 1
+      await devices.pin(switches % 2 === 0 ? 2 : 1)
+    }
+  })
+  process.stdout.write(
+    `${asked.requests} requests during ${switches} switches, ${asked.failures.length} failed, answered by versions ${asked.versions.join(' and ')}\n`,
+  )
+  const written = await writtenAtRest(writes, devices.hubFolder, minutes * 60_000)
+  report({
+    rows: [
+      row({
+        name: 'requests while two agents changed their version again and again',
+        ...{ value: asked.requests, goal: REQUESTS, unit: 'requests' },
+        note: `${switches} times`,
+      }),
+      row({
+        name: 'requests that failed meanwhile',
+        ...{ value: asked.failures.length, goal: 0, unit: 'requests', direction: 'atMost' },
+        note: asked.failures.slice(0, 3).join('; '),
+      }),
+      row({
+        name: `writes to the API server in ${minutes} minutes with a rollout that has ended and one that waits`,
+        ...{ value: written.objects.length, goal: 0, unit: 'writes', direction: 'atMost' },
+        note: written.objects.slice(0, 5).join('; '),
+      }),
+      row({
+        name: 'files that the hub wrote meanwhile',
+        ...{ value: written.files.length, goal: 0, unit: 'files', direction: 'atMost' },
+        note: written.files.slice(0, 5).join('; '),
+      }),
+    ],
+  })
+} finally {
+  await devices.stop()
+}

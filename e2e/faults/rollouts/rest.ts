@@ -1,0 +1,66 @@
+// What is written while nothing happens: requests to the API server, and files of the hub.
+import { lstat, readdir } from 'node:fs/promises'
+import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+
+import { ObjectStore } from '#local/kube/store.ts'
+
+const LOOK_EVERY_MS = 5_000
+/** Nothing was written for this long: the time of rest begins. */
+const SETTLED_MS = 30_000
+const PATIENCE_MS = 300_000
+
+/** Every request of this process that writes an object from now on, also one that changes nothing. */
+export function countWrites(): readonly string[] {
+  const writes: string[] = []
+  for (const name of ['create', 'update', 'delete'] as const) {
+    const original = Reflect.get(ObjectStore.prototype, name) as (...given: unknown[]) => unknown
+    const counted = function (this: ObjectStore, ...given: unknown[]): unknown {
+      const [{ plural }, ref] = given as [{ plural: string }, { name: string }]
+      writes.push(`${name} ${plural}/${ref.name}`)
+      return Reflect.apply(original, this, given)
+    }
+    Object.assign(ObjectStore.prototype, { [name]: counted })
+  }
+  return writes
+}
+
+export interface Written {
+  readonly objects: readonly string[]
+  readonly files: readonly string[]
+}
+
+export async function writtenAtRest(
+  writes: readonly string[],
+  folder: string,
+  restMs: number,
+): Promise<Written> {
+  const end = performance.now() + PATIENCE_MS
+  let [objects, files, sinceMs] = [writes.length, await filesOf(folder), performance.now()]
+  while (performance.now() - sinceMs < SETTLED_MS) {
+    if (performance.now() > end) throw new Error(`no rest: ${writes.slice(-5).join(', ')}`)
+    await sleep(LOOK_EVERY_MS)
+    const now = await filesOf(folder)
+    if (writes.length === objects && changed(files, now).length === 0) continue
+    ;[objects, files, sinceMs] = [writes.length, now, performance.now()]
+  }
+  await sleep(restMs)
+  return { objects: writes.slice(objects), files: changed(files, await filesOf(folder)) }
+}
+
+/** What tells that something was written there; a folder changes with the names in it. */
+async function filesOf(folder: string): Promise<Map<string, string>> {
+  const names = ['.', ...(await readdir(folder, { recursive: true }))]
+  const found = await Promise.all(
+    names.map(async (name) => {
+      const facts = await lstat(join(folder, name)).catch(() => undefined)
+      return [name, facts ? `${facts.ino} ${facts.size} ${facts.mtimeMs}` : ''] as const
+    }),
+  )
+  return new Map(found)
+}
+
+function changed(before: ReadonlyMap<string, string>, after: ReadonlyMap<string, string>): string[] {
+  const names = new Set([...before.keys(), ...after.keys()])
+  return [...names].filter((name) => before.get(name) !== after.get(name))
+}
