@@ -1,5 +1,5 @@
 /*
- * Models that benchmarks train, as plain ONNX files made here: dense networks, and the two of McMahan et al. 2017
+ * Models that benchmarks train, as plain ONNX files made here: dense and recurrent networks, and the two of McMahan et al. 2017
  * (arXiv:1602.05629): the 2NN and the CNN with 1,663,370 parameters. Weights are drawn as torch.nn draws them for
  * Linear and Conv2d, uniform within ±1/√(inputs), in the layout of torch, so that both sides start from the same numbers.
  */
@@ -7,6 +7,7 @@ import {
   type Attributes,
   floatTensor,
   int,
+  int64Tensor,
   ints,
   type Node,
   type TensorValue,
@@ -52,6 +53,17 @@ export function convolutionalNetwork(seed: number): Uint8Array {
   )
 }
 
+/** An LSTM of 128 units that reads 28 rows of 28 values, 10 classes. */
+export function recurrentNetwork(seed: number): Uint8Array {
+  const draft = new Draft(seed)
+  const rows = draft.add('Transpose', ['x'], { perm: ints([1, 0, 2]) })
+  const read = draft.recurrent(rows, { inputs: 28, hidden: 128 })
+  return draft.write(
+    [28, 28],
+    draft.layer('Gemm', read, { shape: [10, 128], attributes: { transB: int(1) } }),
+  )
+}
+
 class Draft {
   readonly #random: Random
   readonly #nodes: Node[] = []
@@ -78,6 +90,19 @@ class Draft {
     this.#initializers.set(`${name}.weight`, this.#uniform(shape, bound))
     this.#initializers.set(`${name}.bias`, this.#uniform([shape[0] ?? 0], bound))
     return this.add(op, [value, `${name}.weight`, `${name}.bias`], attributes)
+  }
+
+  /** An LSTM's state after the last step. */
+  recurrent(value: string, { inputs, hidden }: { inputs: number; hidden: number }): string {
+    const bound = 1 / Math.sqrt(hidden)
+    const weights = { W: [1, 4 * hidden, inputs], R: [1, 4 * hidden, hidden], B: [1, 8 * hidden] }
+    for (const [name, shape] of Object.entries(weights))
+      this.#initializers.set(`lstm.${name}`, this.#uniform(shape, bound))
+    this.#initializers.set('flat', int64Tensor([-1, hidden], [2]))
+    const given = [value, ...Object.keys(weights).map((name) => `lstm.${name}`)]
+    const attributes = { hidden_size: int(hidden) }
+    this.#nodes.push({ op: 'LSTM', name: 'lstm', inputs: given, outputs: ['', 'state'], attributes })
+    return this.add('Reshape', ['state', 'flat'])
   }
 
   write(inputShape: readonly number[], output: string): Uint8Array {

@@ -150,5 +150,16 @@ export const PERFORMANCE: Page = {
         ],
       },
     },
+    devices: {
+      text:
+        'A node that tells devices what the model of the traffic example says of their last ten messages: broker, collector and agent are ' +
+        'processes of their own. It needs free processors.',
+    },
+    fleet: {
+      text:
+        'No other system stands beside these: they are limits within which one operator and one hub carry 10,000 nodes. Both run with the ' +
+        'memory that the chart gives them, beside a real API server. Nodes, training pods and agents are light, but speak as real ones do; all share ' +
+        'the two processors.',
+    },
   },
 }

@@ -6,10 +6,16 @@ import { gunzipSync } from 'node:zlib'
 import { encodeWithFeedback, openUpdate, quantizationOf } from '#federation/tensors/codec.ts'
 import type { UploadCodec } from '#federation/tensors/configuration.ts'
 import { type Layout, updateLayout } from '#federation/tensors/layout.ts'
-import { quantizeForPublication } from '#federation/tensors/publication.ts'
+import { type Publication, quantizeForPublication } from '#federation/tensors/publication.ts'
 import { decodeAll } from '#federation/tensors/reader.ts'
 import { bytesSource } from '#federation/tensors/source.ts'
-import { compileTraining, LocalTrainer, readModel, type Samples } from '#training/index.ts'
+import {
+  compileTraining,
+  LocalTrainer,
+  readModel,
+  type Samples,
+  type TrainingManifest,
+} from '#training/index.ts'
 import { Random } from '#training/runtime/random.ts'
 
 const DATA = new URL('../../examples/digits/data/mnist_5k.csv.gz', import.meta.url)
@@ -21,6 +27,7 @@ const RANK = 16
 
 export interface Federation {
   readonly trainer: LocalTrainer
+  readonly manifest: TrainingManifest
   readonly layout: Layout
   readonly shapes: readonly (readonly number[])[]
   readonly initial: Float32Array
@@ -30,19 +37,25 @@ export interface Rounds {
   readonly rounds: number
   readonly learningRate: number
   readonly seed: number
+  /** What an earlier campaign of so many rounds has published; a new model when absent. */
+  readonly after?: { readonly rounds: number; readonly parameters: Float32Array }
   /** Int8 and the like, with error feedback; the exact difference when absent. */
   readonly codec?: UploadCodec
-  /** How merged parameters are rounded; not at all when absent. */
+  /** How merged parameters are rounded, those of the last round against the first ones; not at all when absent. */
   readonly download?: 'Int8' | 'Int4'
 }
 
 export interface Trained {
   /** Share of the test digits that are read right, after each round. */
   readonly accuracy: number[]
+  /** The parameters after each round. */
+  readonly merged: Float32Array[]
   /** Of the last round: what a node sent before encoding, and the parameters before and after. */
   readonly update: Float32Array
   readonly base: Float32Array
   readonly next: Float32Array
+  /** What the last parameters were rounded to, if they were. */
+  readonly delta?: Uint8Array | undefined
 }
 
 export async function load(file: string): Promise<Federation> {
@@ -55,6 +68,7 @@ export async function load(file: string): Promise<Federation> {
   const { parameters } = compiled.manifest
   return {
     trainer: await LocalTrainer.load(compiled),
+    manifest: compiled.manifest,
     layout: updateLayout(parameters),
     shapes: parameters.map(({ shape }) => shape),
     initial: new Float32Array(Uint8Array.from(compiled.initialParameters).buffer),
@@ -65,11 +79,14 @@ export async function train(federation: Federation, settings: Rounds): Promise<T
   const { test, nodes } = digits(settings.seed)
   const residuals: (Float32Array | undefined)[] = nodes.map(() => undefined)
   const accuracy: number[] = []
-  let next = federation.initial
+  const merged: Float32Array[] = []
+  const { rounds: first, parameters: start } = settings.after ?? { rounds: 0, parameters: federation.initial }
+  const last = first + settings.rounds - 1
+  let next = start
   let base = next
   let update = next
-  let carry: Float32Array | undefined
-  for (let round = 0; round < settings.rounds; round++) {
+  let rounded: Publication | undefined
+  for (let round = first; round <= last; round++) {
     base = next
     const sums = new Float64Array(base.length)
     for (const [node, samples] of nodes.entries()) {
@@ -84,16 +101,20 @@ export async function train(federation: Federation, settings: Rounds): Promise<T
     next = base.map((value, i) => value + (sums[i] as number) / nodes.length)
     if (settings.download) {
       const seed = seedOf(settings.seed + 2000, round, 0)
-      const request = { base, next, layout: federation.layout, seed, ...(carry && { carry }) }
+      const parameters = {
+        base: round === last ? start : base,
+        next,
+        ...(rounded && { carry: rounded.carry }),
+      }
       const quantization = quantizationOf(settings.download, RANK)
-      const made = await quantizeForPublication({ ...request, quantization })
-      next = made.published
-      carry = made.carry
+      rounded = await quantizeForPublication({ ...parameters, layout: federation.layout, seed, quantization })
+      next = rounded.published
     }
     const { metrics } = await federation.trainer.evaluate({ parameters: next, samples: test })
     accuracy.push(metrics.accuracy ?? NaN)
+    merged.push(next)
   }
-  return { accuracy, update, base, next }
+  return { accuracy, merged, update, base, next, delta: rounded?.delta }
 }
 
 async function localUpdate(

@@ -50,7 +50,7 @@ export function fileNameOf({ title }: Page): string {
   return title.toLowerCase()
 }
 
-function section(page: Page, { name, date, rows, plots }: Part): string[] {
+function section(page: Page, { name, date, machine, rows, plots }: Part): string[] {
   const { text, headlines } = page.parts[name] ?? { text: '' }
   const picture = `${fileNameOf(page)}/${name}`
   const all = headlines ? `; ${reachedOf(rows)} goals reached: [all rows](${picture}.svg)` : ''
@@ -60,7 +60,7 @@ function section(page: Page, { name, date, rows, plots }: Part): string[] {
     `## ${name}`,
     '',
     ...(text === '' ? [] : [text, '']),
-    `\`${page.command} T=${page.folder}/${name}\`, ${date}${all}`,
+    `\`${page.command} T=${page.folder}/${name}\`, ${date}${machine === undefined ? '' : `, on ${machine}`}${all}`,
     '',
     ...(headlines ? headlineTable(headlines, rows) : table(rows)),
     ...(pictures.length === 0 ? [] : ['', ...pictures]),

@@ -9,6 +9,8 @@ import { Plot, type Result, Row } from '../rows.ts'
 const Part = z.strictObject({
   name: z.string(),
   date: z.string(),
+  /** Where it was measured, if not on the record's machine. */
+  machine: z.string().optional(),
   rows: z.array(Row).min(1),
   plots: z.array(Plot).default([]),
 })
@@ -44,15 +46,20 @@ export function withMeasured(
   measured: readonly Measured[],
   { machine, versions, command, date }: Surroundings,
 ): Recorded {
-  const fresh = measured.map(({ name, result: { rows, plots } }) => ({ name, date, rows, plots }))
-  const kept = (known?.parts ?? []).filter(({ name }) => !fresh.some((one) => one.name === name))
+  const kept = (known?.parts ?? []).filter(({ name }) => !measured.some((one) => one.name === name))
+  const ofMost = known && kept.length > 0 ? known.machine : machine
+  const elsewhere = machine === ofMost ? {} : { machine }
+  const fresh = measured.map(({ name, result: { rows, plots } }) => ({
+    ...{ name, date, rows, plots },
+    ...elsewhere,
+  }))
   const parts = [...kept, ...fresh].toSorted((a, b) => (a.name < b.name ? -1 : 1))
   const ofPeers = Object.assign({}, ...measured.map(({ result }) => result.versions)) as Record<
     string,
     string
   >
   return {
-    machine,
+    machine: ofMost,
     versions: { ...known?.versions, ...versions, ...ofPeers },
     command,
     date,

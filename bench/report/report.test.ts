@@ -78,6 +78,14 @@ describe('the record', () => {
     expect(third.versions).toEqual({ node: '24', peer: '1' })
   })
 
+  it('names the machine of a part that was measured elsewhere', () => {
+    const elsewhere = withMeasured(second, [{ name: 'two', result }], { ...where, machine: 'n' })
+    expect(elsewhere.machine).toBe('m')
+    expect(elsewhere.parts.map(({ machine }) => machine)).toEqual([undefined, 'n'])
+    const all = ['one', 'two'].map((name) => ({ name, result }))
+    expect(withMeasured(elsewhere, all, { ...where, machine: 'n' }).machine).toBe('n')
+  })
+
   it('is read again as it was written', () => {
     expect(Recorded.parse(JSON.parse(JSON.stringify(second)))).toEqual(second)
   })

@@ -1,0 +1,73 @@
+// What a node fetches of a new version that has the one before, for the table in docs/rollouts.md: three families of models, trained on
+// digits, as the .onnx files that are published. Every file is made again from its difference, and compared.
+//   node bench/bytes/versions.ts
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+
+import { applyModelDelta, encodeModelDelta } from '#federation/artefact/model-delta.ts'
+import { publishModel } from '#training/index.ts'
+
+import { convolutionalNetwork, recurrentNetwork, twoLayerNetwork } from '../models.ts'
+import { type Federation, load, train } from './federation.ts'
+
+interface Family {
+  readonly name: string
+  readonly model: Uint8Array
+  readonly learningRate: number
+}
+
+const FAMILIES: readonly Family[] = [
+  { name: 'dense (2NN)', model: twoLayerNetwork(1), learningRate: 0.1 },
+  { name: 'recurrent (LSTM)', model: recurrentNetwork(1), learningRate: 0.5 },
+  { name: 'convolutional (CNN)', model: convolutionalNetwork(1), learningRate: 0.05 },
+]
+/** Of the campaign that makes each version. */
+const ROUNDS = 5
+
+const folder = mkdtempSync(join(tmpdir(), 'tributary-versions-'))
+try {
+  for (const family of FAMILIES) {
+    const path = join(folder, 'model.onnx')
+    writeFileSync(path, family.model)
+    const federation = await load(path)
+    await compare(federation, family)
+    await federation.trainer.close()
+  }
+} finally {
+  rmSync(folder, { recursive: true, force: true })
+}
+
+/** The next version by each way of transfer.download, from the same one before. */
+async function compare(federation: Federation, { name, model, learningRate }: Family): Promise<void> {
+  const { manifest } = federation
+  const settings = { rounds: ROUNDS, learningRate, seed: 1 }
+  const before = await train(federation, settings)
+  const base = await publishModel(model, manifest, bytesOf(before.next))
+  say(`${name}: ${base.length} bytes, accuracy ${percent(before.accuracy.at(-1))}`)
+  for (const download of [undefined, 'Int8', 'Int4'] as const) {
+    const after = { rounds: ROUNDS, parameters: before.next }
+    const trained = await train(federation, { ...settings, after, ...(download && { download }) })
+    const next = await publishModel(model, manifest, bytesOf(trained.next))
+    const rounding = trained.delta && { parameters: manifest.parameters, deltas: [trained.delta] }
+    const delta = await encodeModelDelta(base, next, rounding)
+    if (!delta) throw new Error(`${name}: a difference does not pay`)
+    const rebuilt = await applyModelDelta(base, delta, next.length)
+    if (!Buffer.from(rebuilt).equals(next)) throw new Error(`${name}: the node has another file than the hub`)
+    const share = percent(delta.length / next.length)
+    const accuracy = percent(trained.accuracy.at(-1))
+    say(`  ${download ?? 'exact'}: difference ${delta.length} bytes (${share}), accuracy ${accuracy}`)
+  }
+}
+
+function say(line: string): void {
+  process.stdout.write(`${line}\n`)
+}
+
+function percent(share = NaN): string {
+  return `${(100 * share).toFixed(1)} %`
+}
+
+function bytesOf(values: Float32Array): Uint8Array {
+  return new Uint8Array(values.buffer, values.byteOffset, values.byteLength)
+}

@@ -1,0 +1,146 @@
+/*
+ * From a sensor's message to the actuator's: broker, collector and agent as processes of their own, and the traffic example's model, which sees
+ * ten rows of nine columns.
+ *
+ *   node bench/devices/main.ts [--out FILE]
+ */
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { Socket } from 'node:net'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { setTimeout as delay } from 'node:timers/promises'
+
+import { type MqttClient, connectAsync } from 'mqtt'
+
+import { Mosquitto } from '#e2e/broker/mosquitto.ts'
+import { startCollector } from '#edge-agent/testing/collector.ts'
+import { type EdgeProcess, startEdgeProcess } from '#edge-agent/testing/edge-process.ts'
+import { SIGNING } from '#edge-agent/testing/published.ts'
+import { ScriptedDistribution } from '#edge-agent/testing/scripted-distribution.ts'
+import { lastingPort } from '#federation/wire/testing/lasting-port.ts'
+import { describedModel } from '#training/data/described-model.ts'
+
+import { cpuSeconds } from '../processes.ts'
+import { report, row } from '../rows.ts'
+
+const MODEL = new URL('../../examples/traffic/model.onnx', import.meta.url)
+const COLUMNS = Array.from({ length: 9 }, (_, column) => `c${column}`)
+const ROWS = 10
+const DEVICES = 20
+const A_SECOND = 100
+const SECONDS = 60
+/** The first windows need rows, and code gets faster. */
+const WARM_UP_SECONDS = 10
+/** For the last answers. */
+const PATIENCE_MS = 2_000
+const GOAL_MS = 25
+
+const folder = mkdtempSync(join(tmpdir(), 'tributary-devices-'))
+// By itself Mosquitto waits up to 40 ms for more to send.
+const broker = await Mosquitto.start({ settings: ['set_tcp_nodelay true'] })
+const distribution = await ScriptedDistribution.start()
+const processes: EdgeProcess[] = []
+try {
+  const address = `mqtt://127.0.0.1:${broker.port}`
+  await startPrograms(address)
+  const client = await connectAsync(address)
+  // As if each device had a connection of its own.
+  if (client.stream instanceof Socket) client.stream.setNoDelay(true)
+  const { latencies, processorMs } = await exchange(client)
+  latencies.sort((one, other) => one - other)
+  await client.endAsync()
+  const at = (share: number): number => latencies[Math.ceil(share * latencies.length) - 1] ?? NaN
+  const shown = [0.5, 0.9, 1].map((share) => `${at(share).toFixed(1)} ms`).join(', ')
+  report({
+    rows: [
+      row({
+        name: `sensor to actuator at ${A_SECOND} messages a second, 99th percentile`,
+        value: latencies.length === 0 ? null : at(0.99),
+        unit: 'ms',
+        goal: GOAL_MS,
+        direction: 'atMost',
+        note: `median, 90th percentile and maximum: ${shown}; ${latencies.length} of ${A_SECOND * SECONDS} answered, each for ${processorMs.toFixed(1)} ms of a processor`,
+      }),
+    ],
+  })
+} finally {
+  for (const running of processes) await running.kill('SIGKILL')
+  distribution.hub.close()
+  await broker.remove()
+  rmSync(folder, { recursive: true })
+}
+
+async function startPrograms(address: string): Promise<void> {
+  const window = { rows: ROWS, order: 'ColumnsFirst' }
+  const data = JSON.stringify({ columns: COLUMNS.map((name) => ({ name })), window })
+  distribution.want({ model: describedModel(readFileSync(MODEL), data) })
+  const agentPort = await lastingPort()
+  const flags = ['--state-folder', join(folder, 'agent'), '--host', '127.0.0.1', '--port', String(agentPort)]
+  const hub = distribution.hub.endpoint
+  processes.push(await startEdgeProcess(folder, ['agent', ...flags], { hub, environment: SIGNING }))
+  const sensor = {
+    name: 'roads',
+    mqtt: { address, topic: 'roads/{device}/values' },
+    timestamp: 'time',
+    properties: COLUMNS.map((name) => ({ name })),
+    retentionSeconds: 3600,
+    maximumBytes: 2 ** 28,
+  }
+  const actuator = {
+    name: 'signals',
+    mqtt: { address, topic: 'roads/{device}/plan' },
+    ...{ model: 'city.traffic', sensor: sensor.name, input: { columns: COLUMNS, rows: ROWS } },
+  }
+  const settings = { hub, sensors: [sensor], actuators: [actuator], agentPort }
+  processes.push(await startCollector(folder, settings))
+}
+
+interface Exchanged {
+  /** How long each answer took, in milliseconds. */
+  readonly latencies: number[]
+  /** Of the programs, for a message. */
+  readonly processorMs: number
+}
+
+async function exchange(client: MqttClient): Promise<Exchanged> {
+  /** By device and time, as answers name them. */
+  const sentMs = new Map<string, number>()
+  const latencies: number[] = []
+  client.on('message', (_topic, payload) => {
+    const { device, time } = JSON.parse(payload.toString()) as { device: string; time: string }
+    const startMs = sentMs.get(device + time)
+    if (startMs !== undefined) latencies.push(performance.now() - startMs)
+  })
+  await client.subscribeAsync('roads/+/plan')
+  // Until agent and collector are there.
+  while (latencies.length === 0) {
+    send(client, 'first', sentMs)
+    await delay(100)
+  }
+  const startMs = performance.now()
+  let startSeconds = 0
+  for (let count = 0; count < (WARM_UP_SECONDS + SECONDS) * A_SECOND; count++) {
+    await delay(Math.max(0, startMs + (count * 1000) / A_SECOND - performance.now()))
+    if (count === WARM_UP_SECONDS * A_SECOND) {
+      sentMs.clear()
+      latencies.length = 0
+      startSeconds = programSeconds()
+    }
+    send(client, `d${count % DEVICES}`, sentMs)
+  }
+  await delay(PATIENCE_MS)
+  return { latencies, processorMs: (1000 * (programSeconds() - startSeconds)) / (A_SECOND * SECONDS) }
+}
+
+/** Processor time of all that was started here. */
+function programSeconds(): number {
+  const { user, system } = process.cpuUsage()
+  return cpuSeconds([process.pid]) - (user + system) / 1e6
+}
+
+function send(client: MqttClient, device: string, sentMs: Map<string, number>): void {
+  const time = new Date().toISOString()
+  const values = COLUMNS.map((name, column) => [name, Math.sin(sentMs.size + column)])
+  sentMs.set(device + time, performance.now())
+  client.publish(`roads/${device}/values`, JSON.stringify({ time, ...Object.fromEntries(values) }))
+}

@@ -1,0 +1,116 @@
+// A light agent: it follows the hub as real ones do, by the same code, and fetches each version as they do. It forgets
+// the bytes, and says that it serves them.
+import { createHash } from 'node:crypto'
+import { buffer } from 'node:stream/consumers'
+import { pino } from 'pino'
+import { Follower } from '#edge-agent/agent/follower.ts'
+import type { NodeModels } from '#edge-agent/agent/follower.ts'
+import type { ModelVersionManifest } from '#federation/artefact/manifest.ts'
+import type { HubEndpoint } from '#federation/wire/endpoint.ts'
+import type { ServedDetails, ServedModel } from '#federation/wire/generated/tributary.ts'
+import { HubHttp } from '#federation/wire/http.ts'
+import { blobPath } from '#federation/wire/names.ts'
+import { keepStreamOpen } from '#federation/wire/stream.ts'
+import type { Said } from './said.ts'
+
+const LOG = pino({ level: 'silent' })
+
+export interface AgentOptions {
+  readonly node: string
+  readonly hub: HubEndpoint
+  readonly say: (said: Omit<Said, 'atMs'>) => void
+}
+
+/** Enough for the gates of the model. */
+function goodAnswers(version: number): ServedDetails {
+  const counts = ['errorRate', 'latencyP95Seconds'].map((metric) => ({
+    version,
+    metric,
+    bad: 0,
+    total: 1_000,
+  }))
+  return { counts, heldSinceUnixMs: 0, preparedVersion: 0, floorUnixMs: 0 }
+}
+
+export class Agent {
+  readonly #options: AgentOptions
+  readonly #http: HubHttp
+  readonly #over = new AbortController()
+  #served: readonly ServedModel[] = []
+  #failure = ''
+
+  constructor(options: AgentOptions) {
+    this.#options = options
+    const { node, hub, say } = options
+    this.#http = new HubHttp(hub)
+    const models: NodeModels = {
+      install: async (wanted, signal) => this.#install(wanted, signal),
+      report: () => Promise.resolve(this.#served.map((model) => this.#judged(model))),
+    }
+    const signal = this.#over.signal
+    const follower = new Follower({
+      ...{ hub, node: models, softwareVersion: 'fleet', log: LOG, random: Math.random, signal },
+      keepOpen: (stream) =>
+        keepStreamOpen({
+          ...stream,
+          onMessage: (message) => {
+            say({ kind: 'heard', node, number: 0, detail: '' })
+            stream.onMessage(message)
+          },
+          onRetry: (error, waitMs) => {
+            say({ kind: 'trouble', node, number: 0, detail: `agent: ${error.message}` })
+            stream.onRetry(error, waitMs)
+          },
+        }),
+    })
+    follower.run().catch(() => undefined)
+  }
+
+  /** From now on. */
+  fail(characters: number): void {
+    this.#failure = `${this.#options.node} `.padEnd(characters, 'x')
+  }
+
+  #judged(model: ServedModel): ServedModel {
+    if (this.#failure === '') return model
+    const failure = { failureReason: 'ModelUnusable', failureMessage: this.#failure }
+    return { ...model, version: 0, digest: '', ...failure, failedVersion: model.version }
+  }
+
+  async #install(
+    wanted: Parameters<NodeModels['install']>[0],
+    signal: AbortSignal,
+  ): ReturnType<NodeModels['install']> {
+    const served: ServedModel[] = []
+    for (const { namespace, name, version, manifest } of wanted()) {
+      const before = this.#served.find((model) => model.namespace === namespace && model.name === name)
+      if (before?.version === version) {
+        served.push(before)
+        continue
+      }
+      const digest = await this.#load(manifest.digest, signal)
+      const well = { failureReason: '', failureMessage: '', failedVersion: 0 }
+      served.push({ namespace, name, version, digest, ...well, details: goodAnswers(version) })
+      this.#options.say({ kind: 'serves', node: this.#options.node, number: version, detail: '' })
+    }
+    this.#served = served
+    return true
+  }
+
+  /** @returns digest of the model that the manifest names */
+  async #load(manifest: string, signal: AbortSignal): Promise<string> {
+    const envelope = JSON.parse((await this.#fetch(manifest, signal)).toString()) as { payload: string }
+    const payload = Buffer.from(envelope.payload, 'base64').toString()
+    const { digest } = (JSON.parse(payload) as ModelVersionManifest).model
+    await this.#fetch(digest, signal)
+    return digest
+  }
+
+  async #fetch(digest: string, signal: AbortSignal): Promise<Buffer> {
+    const response = await this.#http.send({ method: 'GET', path: blobPath(digest), signal })
+    const bytes = await buffer(response)
+    const actual = `sha256:${createHash('sha256').update(bytes).digest('hex')}`
+    if (actual !== digest) throw new Error(`blob ${digest}: status ${String(response.statusCode)}`)
+    return bytes
+  }
+}

@@ -1,0 +1,53 @@
+// The processes that hold the light participants and agents, and everything that these have said.
+import { fork } from 'node:child_process'
+import type { ChildProcess } from 'node:child_process'
+import { once } from 'node:events'
+import { join } from 'node:path'
+import type { Order, Place } from './crowd.ts'
+import type { Said } from './said.ts'
+
+/** A process that was stopped hears nothing. */
+const ignored = (): void => undefined
+
+export class Crowds {
+  readonly said: Said[] = []
+  readonly #processes: ChildProcess[]
+
+  constructor(count: number, place: Place) {
+    this.#processes = Array.from({ length: count }, () => {
+      const child = fork(join(import.meta.dirname, 'crowd.ts'), { execArgv: [] })
+      child.on('message', (said: Said) => this.said.push(said))
+      child.send({ kind: 'place', place } satisfies Order, ignored)
+      return child
+    })
+  }
+
+  /** To the process that has this node. */
+  tell(node: string, order: Order): void {
+    const sum = Buffer.from(node).reduce((total, byte) => total + byte)
+    this.#processes[sum % this.#processes.length]?.send(order, ignored)
+  }
+
+  tellAll(order: Order): void {
+    for (const child of this.#processes) child.send(order, ignored)
+  }
+
+  /** What participants and agents complained of, most frequent first; @param from place in `said` */
+  troubles(from: number): string[] {
+    const counts = new Map<string, number>()
+    for (const { kind, detail } of this.said.slice(from))
+      if (kind === 'trouble') counts.set(detail, (counts.get(detail) ?? 0) + 1)
+    return [...counts].toSorted(([, a], [, b]) => b - a).map(([what, count]) => `${count} × ${what}`)
+  }
+
+  async stop(): Promise<void> {
+    await Promise.all(
+      this.#processes.map(async (child) => {
+        if (child.exitCode !== null || child.signalCode !== null) return
+        const exited = once(child, 'exit')
+        child.kill('SIGKILL')
+        await exited
+      }),
+    )
+  }
+}

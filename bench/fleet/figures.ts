@@ -1,0 +1,102 @@
+// What operator and hub cost between two moments: processor time and memory from /proc, reconcile passes from the
+// operator's metrics, and their calls from the recorder between them.
+import { readFileSync } from 'node:fs'
+import type { Install, Part } from '#e2e/faults/idle/install.ts'
+import { cpuSeconds } from '../processes.ts'
+import type { Recorder } from './recorder.ts'
+
+export interface Snapshot {
+  readonly atMs: number
+  readonly cpu: Readonly<Record<Part, number>>
+  readonly passes: Passes
+  readonly calls: number
+  readonly failures: Readonly<Record<string, number>>
+  readonly bytes: number
+  readonly largestMessage: { readonly method: string; readonly bytes: number }
+}
+
+/** Reconciles of all kinds, and the seconds that they took together. */
+interface Passes {
+  readonly count: number
+  readonly seconds: number
+}
+
+export interface Cost {
+  readonly seconds: number
+  readonly cpu: Readonly<Record<Part, number>>
+  readonly passes: Passes
+  readonly calls: number
+  readonly failures: Readonly<Record<string, number>>
+  readonly megabytes: number
+  readonly largestMessage: { readonly method: string; readonly bytes: number }
+}
+
+export async function snapshot(install: Install, recorder: Recorder): Promise<Snapshot> {
+  const passes = await passesOf(install.healthPorts.operator)
+  const { done, failures, bytes, largestMessage } = recorder.read()
+  const cpu = { operator: cpuSeconds([install.pidOf('operator')]), hub: cpuSeconds([install.pidOf('hub')]) }
+  return { atMs: Date.now(), cpu, passes, calls: done, failures, bytes, largestMessage }
+}
+
+export function between(before: Snapshot, after: Snapshot): Cost {
+  const failures = Object.entries(after.failures).map(
+    ([what, count]) => [what, count - (before.failures[what] ?? 0)] as const,
+  )
+  return {
+    seconds: (after.atMs - before.atMs) / 1000,
+    cpu: { operator: after.cpu.operator - before.cpu.operator, hub: after.cpu.hub - before.cpu.hub },
+    passes: {
+      count: after.passes.count - before.passes.count,
+      seconds: after.passes.seconds - before.passes.seconds,
+    },
+    calls: after.calls - before.calls,
+    failures: Object.fromEntries(failures.filter(([, count]) => count > 0)),
+    megabytes: (after.bytes - before.bytes) / 1e6,
+    largestMessage: after.largestMessage,
+  }
+}
+
+/** The most that the process ever held, in megabytes. */
+export function peakMegabytes(pid: number): number {
+  return megabytesOf(pid, 'VmHWM')
+}
+
+export function residentMegabytes(pid: number): number {
+  return megabytesOf(pid, 'VmRSS')
+}
+
+function megabytesOf(pid: number, field: string): number {
+  const status = readFileSync(`/proc/${pid}/status`, 'utf8')
+  const kilobytes = new RegExp(`^${field}:\\s+(\\d+) kB$`, 'm').exec(status)?.[1]
+  return (Number(kilobytes ?? 0) * 1024) / 1e6
+}
+
+export function inWords(cost: Cost): string {
+  const { seconds, cpu, passes, calls, failures, megabytes, largestMessage } = cost
+  const failed = Object.entries(failures).map(([what, count]) => `${what} × ${count}`)
+  const mean = passes.count === 0 ? 0 : (1000 * passes.seconds) / passes.count
+  return [
+    `${seconds.toFixed(1)} s`,
+    `CPU operator ${cpu.operator.toFixed(2)} s, hub ${cpu.hub.toFixed(2)} s`,
+    `${passes.count} passes of ${mean.toFixed(0)} ms`,
+    `${calls} calls, ${megabytes.toFixed(1)} MB, largest ${largestMessage.method} ${(largestMessage.bytes / 1024).toFixed(0)} KiB`,
+    failed.length === 0 ? 'none failed' : `FAILED ${failed.join(', ')}`,
+  ].join('; ')
+}
+
+async function passesOf(healthPort: number): Promise<Passes> {
+  const name = 'tributary_reconcile_duration_seconds'
+  return {
+    count: await metricOf(healthPort, `${name}_count`),
+    seconds: await metricOf(healthPort, `${name}_sum`),
+  }
+}
+
+/** Over all labels; 0 if there is none. */
+export async function metricOf(healthPort: number, name: string): Promise<number> {
+  const metrics = await (await fetch(`http://127.0.0.1:${String(healthPort)}/metrics`)).text()
+  return metrics
+    .split('\n')
+    .filter((line) => line.startsWith(`${name}{`) || line.startsWith(`${name} `))
+    .reduce((total, line) => total + Number(line.slice(line.lastIndexOf(' '))), 0)
+}

@@ -1,0 +1,40 @@
+// What must hold for a fleet of any size, on one that is small: bench/fleet/main.ts measures the large one.
+import { afterAll, beforeAll, expect, it } from 'vitest'
+import { Agents } from './agents.ts'
+import { runCampaign } from './campaign.ts'
+import { startLaboratory } from './laboratory.ts'
+import type { Laboratory } from './laboratory.ts'
+
+const NODES = 200
+const ASKED = 40
+
+let lab: Laboratory
+let agents: Agents
+
+beforeAll(async () => {
+  lab = await startLaboratory({ nodes: NODES, selected: ASKED, crowds: 1 })
+  agents = new Agents(lab, NODES)
+})
+
+afterAll(async () => {
+  await lab.stop()
+})
+
+it('every node that a round asks trains in it while agents come, and no call between operator and hub fails', async () => {
+  const campaign = { name: 'small', profile: 'selected', asked: ASKED, rounds: 2 } as const
+  const [rounds, coming] = await Promise.all([runCampaign(lab, campaign), agents.begin()])
+  expect(rounds.map(({ accepted }) => accepted)).toEqual([ASKED, ASKED])
+  expect([...rounds.map(({ cost }) => cost.failures), coming.failures]).toEqual([{}, {}, {}])
+})
+
+it('all agents come back to a hub that was killed', async () => {
+  await agents.comeBack()
+  expect(lab.install.ended()).toEqual([])
+})
+
+it('a message does not grow with the number of agents that fail', async () => {
+  const { largestMessage, failures } = await agents.fail(512)
+  // Fifty of them are named, with their messages.
+  expect(largestMessage.bytes).toBeLessThan(50 * 1024)
+  expect(failures).toEqual({})
+})

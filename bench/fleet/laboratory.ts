@@ -1,0 +1,139 @@
+// A fleet on one machine: a real API server with the chart's objects and many nodes, the real operator and hub as
+// processes, a recorder between them. Scheduler, kubelets and what would run on the nodes are played by the laboratory.
+import { createHash } from 'node:crypto'
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { kubectlOf } from '#crds/testing/cluster.ts'
+import { startApiServer } from '#e2e/cluster/api-server.ts'
+import type { ApiServer } from '#e2e/cluster/api-server.ts'
+import { waitFor } from '#e2e/cluster/wait.ts'
+import { startInstall } from '#e2e/faults/idle/install.ts'
+import type { Install } from '#e2e/faults/idle/install.ts'
+import { freePorts } from '#local/free-ports.ts'
+import type { KubeClient } from '#operator/kube/api.ts'
+import { createKubeClient } from '#operator/kube/client.ts'
+import { loadKubeConfig } from '#operator/kube/kube-config.ts'
+import { createHarness } from '#operator/kube/testing/harness.ts'
+import { edgeModels } from '#operator/resources.ts'
+import { Crowds } from './crowds.ts'
+import { Kubelets } from './kubelets.ts'
+import { chartLimit, MemoryLimits } from './memory-limits.ts'
+import { keepBeating, makeNodes } from './nodes.ts'
+import { CITY, MODEL, modelObjects, profileObject } from './objects.ts'
+import { profiled } from './profiles.ts'
+import { Recorder } from './recorder.ts'
+
+/** Values of the model. */
+const PARAMETERS = 5_994
+
+export interface Laboratory {
+  readonly server: ApiServer
+  readonly client: KubeClient
+  readonly install: Install
+  readonly recorder: Recorder
+  readonly crowds: Crowds
+  readonly kubelets: Kubelets
+  /** Undefined where none could be set. */
+  readonly limits: MemoryLimits | undefined
+  apply(objects: readonly object[]): Promise<void>
+  stop(): Promise<void>
+}
+
+export interface LaboratoryOptions {
+  readonly nodes: number
+  /** So many of the nodes take part in campaigns. */
+  readonly selected: number
+  /** Processes that hold participants and agents. */
+  readonly crowds: number
+  /** Where profiles of hub and operator go, if they are wanted. */
+  readonly profilesIn?: string | undefined
+}
+
+export async function startLaboratory(options: LaboratoryOptions): Promise<Laboratory> {
+  const stopping = new AbortController()
+  const ends: (() => unknown)[] = [() => stopping.abort()]
+  const stop = async (): Promise<void> => {
+    for (const end of ends.toReversed()) await end()
+  }
+  for (const signal of ['SIGINT', 'SIGTERM'] as const) {
+    const interrupted = (): void => {
+      stop()
+        .finally(() => process.exit(1))
+        .catch(() => undefined)
+    }
+    process.once(signal, interrupted)
+    ends.push(() => process.off(signal, interrupted))
+  }
+  try {
+    const server = await startApiServer({
+      extra: ['--max-requests-inflight=800', '--max-mutating-requests-inflight=400'],
+    })
+    ends.push(() => server.stop())
+    const client = createKubeClient(loadKubeConfig(server.kubeconfig), {
+      ...{ metrics: createHarness().metrics, timeoutMs: 60_000 },
+    })
+    ends.push(() => client.close())
+    await makeNodes(client, options.nodes, options.selected)
+    const [operatorsHubPort = 0] = await freePorts(1)
+    const limits = await chartLimits()
+    ends.push(() => limits?.remove())
+    const kubectl = kubectlOf(server)
+    const install = await startInstall(server, kubectl, {
+      operatorsHubPort,
+      launched: (part, command) => {
+        const { profilesIn } = options
+        const whole = profilesIn === undefined ? command : profiled(profilesIn, part, command)
+        return limits?.launched(part, whole) ?? whole
+      },
+    })
+    const recorder = new Recorder(install)
+    ends.push(
+      () => recorder.close(),
+      () => install.stop(),
+    )
+    await recorder.listen(operatorsHubPort)
+    const apply = async (objects: readonly object[]): Promise<void> => {
+      for (const object of objects) await kubectl(['apply', '--server-side', '--filename=-'], object)
+    }
+    await apply([...modelObjects(), profileObject('selected')])
+    await modelIsAdmitted(client)
+    const crowds = new Crowds(options.crowds, { hub: install.hub, update: updateIn(server.folder) })
+    ends.push(() => crowds.stop())
+    const kubelets = new Kubelets({ client, namespace: CITY, crowds })
+    ends.push(() => kubelets.stop())
+    keepBeating(client, options.nodes, stopping.signal).catch(() => undefined)
+    return { server, client, install, recorder, crowds, kubelets, limits, apply, stop }
+  } catch (error) {
+    await stop()
+    throw error
+  }
+}
+
+async function chartLimits(): Promise<MemoryLimits | undefined> {
+  const limits = new MemoryLimits()
+  try {
+    for (const part of ['operator', 'hub'] as const) await limits.set(part, chartLimit(part))
+    return limits
+  } catch {
+    await limits.remove()
+    return undefined
+  }
+}
+
+async function modelIsAdmitted(client: KubeClient): Promise<void> {
+  await waitFor({ what: `EdgeModel ${MODEL} admitted`, timeoutMs: 180_000 }, async () => {
+    const model = await client.get(edgeModels, { namespace: CITY, name: MODEL })
+    const admitted = model?.status?.conditions?.find(({ type }) => type === 'Admitted')
+    if (admitted?.status === 'True') return true
+    throw new Error(admitted?.message ?? 'no condition yet')
+  })
+}
+
+/** What every participant sends: float32 values that differ from the parameters a little. */
+function updateIn(folder: string): { path: string; size: number; digest: string } {
+  const values = Float32Array.from({ length: PARAMETERS }, (_, index) => Math.sin(index) * 1e-3)
+  const bytes = Buffer.from(values.buffer)
+  const path = join(folder, 'update.bin')
+  writeFileSync(path, bytes)
+  return { path, size: bytes.length, digest: `sha256:${createHash('sha256').update(bytes).digest('hex')}` }
+}

@@ -1,0 +1,65 @@
+// What people would apply: a model that all nodes serve, and profiles of the devices that may train it.
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { API_VERSION } from '#crds/names.ts'
+import { EDGE, SELECTED } from './nodes.ts'
+
+export const CITY = 'city'
+export const MODEL = 'digits'
+
+/** Profiles by the nodes that they match. */
+export const PROFILES = { selected: SELECTED, everyone: EDGE }
+
+export function modelObjects(): object[] {
+  const model = readFileSync(join(import.meta.dirname, '../../examples/digits/model.onnx'))
+  return [
+    { apiVersion: 'v1', kind: 'Namespace', metadata: { name: CITY } },
+    { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name: 'default', namespace: CITY } },
+    {
+      ...{ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: MODEL, namespace: CITY } },
+      binaryData: { 'model.onnx': model.toString('base64') },
+    },
+    own('EdgeModel', MODEL, {
+      source: { storageUri: `configmap://${MODEL}/model.onnx` },
+      serving: { nodeSelector: { matchLabels: EDGE } },
+      rollout: {
+        steps: [
+          { nodes: '1%', minReadySeconds: 0 },
+          { nodes: '100%', minReadySeconds: 0 },
+        ],
+        gates: [
+          { metric: 'errorRate', atMost: 0.01 },
+          { metric: 'latencyP95Seconds', atMost: 0.05 },
+        ],
+      },
+    }),
+  ]
+}
+
+export function profileObject(name: keyof typeof PROFILES): object {
+  return own('DeviceProfile', name, {
+    nodeSelector: { matchLabels: PROFILES[name] },
+    datasets: [{ name: 'digits', hostPath: '/srv/digits/samples.csv', labelColumns: ['label'] }],
+  })
+}
+
+export interface CampaignOptions {
+  readonly name: string
+  readonly profile: keyof typeof PROFILES
+  /** Nodes a round. */
+  readonly asked: number
+  readonly rounds: number
+}
+
+export function campaignObject({ name, profile, asked, rounds }: CampaignOptions): object {
+  return own('FederatedRound', name, {
+    ...{ modelRef: { name: MODEL }, dataset: 'digits', rounds, publish: 'Never' },
+    participants: { profiles: [profile], perRound: asked },
+    completion: { minUpdates: Math.ceil(asked * 0.9), deadlineSeconds: 600 },
+    training: { loss: { type: 'SoftmaxCrossEntropy' } },
+  })
+}
+
+function own(kind: string, name: string, spec: object): object {
+  return { apiVersion: API_VERSION, kind, metadata: { name, namespace: CITY }, spec }
+}

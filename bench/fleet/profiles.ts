@@ -1,0 +1,90 @@
+// Processor profiles of operator and hub: begun and ended from here, and read for what took most of the time.
+import { readFileSync, renameSync } from 'node:fs'
+import type { Profiler } from 'node:inspector'
+import { join } from 'node:path'
+import { waitFor } from '#e2e/cluster/wait.ts'
+import type { Install, Part } from '#e2e/faults/idle/install.ts'
+
+const PARTS = ['operator', 'hub'] as const
+const SHOWN = 12
+
+/** The same command, ready to be profiled. */
+export function profiled(folder: string, part: Part, command: readonly string[]): readonly string[] {
+  const [node = '', ...rest] = command
+  return [
+    ...['/usr/bin/env', `FLEET_PROFILE=${fileOf(folder, part)}`],
+    ...[node, '--import', join(import.meta.dirname, 'profiler.ts'), ...rest],
+  ]
+}
+
+export class Profiles {
+  readonly #install: Install
+  readonly #folder: string
+
+  constructor(install: Install, folder: string) {
+    this.#install = install
+    this.#folder = folder
+  }
+
+  begin(): void {
+    this.#signal()
+  }
+
+  /** Writes them under the step's name; resolves with what took most of the time, for people. */
+  async end(step: string): Promise<string> {
+    this.#signal()
+    const texts = PARTS.map(async (part) => {
+      const written = fileOf(this.#folder, part)
+      const profile = await waitFor({ what: written, timeoutMs: 60_000 }, () =>
+        Promise.resolve(JSON.parse(readFileSync(written, 'utf8')) as Profiler.Profile),
+      )
+      const file = join(this.#folder, `${step}-${part}.cpuprofile`)
+      renameSync(written, file)
+      return `${file}\n${mostOf(profile).join('\n')}`
+    })
+    return (await Promise.all(texts)).join('\n')
+  }
+
+  /** The first begins a profile, the second ends it. */
+  #signal(): void {
+    for (const part of PARTS) process.kill(this.#install.pidOf(part), 'SIGUSR2')
+  }
+}
+
+function fileOf(folder: string, part: Part): string {
+  return join(folder, `${part}.cpuprofile`)
+}
+
+/** Functions by the time that they and what they call took; idle time is left out. */
+function mostOf({ nodes, samples = [], timeDeltas = [] }: Profiler.Profile): string[] {
+  const own = new Map<number, number>()
+  for (const [index, id] of samples.entries()) own.set(id, (own.get(id) ?? 0) + (timeDeltas[index] ?? 0))
+  const byId = new Map(nodes.map((node) => [node.id, node]))
+  const totals = new Map<string, { self: number; total: number }>()
+  /** A function that calls itself counts once. */
+  const visit = (node: Profiler.ProfileNode, above: ReadonlySet<string>): number => {
+    const name = nameOf(node)
+    const self = own.get(node.id) ?? 0
+    const within = new Set(above).add(name)
+    const below = (node.children ?? []).map((id) => byId.get(id))
+    const total = below.reduce((sum, child) => sum + (child ? visit(child, within) : 0), self)
+    const known = totals.get(name) ?? { self: 0, total: 0 }
+    totals.set(name, { self: known.self + self, total: known.total + (above.has(name) ? 0 : total) })
+    return total
+  }
+  const root = nodes[0]
+  if (root) visit(root, new Set())
+  const busy = [...totals].filter(([name]) => !/^\((root|idle|program)\)|inspector|profiler\.ts/.test(name))
+  const ours = busy.filter(([name]) => / \/(?!node_modules)/.test(name))
+  const lines = (by: 'self' | 'total'): string[] =>
+    (by === 'self' ? busy : ours)
+      .toSorted(([, a], [, b]) => b[by] - a[by])
+      .slice(0, SHOWN)
+      .map(([name, times]) => `  ${(times[by] / 1e6).toFixed(2).padStart(6)} s  ${name}`)
+  return ['by themselves:', ...lines('self'), 'our functions, with what they call:', ...lines('total')]
+}
+
+function nameOf({ callFrame: { functionName, url, lineNumber } }: Profiler.ProfileNode): string {
+  const file = url.replace(/^file:\/\//, '').replace(join(import.meta.dirname, '../..'), '')
+  return `${functionName || '(anonymous)'} ${file}${file === '' ? '' : `:${lineNumber + 1}`}`
+}

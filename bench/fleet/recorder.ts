@@ -1,0 +1,164 @@
+// Stands between the operator and the hub and counts: calls, those that failed, and the largest message. Both speak as
+// they always do; the recorder shows the hub's own certificate and passes every frame on.
+import { connect, constants, createSecureServer } from 'node:http2'
+import type {
+  ClientHttp2Session,
+  IncomingHttpHeaders,
+  ServerHttp2Session,
+  ServerHttp2Stream,
+} from 'node:http2'
+import type { AddressInfo } from 'node:net'
+import { HUB_SERVER_NAME } from '#federation/wire/names.ts'
+import type { Install } from '#e2e/faults/idle/install.ts'
+
+/** Whole messages of megabytes pass without waiting for each other's side. */
+const WINDOW_BYTES = 16 * 1024 * 1024
+const PREFIX_BYTES = 5
+
+type Place = Pick<Install, 'hub' | 'hubTls'>
+
+export interface Calls {
+  readonly done: number
+  readonly failed: number
+  /** `method: status` of those that failed, with their number. */
+  readonly failures: Readonly<Record<string, number>>
+  /** Both directions. */
+  readonly bytes: number
+  readonly largestMessage: { readonly method: string; readonly bytes: number }
+}
+
+export class Recorder {
+  readonly #install: Place
+  readonly #server
+  readonly #sessions = new Set<ServerHttp2Session>()
+  readonly #failures = new Map<string, number>()
+  #done = 0
+  #bytes = 0
+  #largest = { method: '', bytes: 0 }
+
+  constructor(install: Place) {
+    this.#install = install
+    this.#server = createSecureServer({
+      ...install.hubTls,
+      settings: { initialWindowSize: WINDOW_BYTES },
+    })
+    this.#server.on('session', (session) => {
+      this.#pass(session)
+    })
+  }
+
+  async listen(port: number): Promise<number> {
+    await new Promise<void>((resolve, reject) => {
+      this.#server.once('error', reject)
+      this.#server.listen(port, '127.0.0.1', resolve)
+    })
+    return (this.#server.address() as AddressInfo).port
+  }
+
+  /** Since the recorder began; the largest message since it was last asked for. */
+  read(): Calls {
+    const failures = Object.fromEntries(this.#failures)
+    const failed = [...this.#failures.values()].reduce((sum, count) => sum + count, 0)
+    const largestMessage = this.#largest
+    this.#largest = { method: '', bytes: 0 }
+    return { done: this.#done, failed, failures, bytes: this.#bytes, largestMessage }
+  }
+
+  close(): void {
+    for (const session of this.#sessions) session.destroy()
+    this.#server.close()
+  }
+
+  /** A session to the hub for each of the operator's: when one ends, the other does. */
+  #pass(session: ServerHttp2Session): void {
+    const { host, port, authority } = this.#install.hub
+    const hub = connect(`https://${host}:${String(port)}`, {
+      ...{ ca: authority, servername: HUB_SERVER_NAME },
+      settings: { initialWindowSize: WINDOW_BYTES },
+    })
+    this.#sessions.add(session)
+    const end = (): void => {
+      this.#sessions.delete(session)
+      session.destroy()
+      hub.destroy()
+    }
+    for (const side of [session, hub]) side.on('close', end).on('error', end)
+    session.on('stream', (stream, headers) => {
+      this.#call(hub, stream, headers)
+    })
+  }
+
+  #call(hub: ClientHttp2Session, operator: ServerHttp2Stream, headers: IncomingHttpHeaders): void {
+    const method = String(headers[':path']).replace(/^.*\//, '')
+    const request = hub.request(headers, { endStream: false })
+    let status: string | undefined
+    let trailers: IncomingHttpHeaders = {}
+    request.on('response', (answer, flags) => {
+      status = grpcStatus(answer)
+      // A call that fails at once has its status in the first headers, and nothing after them.
+      const isOver = (flags & constants.NGHTTP2_FLAG_END_STREAM) !== 0
+      if (!operator.destroyed) operator.respond(answer, { endStream: isOver, waitForTrailers: !isOver })
+    })
+    request.on('trailers', (last: IncomingHttpHeaders) => {
+      trailers = last
+      status = grpcStatus(last)
+    })
+    operator.on('wantTrailers', () => {
+      operator.sendTrailers(trailers)
+    })
+    this.#weigh(method, operator)
+    this.#weigh(method, request)
+    operator.pipe(request)
+    request.pipe(operator)
+    operator
+      .on('error', () => undefined)
+      .on('close', () => {
+        this.#ended(method, status ?? 'no answer')
+        request.close(constants.NGHTTP2_CANCEL)
+      })
+    request
+      .on('error', () => undefined)
+      .on('close', () => {
+        if (request.rstCode !== constants.NGHTTP2_NO_ERROR) operator.close(request.rstCode)
+      })
+  }
+
+  #ended(method: string, status: string): void {
+    // The stream of changes ends when one of the two does.
+    if (method === 'Watch') return
+    this.#done += 1
+    if (status === '0') return
+    const what = `${method}: ${status}`
+    this.#failures.set(what, (this.#failures.get(what) ?? 0) + 1)
+  }
+
+  /** Reads the lengths that gRPC puts before each message. */
+  #weigh(method: string, stream: NodeJS.ReadableStream): void {
+    let prefix = Buffer.alloc(0)
+    let left = 0
+    stream.on('data', (chunk: Buffer) => {
+      this.#bytes += chunk.length
+      let rest = chunk
+      while (rest.length > 0) {
+        if (left > 0) {
+          const passed = Math.min(left, rest.length)
+          left -= passed
+          rest = rest.subarray(passed)
+          continue
+        }
+        const missing = PREFIX_BYTES - prefix.length
+        prefix = Buffer.concat([prefix, rest.subarray(0, missing)])
+        rest = rest.subarray(missing)
+        if (prefix.length < PREFIX_BYTES) continue
+        left = prefix.readUInt32BE(1)
+        prefix = Buffer.alloc(0)
+        if (left > this.#largest.bytes) this.#largest = { method, bytes: left }
+      }
+    })
+  }
+}
+
+function grpcStatus(headers: IncomingHttpHeaders): string | undefined {
+  const status = headers['grpc-status']
+  return status === undefined ? undefined : String(status)
+}

@@ -1,0 +1,46 @@
+// The steps of a measurement, one after the other. One that fails leaves its rows unmeasured and says why; a hub that
+// ended is started again for those that follow.
+import { setTimeout as sleep } from 'node:timers/promises'
+import type { Install } from '#e2e/faults/idle/install.ts'
+import { inWords, row } from '../rows.ts'
+import type { Row } from '../rows.ts'
+
+/** At most this much. */
+export interface Goal {
+  readonly name: string
+  readonly goal: number
+  readonly unit: string
+}
+
+/** For each goal of a step. */
+export type Found = readonly { readonly value: number; readonly note: string }[]
+
+export class Steps {
+  readonly rows: Row[] = []
+  readonly #install: Install
+
+  constructor(install: Install) {
+    this.#install = install
+  }
+
+  async take(goals: readonly Goal[], work: () => Promise<Found>): Promise<void> {
+    const over = new AbortController()
+    const found = await Promise.race([work(), this.#untilEnded(over.signal)]).catch((error: unknown) =>
+      error instanceof Error ? error.message : String(error),
+    )
+    over.abort()
+    for (const [index, goal] of goals.entries()) {
+      const figure = typeof found === 'string' ? { value: null, note: found } : found[index]
+      const measured = row({ ...goal, direction: 'atMost', ...(figure ?? { value: null }) })
+      process.stdout.write(`${inWords(measured)}\n`)
+      this.rows.push(measured)
+    }
+    for (const part of this.#install.ended()) await this.#install.restart(part)
+  }
+
+  /** Nothing that a step waits for comes any more then. */
+  async #untilEnded(signal: AbortSignal): Promise<never> {
+    while (this.#install.ended().length === 0) await sleep(500, undefined, { signal })
+    throw new Error(`the ${this.#install.ended().join(' and ')} was killed`)
+  }
+}
