@@ -6,6 +6,7 @@ import type { EvaluateAnswer, GraphFiles, TrainAnswer } from '#edge-agent/train/
 import type { Summary } from '#federation/survey/summary.ts'
 import type { BlobStore } from '#federation/coordinator/store/blobs.ts'
 import type { CompiledGraphs } from '#federation/wire/generated/tributary.ts'
+import { graphFiles as filesOf } from '#edge-agent/train/graph-files.ts'
 import type { Crew } from './crew.ts'
 
 export interface Workplace {
@@ -69,16 +70,7 @@ export function updateName(device: string, round: number): string {
 }
 
 export function graphFiles(graphs: CompiledGraphs, blobs: BlobStore): GraphFiles {
-  const path = (blob: CompiledGraphs['manifest']): string => blobs.path(required(blob).digest)
-  return {
-    manifest: path(graphs.manifest),
-    trainingStep: path(graphs.trainingStep),
-    evaluation: path(graphs.evaluation),
-    personal: graphs.personalManifest && {
-      manifest: path(graphs.personalManifest),
-      trainingStep: path(graphs.personalTrainingStep),
-    },
-  }
+  return filesOf(graphs, ({ digest }) => blobs.path(digest))
 }
 
 function required<Value>(value: Value | undefined): Value {

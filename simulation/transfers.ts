@@ -2,6 +2,7 @@
 // of the differences that the hub offers where it has something that they lead from.
 import type { Work } from '#edge-agent/train/assignments.ts'
 import type { Blob, TrainAssignment } from '#federation/wire/generated/tributary.ts'
+import { presentGraphs } from '#federation/wire/graphs.ts'
 
 export interface Fetched {
   readonly bytes: number
@@ -13,10 +14,7 @@ export function fetchFor({ kind, value: assignment }: Work, held: ReadonlySet<st
   if (kind === 'survey') return { bytes: 0, held }
   const { graphs, parameters, deltas, keptParameters = '' } = assignment
   const control = 'serverControl' in assignment ? assignment.serverControl : undefined
-  const whole = [
-    ...[graphs?.manifest, graphs?.trainingStep, graphs?.evaluation],
-    ...[graphs?.personalManifest, graphs?.personalTrainingStep, control],
-  ].filter((blob) => blob !== undefined)
+  const whole = [...Object.values(presentGraphs(graphs)), ...(control ? [control] : [])]
   const missing = whole.filter(({ digest }) => !held.has(digest))
   return {
     bytes: sizeOf(missing) + (parameters ? bytesOfParameters(parameters, deltas, held) : 0),

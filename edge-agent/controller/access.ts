@@ -4,6 +4,7 @@ import type { ReviewedIdentity } from '#federation/coordinator/server/identity.t
 import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
 import { RequestError } from '#federation/coordinator/errors.ts'
 import type { Blob, TierPlan } from '#federation/wire/generated/tributary.ts'
+import { presentGraphs } from '#federation/wire/graphs.ts'
 
 export interface Known {
   readonly plan: TierPlan | undefined
@@ -33,11 +34,7 @@ export function expectedBlobs({ start, basis, merged }: TierPlan): Blob[] {
 }
 
 function graphsOf(start: TierPlan['start']): (Blob | undefined)[] {
-  const graphs = start?.graphs
-  return [
-    ...[graphs?.manifest, graphs?.trainingStep, graphs?.evaluation],
-    ...[graphs?.personalManifest, graphs?.personalTrainingStep],
-  ]
+  return Object.values(presentGraphs(start?.graphs))
 }
 
 function deltasOf(offer: TierPlan['basis'] | TierPlan['merged']): (Blob | undefined)[] {

@@ -16,6 +16,7 @@ import type {
   RoundPlan,
   TierPlan,
 } from '#federation/wire/generated/tributary.ts'
+import { presentGraphs } from '#federation/wire/graphs.ts'
 
 /** Throws when the hub left out what every campaign has; the error names it. */
 export function startRecordOf(start: CampaignStart): StartRecord {
@@ -31,16 +32,12 @@ export function startRecordOf(start: CampaignStart): StartRecord {
 }
 
 function graphsOf(graphs: CompiledGraphs | undefined): StartRecord['graphs'] {
-  const { manifest, trainingStep, evaluation, personalManifest, personalTrainingStep } = given(
-    graphs,
-    'start.graphs',
-  )
+  const { manifest, trainingStep, evaluation } = given(graphs, 'start.graphs')
   return {
+    ...presentGraphs(graphs),
     manifest: given(manifest, 'start.graphs.manifest'),
     trainingStep: given(trainingStep, 'start.graphs.training_step'),
     evaluation: given(evaluation, 'start.graphs.evaluation'),
-    ...(personalManifest && { personalManifest }),
-    ...(personalTrainingStep && { personalTrainingStep }),
   }
 }
 

@@ -37,3 +37,9 @@ export function asTrainingFailure(error: unknown, describe: (error: unknown) => 
   if (error instanceof TrainingFailure) return error
   return new TrainingFailure(isDiskUnusable(error) ? 'DiskUnusable' : 'InternalError', describe(error))
 }
+
+/** A field that every assignment of its kind has. */
+export function required<Value>(value: Value | undefined, field: string): Value {
+  if (value !== undefined) return value
+  throw new TrainingFailure('InternalError', `the hub's assignment has no ${field}`)
+}

@@ -15,10 +15,12 @@ import type {
   TrainAssignment,
 } from '#federation/wire/generated/tributary.ts'
 import type { VerifiedFiles } from '#federation/wire/verified-files.ts'
+import { presentGraphs } from '#federation/wire/graphs.ts'
 
 import type { Work } from './assignments.ts'
 import { causeWithoutData } from './causes.ts'
-import { TrainingFailure } from './failures.ts'
+import { required, TrainingFailure } from './failures.ts'
+import { graphFiles } from './graph-files.ts'
 import { splitSettings, trainSettings } from './job-settings.ts'
 import type { EvaluateJob, GraphFiles, TrainJob, Trainer, TrainerProgress } from './jobs.ts'
 import type { FinishedUpdate } from './outbox.ts'
@@ -163,26 +165,18 @@ async function prepare(
   const training = required(assignment.training, 'training')
   const fetch = async (blob: Blob | undefined, field = 'delta') =>
     await fetchBlob(context, required(blob, field), signal)
-  const files: GraphFiles = {
-    manifest: await fetch(graphs.manifest, 'graphs.manifest'),
-    trainingStep: await fetch(graphs.trainingStep, 'graphs.training_step'),
-    evaluation: await fetch(graphs.evaluation, 'graphs.evaluation'),
-    personal: graphs.personalManifest && {
-      manifest: await fetch(graphs.personalManifest, 'graphs.personal_manifest'),
-      trainingStep: await fetch(graphs.personalTrainingStep, 'graphs.personal_training_step'),
-    },
-  }
   const { blobFolder, verified } = context
+  const fetched: string[] = []
+  for (const blob of Object.values(presentGraphs(graphs))) fetched.push(await fetch(blob))
+  const files = graphFiles(graphs, (blob) => blobFile(blobFolder, blob))
   const place = { blobFolder, verified, manifest: files.manifest, fetch }
   const made = await parametersFromDeltas(parameters, assignment.deltas, place)
   const path = made ?? (await fetch(parameters, 'parameters'))
   const control = 'serverControl' in assignment ? assignment.serverControl : undefined
   const serverControl = control && (await fetch(control, 'server_control'))
   const kept = assignment.keptParameters && { digest: assignment.keptParameters, size: parameters.size }
-  const { personal, ...shared } = files
   await keepOnly(context.blobFolder, [
-    ...Object.values(shared),
-    ...Object.values(personal ?? {}),
+    ...fetched,
     path,
     ...(serverControl ? [serverControl] : []),
     ...(kept ? [blobFile(blobFolder, kept)] : []),
@@ -214,9 +208,4 @@ async function keepOnly(folder: string, paths: readonly string[]): Promise<void>
   for (const name of await readdir(folder)) {
     if (!kept.has(name)) await rm(join(folder, name), { force: true })
   }
-}
-
-function required<Value>(value: Value | undefined, field: string): Value {
-  if (value !== undefined) return value
-  throw new TrainingFailure('InternalError', `the hub's assignment has no ${field}`)
 }

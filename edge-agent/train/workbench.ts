@@ -3,34 +3,26 @@
 import { readFile } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 
-import { loadKernels } from '#kernels/native-kernels.ts'
 import type { Summary } from '#federation/survey/summary.ts'
 import { digestHex, digestOf } from '#federation/wire/digest.ts'
-import {
-  LocalTrainer,
-  type Progress,
-  TrainingDiverged,
-  TrainingMemory,
-  type TrainingManifest,
-  readManifest,
-} from '#training/index.ts'
+import { type Progress, TrainingDiverged, TrainingMemory } from '#training/index.ts'
 import { writeDurably } from '#federation/durable.ts'
 
 import { CampaignSamples, type DividedSamples, type ReadData } from './campaign-samples.ts'
-import { causeInGraph, causeWithoutData } from './causes.ts'
+import { causeInGraph } from './causes.ts'
 import type { StateVector } from './client-state.ts'
 import { encode } from './encoding.ts'
 import { TrainingFailure } from './failures.ts'
 import type {
   EvaluateAnswer,
   EvaluateJob,
-  GraphFiles,
   SurveyJob,
   ThreadSettings,
   TrainAnswer,
   TrainJob,
   TrainerProgress,
 } from './jobs.ts'
+import { loadTrainers, readManifestFile } from './load-trainers.ts'
 import { type Trainers, trainLocally } from './local-training.ts'
 import { ParameterFile } from './parameter-file.ts'
 import { type ClientVectors, personalParameters } from './personal.ts'
@@ -113,7 +105,7 @@ export class Workbench {
     if (this.#trainers?.graphs !== graphs) await this.#dropTrainers()
     const manifest = this.#trainers?.loaded.shared.manifest ?? (await readManifestFile(job.graphs.manifest))
     const samples = await this.#samples.of(job, manifest)
-    this.#trainers ??= { graphs, loaded: await this.#loadTrainers(job.graphs, manifest) }
+    this.#trainers ??= { graphs, loaded: await loadTrainers(job.graphs, manifest, this.#settings) }
     return { trainers: this.#trainers.loaded, samples }
   }
 
@@ -122,37 +114,6 @@ export class Workbench {
     this.#trainers = undefined
     await trainers?.shared.close()
     await trainers?.personal?.close()
-  }
-
-  async #loadTrainers(graphs: GraphFiles, manifest: TrainingManifest): Promise<Trainers> {
-    const shared = await this.#loadTrainer(graphs, manifest)
-    const { personal } = graphs
-    if (!personal) return { shared }
-    const own = await readManifestFile(personal.manifest)
-    return { shared, personal: await this.#loadTrainer({ ...graphs, ...personal }, own) }
-  }
-
-  async #loadTrainer(graphs: GraphFiles, manifest: TrainingManifest): Promise<LocalTrainer> {
-    const { shardEntry } = this.#settings
-    try {
-      const [trainingStep, evaluation] = await Promise.all([
-        readFile(graphs.trainingStep),
-        readFile(graphs.evaluation),
-      ])
-      const { kernels } = loadKernels()
-      const options = { kernels, ...(shardEntry !== undefined && { threadEntry: new URL(shardEntry) }) }
-      return await LocalTrainer.load({ manifest, trainingStep, evaluation }, options)
-    } catch (error) {
-      throw graphsUnusable(error)
-    }
-  }
-}
-
-async function readManifestFile(path: string): Promise<TrainingManifest> {
-  try {
-    return readManifest(JSON.parse(await readFile(path, 'utf8')))
-  } catch (error) {
-    throw graphsUnusable(error)
   }
 }
 
@@ -231,9 +192,4 @@ function runningMean(samples: number, batchSize: number): (progress: Progress) =
     seen += rows
     return { steps: step, totalSteps: steps, loss: sum / seen }
   }
-}
-
-/** While graphs are loaded there are no samples in play: the error speaks of what the hub gave. */
-function graphsUnusable(error: unknown): TrainingFailure {
-  return new TrainingFailure('GraphsUnusable', causeWithoutData(error))
 }
