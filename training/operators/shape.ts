@@ -18,9 +18,10 @@ const reshape: Operator = {
 const transpose: Operator = {
   emit: (node, emitter) => {
     const { builder, shape } = emitter
-    emitAsIs(node, emitter)
     const rank = shape(input(node, 0)).length
     const perm = intsOf(node, 'perm') ?? Array.from({ length: rank }, (_, axis) => rank - 1 - axis)
+    // The passes know no ranks, so the default is written out.
+    emitAsIs({ ...node, attributes: { perm: ints(perm) } }, emitter)
     const inverse = perm.map((_, axis) => perm.indexOf(axis))
     return (dy) => [() => builder.add('Transpose', [dy], { perm: ints(inverse) })]
   },
