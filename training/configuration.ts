@@ -190,6 +190,39 @@ export type Privacy = z.infer<typeof Privacy>
 /** What the samples of a class count in the loss, for each class. */
 export const ClassWeights = z.array(z.number().positive()).min(2).max(1024)
 
+const patterns = z.array(z.string().min(1).max(256)).min(1).max(256).meta({ 'x-kubernetes-list-type': 'set' })
+
+/** What a person writes of adapters. The folder adapters/ carries it out. */
+export const ADAPTER_FIELDS = {
+  type: z.enum(['LoRA']).describe('LoRA: two thin matrices beside a weight, whose product is added to it.'),
+  rank: z.int().min(1).max(256).default(8).describe('Width of the thin matrices. Updates grow with it.'),
+  alpha: z
+    .number()
+    .gt(0)
+    .max(1e6)
+    .optional()
+    .describe('Their product counts alpha / rank times. Default: rank.'),
+  targets: patterns
+    .optional()
+    .describe(
+      'Weights that get an adapter: names, or patterns in which * stands for any characters, such as *.query.*. Default: all weights of MatMul, Gemm and Conv of 1×1.',
+    ),
+  alsoTrain: patterns
+    .optional()
+    .describe(
+      'Parameters that learn as a whole, such as classifier.* for a new last layer. They get no adapter.',
+    ),
+  baseWeights: z
+    .enum(['Float32', 'Int8'])
+    .default('Float32')
+    .describe(
+      'How nodes fetch and hold the matrices that do not learn. Int8 takes a quarter of the bytes. Published versions have the exact ones.',
+    ),
+}
+
+const Adapters = z.strictObject({ ...ADAPTER_FIELDS, seed: z.int().min(0).default(0) })
+export type Adapters = z.infer<typeof Adapters>
+
 const batchSize = z.int().min(1).max(65_536)
 
 const fields = z.strictObject({
@@ -218,9 +251,14 @@ const fields = z.strictObject({
   classWeights: z.union([z.literal('Balanced'), ClassWeights]).optional(),
   /** Initializers that keep their value: exact names, or patterns in which `*` stands for any characters. */
   frozen: z.array(z.string().min(1).max(256)).max(256).optional(),
+  adapters: Adapters.optional(),
 })
 
 export const TrainingConfiguration = fields
+  .refine(({ adapters, frozen = [] }) => !adapters || frozen.length === 0, {
+    path: ['frozen'],
+    error: 'adapters freeze everything but adapters.alsoTrain: leave frozen out',
+  })
   .refine(({ objective, optimizer }) => objective.type !== 'Scaffold' || optimizer.type === 'SGD', {
     path: ['optimizer', 'type'],
     error: 'objective Scaffold needs optimizer SGD: its control variates are means of gradients',

@@ -34,6 +34,25 @@ export const Parameter = z.strictObject({
 })
 export type Parameter = z.infer<typeof Parameter>
 
+/** A weight of the user's model that is published as itself + scale · up · down. These two name parameters. */
+const AdaptedWeight = Parameter.pick({ name: true, initializer: true, uses: true, shape: true }).extend({
+  /** True if it lies as [inputs, outputs], so that the product is transposed first. */
+  transposed: z.boolean(),
+  scale: z.number(),
+  down: name,
+  up: name,
+})
+export type AdaptedWeight = z.infer<typeof AdaptedWeight>
+
+/** The file of the weights that do not learn beside adapters. Each tensor is an input of all graphs; offsets are bytes. */
+const Base = z.strictObject({
+  bytes: z.int().min(0),
+  tensors: z.array(
+    z.strictObject({ name, type: z.enum(['float32', 'int8']), shape, offset: z.int().min(0) }),
+  ),
+})
+export type Base = z.infer<typeof Base>
+
 /** State of the optimiser, in the shape of the parameter that it belongs to. */
 export const StateTensor = z.strictObject({
   name,
@@ -133,6 +152,9 @@ export const TrainingManifest = z.strictObject({
   /** With privacy: graph inputs [stepsPerCall, …shape] to fill with standard normal numbers, step after step. */
   normals: z.array(z.strictObject({ name, shape })),
   parameters: z.array(Parameter).min(1),
+  /** Both are present with adapters, and absent without. */
+  adapted: z.array(AdaptedWeight).optional(),
+  base: Base.optional(),
   /** Length of the flat parameter vector in elements. */
   parameterCount: z.int().min(1),
   /** Elements of it that learn by gradient; they come first. */

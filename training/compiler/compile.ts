@@ -3,6 +3,9 @@
  * optimiser) and an evaluation. Both have fixed sizes. The result depends on the model and the configuration
  * alone: compiling twice gives the same bytes.
  */
+import { layoutOf, writeBase } from '../adapters/base.ts'
+import { readingBase } from '../adapters/base-readers.ts'
+import { withAdapters } from '../adapters/insert.ts'
 import { classWeightsOf } from './class-weights.ts'
 import {
   readConfiguration,
@@ -19,7 +22,7 @@ import { elementCount, type TrainingManifest } from '../manifest.ts'
 import { arenaBytes, heldElements, trainingBytes } from '../memory/memory-estimate.ts'
 import { doesNotFit, type MemoryPlan, plansFor, UNLIMITED } from '../memory/memory-plan.ts'
 import type { Model } from '../model/model.ts'
-import type { ModelParameter } from './parameters.ts'
+import { frameworkNamesOf, type ModelParameter } from './parameters.ts'
 import { prepare, type Prepared, withOutput } from './prepare.ts'
 import { prune } from './prune.ts'
 import { type CompileReport, reportOf } from './report.ts'
@@ -33,6 +36,8 @@ export interface CompiledModel {
   trainingStep: Uint8Array
   /** An ONNX file: sums of loss and metrics over a batch. */
   evaluation: Uint8Array
+  /** With adapters: the weights that do not learn, as `manifest.base` lists them. */
+  base?: Uint8Array
   manifest: TrainingManifest
   /** The model's own parameters: float32 little-endian, in manifest order. */
   initialParameters: Uint8Array
@@ -44,7 +49,8 @@ export async function compileTraining(
   configuration: TrainingConfigurationInput,
 ): Promise<CompiledModel> {
   const settings = readConfiguration(configuration)
-  const whole = prepare(withOutput(model, settings.output), settings.frozen)
+  const plain = prepare(withOutput(model, settings.output), settings.frozen)
+  const whole = settings.adapters ? withAdapters(plain, settings.adapters, frameworkNamesOf(model)) : plain
   const discovered = await discover(whole, settings.batchSize)
   await assertRowsApart(whole, discovered)
   const prepared = withLogits(whole, settings.loss, discovered)
@@ -66,6 +72,7 @@ export async function compileTraining(
     evaluationBatchSize: evaluation.batchSize,
     ...training.interface,
     ...classWeightsOf(settings, training.interface.label),
+    ...(settings.adapters && { adapted: prepared.adapted, base: layoutOf(prepared.base) }),
     parameterCount: sum(counts),
     trainableCount: sum(counts.filter((_, index) => prepared.parameters[index]?.trainable)),
     evaluation: evaluation.outputs,
@@ -73,10 +80,12 @@ export async function compileTraining(
   return {
     trainingStep: training.bytes,
     evaluation: evaluation.bytes,
+    ...(settings.adapters && { base: writeBase(prepared.base) }),
     manifest,
     initialParameters: flatParameters(prepared.parameters),
     report: reportOf({
       model,
+      plain,
       prepared,
       frozen: settings.frozen ?? [],
       shapes: discovered.shapes,
@@ -136,6 +145,7 @@ async function compileBy(
   if (!training) return undefined
   const memory = trainingBytes({
     held: heldElements(settings.optimizer, training.interface, shards),
+    base: layoutOf(prepared.base).bytes,
     files: shards * training.bytes.length + evaluation.bytes.length,
     arenas: shards * training.arenaBytes + evaluation.arenaBytes,
     shards,
@@ -229,7 +239,7 @@ function compileEvaluation(
     outputs[metric as SampleMetric] = weightedSum(perSample, `${metric}_sum`)
   }
   const names = Object.values(outputs).filter((name) => name !== undefined)
-  const graph = prune(builder, names.map(scalarOutput))
+  const graph = readingBase(prune(builder, names.map(scalarOutput)), prepared.base)
   return { graph, bytes: writeModel(graph, 'evaluation', COMPILED_OPSET), outputs }
 }
 

@@ -59,7 +59,7 @@ async function discoverAt(prepared: Prepared, model: Model, batchSize: number): 
 
 /** Runs `model`, the prepared one at this batch size. Does not check the batch of the output. */
 export async function observe(prepared: Prepared, model: Model, batchSize: number): Promise<Discovered> {
-  const { parameters } = prepared
+  const parameters = [...prepared.parameters, ...prepared.base]
   const inputs = sizedInputs(prepared.inputs, batchSize)
   const folded = [...prepared.constants].filter((name) => !model.initializers.has(name))
   const wanted = { shapes: observable(prepared), values: folded }

@@ -22,6 +22,8 @@ export interface Forward {
   input: TrainingManifest['input']
   /** The graph input [batch] of sample weights. */
   sampleWeight: string
+  /** The graph inputs that are the same for all samples. */
+  weights: ReadonlySet<string>
   steps: { node: Node; backward: Backward }[]
   /** Element types of the values of the user's graph. */
   types: ReadonlyMap<string, ElementType>
@@ -31,7 +33,8 @@ export interface Forward {
 }
 
 export function emitForward(prepared: Prepared, discovered: Discovered, mode: Emitter['mode']): Forward {
-  const { model, inputs, parameters } = prepared
+  const { model, inputs } = prepared
+  const parameters = [...prepared.parameters, ...prepared.base]
   const pooled = reluAfterPooling(prepared.nodes, discovered.shapes, prepared.output)
   const builder = new GraphBuilder([...namesOf(model), ...parameters.map(({ name }) => name)])
   const { nodes, shapes } = lastSteps(pooled.nodes, discovered, (base) => builder.fresh(base))
@@ -52,6 +55,7 @@ export function emitForward(prepared: Prepared, discovered: Discovered, mode: Em
     batchSize,
     input,
     sampleWeight,
+    weights: new Set(parameters.map(({ name }) => name)),
     steps: [],
     types: new Map([...discovered.types, ...[...shapes.keys()].map((name) => [name, 'float32'] as const)]),
     newState: new Map(),

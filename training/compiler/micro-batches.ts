@@ -77,9 +77,8 @@ function wholeShape(
   return isRandom ? [count, ...sizes] : [(sizes[0] ?? 1) * count, ...sizes.slice(1)]
 }
 
-function batchInputs({ forward, trainable }: Part): string[] {
-  const kept = new Set(trainable.map(({ name }) => name))
-  return forward.builder.inputs.map(({ name }) => name).filter((name) => !kept.has(name))
+function batchInputs({ forward }: Part): string[] {
+  return forward.builder.inputs.map(({ name }) => name).filter((name) => !forward.weights.has(name))
 }
 
 /** Adds what this part contributes to the gradient of each parameter, and to the loss. */

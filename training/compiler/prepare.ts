@@ -2,6 +2,8 @@
  * From a model to what will be compiled: its parameters, and the nodes that matter, split into those that vary with
  * input or parameters and those that do not. Reports everything that cannot be trained at once.
  */
+import type { BaseWeight } from '../adapters/base.ts'
+import type { AdaptedWeight } from '../manifest.ts'
 import { ModelError } from '../errors.ts'
 import { describeNode, type Node, quoted, type ValueInfo } from '../model/graph.ts'
 import { inputProblems } from './inputs.ts'
@@ -28,6 +30,9 @@ export interface Prepared {
   parameters: ModelParameter[]
   /** Parameters that would learn if they were not frozen. */
   frozen: FrozenParameter[]
+  /** With adapters: the parameters that do not learn, and those of them that have one. Otherwise empty. */
+  base: BaseWeight[]
+  adapted: AdaptedWeight[]
   /** Nodes to compile, inputs renamed to parameters where these were separated. */
   nodes: Node[]
   /** Values that do not vary and that `nodes` use; their content is known after the discovery run. */
@@ -55,6 +60,8 @@ export function prepare(given: Model, frozen: readonly string[] = []): Prepared 
     output: output.name,
     parameters,
     frozen: analysis.frozen,
+    base: [],
+    adapted: [],
     nodes,
     constants,
   }

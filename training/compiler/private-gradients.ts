@@ -76,8 +76,7 @@ interface Body {
 /** A pass over one example that adds its clipped gradients and its loss to the sums; with weight 0, nothing. */
 function exampleBody({ forward, loss, output, trainable }: Example, clippingNorm: number): Body {
   const { builder, sampleWeight } = forward
-  const parameters = new Set(trainable.map(({ name }) => name))
-  const perExample = builder.inputs.map(({ name }) => name).filter((name) => !parameters.has(name))
+  const perExample = builder.inputs.map(({ name }) => name).filter((name) => !forward.weights.has(name))
   const weight = builder.reshape(sampleWeight, [])
   const dy = loss.gradient(builder.constant(floatTensor([1], [1])))
   const names = trainable.map(({ name }) => name)

@@ -20,7 +20,7 @@ export interface OperatorCount {
   evaluation: number
 }
 
-/** trained: learns by gradient. state: changes without one. frozen: named by `frozen`, does not travel. */
+/** trained: learns by gradient. state: changes without one. frozen: named by `frozen`, or the base beside adapters. */
 export type ParameterKind = 'trained' | 'state' | 'frozen'
 
 export interface ReportedParameter {
@@ -89,6 +89,8 @@ export interface CompileReport {
 
 export interface Compilation {
   model: Model
+  /** Without adapters. */
+  plain: Prepared
   prepared: Prepared
   frozen: readonly string[]
   shapes: ReadonlyMap<string, Shape>
@@ -105,7 +107,7 @@ export interface Compilation {
 }
 
 export function reportOf(compilation: Compilation): CompileReport {
-  const { model, prepared, manifest, trainingStep, evaluation } = compilation
+  const { model, plain, prepared, manifest, trainingStep, evaluation } = compilation
   const parameters = reportedParameters(compilation)
   const elements = elementsOf(parameters, manifest)
   return {
@@ -118,7 +120,7 @@ export function reportOf(compilation: Compilation): CompileReport {
     operators: operatorCounts(model, trainingStep.graph, evaluation.graph),
     nodes: {
       model: model.nodes.length,
-      folded: model.nodes.length - prepared.nodes.length,
+      folded: model.nodes.length - plain.nodes.length,
       trainingStep: allNodes(trainingStep.graph).length,
       foldedInStep: trainingStep.foldedNodes,
       repeatedInStep: trainingStep.repeatedNodes,
@@ -130,7 +132,7 @@ export function reportOf(compilation: Compilation): CompileReport {
     ],
     parameters,
     frozen: freezingsOf(compilation.frozen, prepared.frozen),
-    hints: hintsOf(model, prepared),
+    hints: hintsOf(model, plain),
     elements,
     memory: memoryOf(compilation, elements),
     plan: {
@@ -167,7 +169,7 @@ function reportedParameters({ model, prepared }: Compilation): ReportedParameter
   })
   return [
     ...prepared.parameters.map((parameter) => reported(parameter.trainable ? 'trained' : 'state', parameter)),
-    ...prepared.frozen.map((parameter) => reported('frozen', parameter)),
+    ...[...prepared.frozen, ...prepared.base].map((parameter) => reported('frozen', parameter)),
   ]
 }
 

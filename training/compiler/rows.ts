@@ -42,7 +42,9 @@ async function areApart(prepared: Prepared, discovered: Discovered): Promise<boo
   const { builder, input, sampleWeight, batchSize } = emitForward(prepared, discovered, 'evaluation')
   const file = writeModel(prune(builder, [{ name: prepared.output }]), 'rows', COMPILED_OPSET)
   const session = await ort.InferenceSession.create(file, sessionOptions(1))
-  const parameters = prepared.parameters.map(({ name, value }) => [name, tensorOf(value)] as const)
+  const parameters = [...prepared.parameters, ...prepared.base].map(
+    ({ name, value }) => [name, tensorOf(value)] as const,
+  )
   const ones = floatTensor(new Float32Array(batchSize).fill(1), [batchSize])
   const given = { ...Object.fromEntries(parameters), [sampleWeight]: tensorOf(ones) }
   const outputs = async (samples: Float32Array): Promise<number[]> => {

@@ -2,6 +2,7 @@
  * Compiles the training step by a plan: gradients, local objective, clipping and optimiser become one graph, which the
  * passes then improve.
  */
+import { readingBase } from '../adapters/base-readers.ts'
 import type { Fusion } from './builder.ts'
 import { emitClipping } from './clipping.ts'
 import type { TrainingConfiguration } from '../configuration.ts'
@@ -118,7 +119,7 @@ async function compileStepWith(
     batchSize: settings.batchSize,
   }
   const count = stepsPerCallOf(refined, roles, { settings, plan })
-  const { graph, rows, steps } = severalSteps(refined.graph, roles, count)
+  const { graph, rows, steps } = severalSteps(readingBase(refined.graph, prepared.base), roles, count)
   return {
     graph,
     bytes: writeModel(graph, 'training-step', COMPILED_OPSET),

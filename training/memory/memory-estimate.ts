@@ -28,6 +28,8 @@ const FLOAT_BYTES = 4
 export interface TrainingSize {
   /** Elements of float32 outside the arenas (`heldElements`). */
   held: number
+  /** Bytes of the base beside adapters, which all sessions share. */
+  base: number
   /** Bytes of both files. */
   files: number
   /** Bytes in the arenas of all sessions. */
@@ -36,9 +38,9 @@ export interface TrainingSize {
   shards: number
 }
 
-export function trainingBytes({ held, files, arenas, shards }: TrainingSize): number {
+export function trainingBytes({ held, base, files, arenas, shards }: TrainingSize): number {
   const threads = (shards - 1) * OF_A_THREAD
-  return Math.ceil(FLOAT_BYTES * held + arenas + BYTES_A_FILE_BYTE * files + FIXED + threads)
+  return Math.ceil(FLOAT_BYTES * held + base + arenas + BYTES_A_FILE_BYTE * files + FIXED + threads)
 }
 
 /**

@@ -114,7 +114,7 @@ class Planner {
   }
 }
 
-const ELEMENT_BYTES: Readonly<Record<string, number>> = { float64: 8, int64: 8, bool: 1 }
+const ELEMENT_BYTES: Readonly<Record<string, number>> = { float64: 8, int64: 8, int8: 1, bool: 1 }
 
 function elementBytes(type: string): number {
   return ELEMENT_BYTES[type] ?? 4

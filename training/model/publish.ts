@@ -5,9 +5,10 @@
  */
 import type { GraphProto, NodeProto } from 'onnx-buf'
 
+import { mergedWeight } from '../adapters/merge.ts'
 import { ModelError } from '../errors.ts'
 import { dropUnusedInitializers, valuesUsedIn } from './graph-values.ts'
-import { elementCount, type Parameter, type TrainingManifest } from '../manifest.ts'
+import { type AdaptedWeight, elementCount, type Parameter, type TrainingManifest } from '../manifest.ts'
 import { decodeWithoutLoops } from './model.ts'
 import { fileOf } from './model-file.ts'
 import { firstNotFinite } from '../runtime/samples.ts'
@@ -30,10 +31,7 @@ export async function publishModel(
   const { graph } = model
   if (!graph) throw new ModelError('the model has no graph; expected the ONNX file that was compiled')
   const weights = new StoredWeights(graph)
-  for (const parameter of manifest.parameters) {
-    const end = parameter.offset + elementCount(parameter.shape)
-    writeParameter(weights, parameter, vector.subarray(parameter.offset, end))
-  }
+  writeParameters(weights, manifest, vector)
   putInInferenceMode(graph)
   weights.finish()
   listInitializers(model)
@@ -56,7 +54,37 @@ function readVector(parameters: Uint8Array, manifest: TrainingManifest): Float32
   return vector
 }
 
-function writeParameter(weights: StoredWeights, parameter: Parameter, data: Float32Array): void {
+/** Adapters go into their weights, and are not written themselves. */
+function writeParameters(
+  weights: StoredWeights,
+  { parameters, adapted = [] }: TrainingManifest,
+  vector: Float32Array,
+): void {
+  const places = new Map(parameters.map((parameter) => [parameter.name, parameter]))
+  const valuesOf = (name: string): Float32Array => {
+    const place = places.get(name)
+    if (!place) throw new ModelError(`training manifest: adapter ${name} is none of its parameters`)
+    return vector.subarray(place.offset, place.offset + elementCount(place.shape))
+  }
+  for (const each of adapted) {
+    const weight = weights.valuesOf(each.initializer) ?? new Float32Array()
+    const merged = mergedWeight(each, { weight, down: valuesOf(each.down), up: valuesOf(each.up) })
+    if (firstNotFinite(merged) >= 0)
+      throw new ModelError(
+        `${describeTensor(each.name)} is not finite with its adapter; lower the learning rate`,
+      )
+    writeParameter(weights, each, merged)
+  }
+  const adapters = new Set(adapted.flatMap(({ down, up }) => [down, up]))
+  for (const each of parameters)
+    if (!adapters.has(each.name)) writeParameter(weights, each, valuesOf(each.name))
+}
+
+function writeParameter(
+  weights: StoredWeights,
+  parameter: Parameter | AdaptedWeight,
+  data: Float32Array,
+): void {
   const { initializer, name, shape, uses } = parameter
   if (weights.shapeOf(initializer)?.join() !== shape.join()) {
     throw new ModelError(

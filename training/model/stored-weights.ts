@@ -17,6 +17,8 @@ import { ModelError } from '../errors.ts'
 import { writeNode } from './graph-proto.ts'
 import { dropUnusedInitializers, valuesUsedIn } from './graph-values.ts'
 import type { Parameter } from '../manifest.ts'
+import { DEFAULT_LIMITS } from './model.ts'
+import { describeTensor, readTensor } from './tensor-proto.ts'
 import { weightsInNodes } from './weights-in-nodes.ts'
 
 export class StoredWeights {
@@ -32,6 +34,12 @@ export class StoredWeights {
 
   shapeOf(name: string): readonly number[] | undefined {
     return this.#find(name)?.dims.map(Number)
+  }
+
+  valuesOf(name: string): Float32Array | undefined {
+    const tensor = this.#find(name)
+    const data = tensor && readTensor(tensor, describeTensor(name), DEFAULT_LIMITS).data
+    return data instanceof Float32Array ? data : undefined
   }
 
   replace(name: string, tensor: TensorProto): void {

@@ -28,11 +28,12 @@ const ELEMENT_TYPES: ReadonlyMap<number, ElementType> = new Map([
 const DATA_TYPES = {
   float32: DataType.FLOAT,
   float64: DataType.DOUBLE,
+  int8: DataType.INT8,
   int32: DataType.INT32,
   int64: DataType.INT64,
   bool: DataType.BOOL,
 }
-const BYTES = { float32: 4, float64: 8, int32: 4, int64: 8, bool: 1 }
+const BYTES = { float32: 4, float64: 8, int8: 1, int32: 4, int64: 8, bool: 1 }
 
 export function elementType(dataType: number, what: string): ElementType {
   const type = ELEMENT_TYPES.get(dataType)
@@ -108,7 +109,7 @@ function fromRaw(raw: Uint8Array, type: ElementType, what: string): TensorData {
       `${what} has ${raw.length} bytes of raw_data; ${type} needs a multiple of ${BYTES[type]}`,
     )
   }
-  const { buffer } = Uint8Array.from(raw)
+  const { buffer } = new Uint8Array(raw)
   if (type === 'float32') return new Float32Array(buffer)
   if (type === 'float64') return new Float64Array(buffer)
   if (type === 'int32') return new Int32Array(buffer)

@@ -8,11 +8,13 @@
  */
 import { setImmediate as nextTurn } from 'node:timers/promises'
 
-import * as ort from './onnx-runtime.ts'
+import type * as ort from './onnx-runtime.ts'
 
 import { referenceKernels } from '#kernels/reference-kernels.ts'
 
 import { fittedToMachine } from '../compiler/blocked/index.ts'
+import { baseTensors, usableBase } from './base.ts'
+import { type LoadedGraph, loadOnCpu } from './loaded-graph.ts'
 import { Crew } from './data-parallel/crew.ts'
 import { DataParallelRun } from './data-parallel/run.ts'
 import { batchTensors, parameterTensors, type Tensors } from './feeds.ts'
@@ -27,13 +29,14 @@ import type {
 } from './requests.ts'
 import { ascending, checkSamples, fillBatch, newBatch } from './samples.ts'
 import type { Run } from './run.ts'
-import { sessionOptions } from './session-options.ts'
 import { TrainingRun } from './training-run.ts'
 import type { Host } from './training-state.ts'
 
 export interface TrainingArtifacts {
   trainingStep: Uint8Array
   evaluation: Uint8Array
+  /** With adapters. It is not copied if it lies in a SharedArrayBuffer, or if one thread reads it. */
+  base?: Uint8Array | undefined
   manifest: TrainingManifest
 }
 
@@ -55,21 +58,21 @@ const SHUFFLE_STREAM = 0
 export class LocalTrainer {
   readonly manifest: TrainingManifest
   private readonly training: Training
-  private readonly evaluation: ort.InferenceSession
+  private readonly evaluation: LoadedGraph
 
-  private constructor(manifest: TrainingManifest, training: Training, evaluation: ort.InferenceSession) {
+  private constructor(manifest: TrainingManifest, training: Training, evaluation: LoadedGraph) {
     this.manifest = manifest
     this.training = training
     this.evaluation = evaluation
   }
 
   static async load(artifacts: TrainingArtifacts, options: TrainerOptions = {}): Promise<LocalTrainer> {
-    const evaluation = await ort.InferenceSession.create(
-      await fittedToMachine(artifacts.evaluation),
-      sessionOptions(artifacts.manifest.threads),
-    )
+    const { manifest } = artifacts
+    const base = usableBase(manifest, artifacts.base)
+    const file = await fittedToMachine(artifacts.evaluation)
+    const evaluation = await loadOnCpu(file, manifest.threads, baseTensors(manifest, base))
     // Comes last, because its threads would have to be ended if a later step failed.
-    const training = await loadTraining(artifacts, options)
+    const training = await loadTraining(artifacts, base, options)
     return new LocalTrainer(artifacts.manifest, training, evaluation)
   }
 
@@ -137,18 +140,19 @@ export class LocalTrainer {
 
 async function loadTraining(
   { manifest, trainingStep }: TrainingArtifacts,
+  base: Uint8Array,
   { kernels = referenceKernels, threadEntry }: TrainerOptions,
 ): Promise<Training> {
   const graph = await fittedToMachine(trainingStep)
   const host = { kernels, threads: manifest.threads }
   if (manifest.shards > 1) {
-    const crew = await Crew.start(graph, manifest, threadEntry)
+    const crew = await Crew.start(graph, manifest, base, threadEntry)
     return {
       begin: (request) => new DataParallelRun(manifest, crew, request, host),
       close: async () => await crew.close(),
     }
   }
-  const session = await ort.InferenceSession.create(graph, sessionOptions(manifest.threads))
+  const session = await loadOnCpu(graph, manifest.threads, baseTensors(manifest, base))
   return {
     begin: (request) => new TrainingRun(manifest, session, request, host),
     close: async () => await session.release(),

@@ -1,10 +1,9 @@
 /* The state of one training: parameters, optimiser state, random numbers, and the buffers of a call. */
-import type { InferenceSession } from 'onnxruntime-node'
-
 import { constantTensors } from './constants.ts'
 import { TrainingDiverged } from '../errors.ts'
 import { tensor, type Tensors } from './feeds.ts'
 import { freeCopies } from './free-copies.ts'
+import type { LoadedGraph } from './loaded-graph.ts'
 import { correctionsAt } from './host-step.ts'
 import { elementCount, type TrainingManifest } from '../manifest.ts'
 import { TrainingMemory } from './memory.ts'
@@ -19,14 +18,14 @@ export class TrainingRun implements Run {
   steps = 0
   private readonly request: TrainRequest
   private readonly manifest: TrainingManifest
-  private readonly session: InferenceSession
+  private readonly session: LoadedGraph
   private readonly dropout: Random
   private readonly noise: Random
   private readonly perStep: PerStep
   private readonly shared: Tensors
   private readonly state: TrainingState
 
-  constructor(manifest: TrainingManifest, session: InferenceSession, request: TrainRequest, host: Host) {
+  constructor(manifest: TrainingManifest, session: LoadedGraph, request: TrainRequest, host: Host) {
     this.request = request
     this.manifest = manifest
     this.session = session

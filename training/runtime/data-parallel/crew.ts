@@ -18,8 +18,13 @@ export class Crew {
     this.shards = shards
   }
 
-  static async start(graph: Uint8Array, manifest: TrainingManifest, entry = OWN_ENTRY): Promise<Crew> {
-    const [own, ...others] = newShardMemories(manifest)
+  static async start(
+    graph: Uint8Array,
+    manifest: TrainingManifest,
+    base: Uint8Array,
+    entry = OWN_ENTRY,
+  ): Promise<Crew> {
+    const [own, ...others] = newShardMemories(manifest, base)
     if (!own) throw new Error('unreachable: there is at least one shard')
     const settings = { role: 'shard', graph, manifest } as const
     const starting = others.map(async (memory) => await ShardThread.start(entry, { ...settings, memory }))

@@ -4,6 +4,7 @@
  */
 import { InferenceSession } from '../onnx-runtime.ts'
 
+import { baseTensors } from '../base.ts'
 import { constantTensors, type Constants } from '../constants.ts'
 import { parameterTensors, tensor, type Tensors } from '../feeds.ts'
 import { freeCopies } from '../free-copies.ts'
@@ -16,6 +17,7 @@ export interface ShardMemory {
   /** The same for all shards. */
   parameters: Float32Array
   constants: Constants
+  base: Uint8Array
   /** Of the shard. */
   gradients: Float32Array
   batch: Batch
@@ -23,7 +25,7 @@ export interface ShardMemory {
   uniforms: Float32Array[]
 }
 
-export function newShardMemories(manifest: TrainingManifest): ShardMemory[] {
+export function newShardMemories(manifest: TrainingManifest, base: Uint8Array): ShardMemory[] {
   const { parameterCount, trainableCount, constants: wanted, shards, uniforms } = manifest
   const parameters = sharedFloats(parameterCount)
   const roles = new Set(wanted.map(({ role }) => role))
@@ -31,6 +33,7 @@ export function newShardMemories(manifest: TrainingManifest): ShardMemory[] {
   return Array.from({ length: shards }, () => ({
     parameters,
     constants,
+    base,
     gradients: sharedFloats(parameterCount),
     batch: newBatch(manifest, rowsAShard(manifest), (bytes) => new SharedArrayBuffer(bytes)),
     uniforms: uniforms.map(({ shape }) => sharedFloats(elementCount(shape))),
@@ -76,6 +79,7 @@ function feedsOf(manifest: TrainingManifest, memory: ShardMemory): Tensors {
   const { batch } = memory
   const count = batch.weight.length
   return {
+    ...baseTensors(manifest, memory.base),
     ...constantTensors(manifest, memory.constants),
     ...parameterTensors(manifest, memory.parameters, 'name'),
     [input.name]: tensor(batch.x, [count, ...input.shape.slice(1)]),

@@ -1,0 +1,260 @@
+import { describe, expect, it } from 'vitest'
+
+import {
+  type CompiledModel,
+  compilePersonalized,
+  compileTraining,
+  LocalTrainer,
+  publishModel,
+  readManifest,
+  readModel,
+  type Samples,
+  type TrainingConfigurationInput,
+  type TrainRequest,
+  type TrainResult,
+} from '../index.ts'
+import { float, int, ints } from '../model/graph.ts'
+import { MLP, modelBytes, type ModelParts, node, someNumbers, weight, x } from '../testdata/models.ts'
+import { goldenOf, requestFor, worst, zooFile } from '../testing/zoo.ts'
+
+type Settings = Partial<TrainingConfigurationInput>
+
+const LORA = { type: 'LoRA', rank: 2, alpha: 3 } as const
+const PLAIN = { loss: { type: 'MeanSquaredError' }, optimizer: { type: 'Adam' }, batchSize: 4 } as const
+
+async function trained(compiled: CompiledModel, request: TrainRequest): Promise<TrainResult> {
+  const trainer = await LocalTrainer.load(compiled)
+  const result = await trainer.trainEpochs(request)
+  await trainer.close()
+  return result
+}
+
+async function lossOf(compiled: CompiledModel, samples: Samples, given?: Float32Array): Promise<number> {
+  const trainer = await LocalTrainer.load(compiled)
+  const parameters = given ?? new Float32Array(compiled.initialParameters.buffer)
+  const { metrics } = await trainer.evaluate({ parameters, samples })
+  await trainer.close()
+  return metrics.loss ?? NaN
+}
+
+/** Losses with adapters before and after training, and those of the user's file and of the published one. */
+async function roundTrip(
+  file: Uint8Array,
+  configuration: TrainingConfigurationInput,
+  requestOf: (compiled: CompiledModel) => TrainRequest,
+) {
+  const compiled = await compileTraining(readModel(file), { ...configuration, adapters: LORA })
+  const request = { ...requestOf(compiled), epochs: 8, learningRate: 0.01 }
+  const { parameters } = await trained(compiled, request)
+  const manifest = readManifest(JSON.parse(JSON.stringify(compiled.manifest)))
+  const published = await publishModel(file, manifest, new Uint8Array(parameters.buffer))
+  const ofFile = async (bytes: Uint8Array) =>
+    lossOf(await compileTraining(readModel(bytes), configuration), request.samples)
+  return {
+    before: await lossOf(compiled, request.samples),
+    after: await lossOf(compiled, request.samples, parameters),
+    given: await ofFile(file),
+    published: await ofFile(published),
+  }
+}
+
+function someRequest({ manifest, initialParameters }: CompiledModel): TrainRequest {
+  const numbers = ({ shape }: { shape: number[] }, seed: number) =>
+    Float32Array.from(
+      someNumbers(
+        shape.reduce((all, size) => all * size),
+        seed,
+      ),
+    )
+  const samples = { x: numbers(manifest.input, 2), y: numbers(manifest.label, 3), count: manifest.batchSize }
+  return {
+    parameters: new Float32Array(initialParameters.buffer),
+    samples,
+    epochs: 3,
+    learningRate: 0.01,
+    seed: 1,
+  }
+}
+
+const LAYERS: Record<string, ModelParts> = {
+  'a Gemm with all its attributes': {
+    nodes: [
+      node('Transpose', ['x'], 't'),
+      node('Gemm', ['t', 'w', 'b'], 'y', {
+        transA: int(1),
+        transB: int(1),
+        alpha: float(0.5),
+        beta: float(2),
+      }),
+    ],
+    initializers: { w: weight(5, 3), b: weight(5) },
+  },
+  'a square weight behind a Transpose': {
+    nodes: [node('Transpose', ['w'], 't'), node('MatMul', ['x', 't'], 'y')],
+    initializers: { w: weight(3, 3) },
+  },
+  'a weight that is used twice': {
+    nodes: [node('MatMul', ['x', 'w'], 'h'), node('MatMul', ['h', 'w'], 'y')],
+    initializers: { w: weight(3, 3) },
+  },
+  'a weight that is tied to its transpose': {
+    nodes: [node('MatMul', ['x', 'w'], 'h'), node('Gemm', ['h', 'w'], 'y', { transB: int(1) })],
+    initializers: { w: weight(3, 5) },
+  },
+  'a weight on the left': {
+    nodes: [node('MatMul', ['w', 'x'], 'y')],
+    initializers: { w: weight(5, 3) },
+    inputs: [x('batch', 3, 2)],
+  },
+  'a Conv of 1×1 with strides and padding': {
+    nodes: [node('Conv', ['x', 'w', 'b'], 'y', { strides: ints([2, 2]), pads: ints([1, 0, 1, 0]) })],
+    initializers: { w: weight(5, 3, 1, 1), b: weight(5) },
+    inputs: [x('batch', 3, 4, 4)],
+  },
+  'a Conv of 1×1 in groups': {
+    nodes: [node('Conv', ['x', 'w'], 'y', { group: int(2) })],
+    initializers: { w: weight(6, 2, 1) },
+    inputs: [x('batch', 4, 3)],
+  },
+}
+
+const EXPORTS = [
+  'torch/tokens-script.onnx',
+  'torch/tokens-dynamo.onnx',
+  'torch/transformer-attention.onnx',
+  'torch/shared-merged.onnx',
+  'torch/mobilenet-script.onnx',
+  'torch/lstm-fixed.onnx',
+  'tensorflow/transformer.onnx',
+  'paddle/transformer.onnx',
+]
+
+describe('adapters start as the model is, learn, and are published as what they learned', () => {
+  it.each([...Object.keys(LAYERS), ...EXPORTS])('%s', async (name) => {
+    const parts = LAYERS[name]
+    const { before, after, given, published } = await (parts
+      ? roundTrip(modelBytes(parts), PLAIN, someRequest)
+      : roundTrip(
+          zooFile(name),
+          { ...goldenOf(name).configuration, optimizer: { type: 'Adam' } },
+          (compiled) => requestFor(compiled, goldenOf(name)),
+        ))
+    expect(before / given).toBeCloseTo(1, 5)
+    expect(after / before).toBeLessThan(0.999)
+    expect(published / after).toBeCloseTo(1, 5)
+  })
+})
+
+describe('what learns beside adapters', () => {
+  const compile = async (settings: Settings, parts = MLP) =>
+    compileTraining(readModel(modelBytes(parts)), { ...PLAIN, ...settings })
+
+  it('is what alsoTrain names, and the published file differs in nothing else', async () => {
+    const compiled = await compile({ adapters: { ...LORA, targets: ['w1'], alsoTrain: ['b2'] } })
+    expect(compiled.manifest.parameters.map(({ name, shape }) => [name, shape])).toEqual([
+      ['w1.lora_A', [2, 3]],
+      ['w1.lora_B', [4, 2]],
+      ['b2', [2]],
+    ])
+    const { parameters } = await trained(compiled, someRequest(compiled))
+    const given = readModel(modelBytes(MLP))
+    const next = readModel(
+      await publishModel(modelBytes(MLP), compiled.manifest, new Uint8Array(parameters.buffer)),
+    )
+    const changed = [...next.initializers].filter(
+      ([name, { data }]) => data.join() !== given.initializers.get(name)?.data.join(),
+    )
+    expect(changed.map(([name]) => name)).toEqual(['w1', 'b2'])
+    expect(next.nodes).toEqual(given.nodes)
+  })
+
+  it('starts from the seed', async () => {
+    const start = async (seed: number) => (await compile({ adapters: { ...LORA, seed } })).initialParameters
+    expect(await start(1)).toEqual(await start(1))
+    expect(await start(1)).not.toEqual(await start(2))
+  })
+
+  it('may stay on each node', async () => {
+    const local = { type: 'LocalParameters' as const, names: ['*.lora_B'] }
+    const { shared } = await compilePersonalized(
+      readModel(modelBytes(MLP)),
+      { ...PLAIN, adapters: LORA },
+      local,
+    )
+    expect(shared.manifest.parameters.filter((each) => each.local).map(({ name }) => name)).toEqual([
+      'w1.lora_B',
+      'w2.lora_B',
+    ])
+  })
+
+  const NAMED = {
+    nodes: [node('MatMul', ['x', 'a.query.weight'], 'y')],
+    initializers: { 'a.query.weight': weight(3, 3) },
+  }
+  it.each<[Settings, ModelParts, string]>([
+    [
+      { adapters: { ...LORA, targets: ['b1'] } },
+      MLP,
+      'adapters.targets: "b1" matches no weight of a MatMul, a Gemm or a Conv of 1×1; choose among "w1", "w2"',
+    ],
+    [{ adapters: { ...LORA, targets: ['query'] } }, NAMED, 'write "*.query.*"'],
+    [{ adapters: { ...LORA, alsoTrain: ['head'] } }, MLP, 'adapters.alsoTrain: "head" matches no parameter'],
+    [{ adapters: { ...LORA, alsoTrain: ['*'] } }, MLP, 'train it without adapters'],
+    [{ adapters: LORA, frozen: ['w1'] }, MLP, 'leave frozen out'],
+  ])('is refused with a remedy: %j', async (settings, parts, message) => {
+    await expect(compile(settings, parts)).rejects.toThrow(message)
+  })
+})
+
+describe.each(['Float32', 'Int8'] as const)('a base of %s', (baseWeights) => {
+  const file = 'torch/tokens-script.onnx'
+  const golden = goldenOf(file)
+  const compile = async (settings: Settings = {}) =>
+    compileTraining(readModel(zooFile(file)), {
+      ...golden.configuration,
+      adapters: { ...LORA, baseWeights },
+      ...settings,
+    })
+  const losses = async (compiled: CompiledModel) =>
+    (await trained(compiled, { ...requestFor(compiled, golden), epochs: 5 })).epochLosses
+
+  it('gives about the losses of the exact one', async () => {
+    const apart = worst(await losses(await compile()), await losses(await compile({ adapters: LORA })))
+    expect(apart).toBeLessThan(5e-3)
+    expect(apart > 0).toBe(baseWeights === 'Int8')
+  })
+
+  it('is read by threads that divide the batch', async () => {
+    const divided = await compile({ threads: 2, update: 'Host' })
+    expect(divided.manifest.shards).toBe(2)
+    expect(worst(await losses(divided), await losses(await compile()))).toBeLessThan(2e-6)
+  })
+
+  it('is read by the parts of a batch under a memory limit, and is in no graph', async () => {
+    const wide = {
+      ...MLP,
+      initializers: { w1: weight(3, 4096), b1: weight(4096), w2: weight(4096, 16), b2: weight(16) },
+    }
+    const within = async (settings: Settings) =>
+      compileTraining(readModel(modelBytes(wide)), {
+        ...PLAIN,
+        batchSize: 128,
+        adapters: { ...LORA, baseWeights },
+        ...settings,
+      })
+    const [free, limited] = [await within({}), await within({ memoryLimitBytes: 8 * 2 ** 20 })]
+    expect(limited.report.plan.microBatches).toBeGreaterThan(1)
+    expect(
+      (await trained(limited, someRequest(free))).loss / (await trained(free, someRequest(free))).loss,
+    ).toBeCloseTo(1, 3)
+    expect(free.base?.length).toBe(baseWeights === 'Int8' ? 110_720 : 327_744)
+    expect(free.trainingStep.length + free.evaluation.length).toBeLessThan(30_000)
+  })
+
+  it('is refused when it is cut short', async () => {
+    const compiled = await compile()
+    await expect(LocalTrainer.load({ ...compiled, base: new Uint8Array(4) })).rejects.toThrow(
+      'base has 4 bytes, expected',
+    )
+  })
+})

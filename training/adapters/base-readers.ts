@@ -1,0 +1,68 @@
+/*
+ * Lets a compiled graph read the base as its file has it. Each node that reads a weight of 8 bits gets a float32 copy
+ * of its own, which lives only while that node runs. Of a table, only the rows that are picked become float32.
+ */
+import { GraphBuilder } from '../compiler/builder.ts'
+import { withoutDead } from '../compiler/passes/dead.ts'
+import { type Attribute, type Graph, int, intOf, type Node, valuesOf } from '../model/graph.ts'
+import { type BaseWeight, inputsOf } from './base.ts'
+
+type Weights = ReadonlyMap<string, BaseWeight>
+
+export function readingBase(graph: Graph, base: readonly BaseWeight[]): Graph {
+  if (base.length === 0) return graph
+  const weights = new Map(base.map((weight) => [weight.name, weight]))
+  const inputs = [...graph.inputs.filter(({ name }) => !weights.has(name)), ...base.flatMap(inputsOf)]
+  const names = new GraphBuilder([...valuesOf(graph), ...inputs.map(({ name }) => name)])
+  return { ...withReaders(graph, weights, names), inputs }
+}
+
+function withReaders(graph: Graph, weights: Weights, names: GraphBuilder): Graph {
+  const [copies, others] = [names.body(), names.body()]
+  const transposes = new Map(
+    graph.nodes
+      .filter(({ op, inputs }) => op === 'Transpose' && weights.has(inputs[0] ?? ''))
+      .map((node) => [node.outputs[0], node]),
+  )
+  const copyOf = (name: string): string => {
+    const transpose = transposes.get(name)
+    if (transpose) return copies.add('Transpose', transpose.inputs.map(copyOf), transpose.attributes)
+    const rounded = weights.get(name)?.rounded
+    return rounded ? copies.add('DequantizeLinear', [rounded.levels, rounded.steps], { axis: int(0) }) : name
+  }
+  const inBody = (attribute: Attribute): Attribute =>
+    attribute.kind === 'graph'
+      ? { kind: 'graph', value: withReaders(attribute.value, weights, names) }
+      : attribute
+  for (const node of graph.nodes) {
+    const attributes = Object.entries(node.attributes).map(([key, value]) => [key, inBody(value)] as const)
+    others.append(
+      pickedRows(others, node, weights) ?? {
+        ...node,
+        inputs: node.inputs.map(copyOf),
+        attributes: Object.fromEntries(attributes),
+      },
+    )
+  }
+  // Of a node's inputs, ONNX Runtime computes last the one that stands first in the file.
+  const nodes = [...copies.nodes, ...others.nodes]
+  return withoutDead({
+    ...graph,
+    nodes,
+    initializers: new Map([...graph.initializers, ...others.initializers]),
+  })
+}
+
+/** What takes the place of a Gather from a table of 8 bits. Undefined for other nodes. */
+function pickedRows(builder: GraphBuilder, node: Node, weights: Weights): Node | undefined {
+  const [table = '', indices = ''] = node.inputs
+  const weight = weights.get(table)
+  if (node.op !== 'Gather' || intOf(node, 'axis', 0) !== 0 || !weight?.rounded) return undefined
+  const { levels, steps } = weight.rounded
+  const column = builder.reshape(
+    steps,
+    weight.value.shape.map((size, axis) => (axis === 0 ? size : 1)),
+  )
+  const rows = builder.cast(builder.add('Gather', [levels, indices]), 'float32')
+  return { ...node, op: 'Mul', inputs: [rows, builder.add('Gather', [column, indices])], attributes: {} }
+}

@@ -1,0 +1,142 @@
+/*
+ * Puts low-rank adapters into a model (LoRA, Hu et al., 2021): a weight W acts as W + alpha / rank · up · down. Only
+ * the adapters and what `alsoTrain` names learn. All other parameters become the base, which graphs take as inputs.
+ * `up` starts at 0, so the model starts as it is.
+ */
+import { GraphBuilder } from '../compiler/builder.ts'
+import { type ModelParameter, namesOf } from '../compiler/parameters.ts'
+import type { Prepared } from '../compiler/prepare.ts'
+import type { Adapters } from '../configuration.ts'
+import type { AdaptedWeight } from '../manifest.ts'
+import type { FrameworkNames } from '../model/framework-names.ts'
+import { float, floatOf, int, intOf, ints, type Node } from '../model/graph.ts'
+import { Random } from '../runtime/random.ts'
+import { baseWeight } from './base.ts'
+import { chooseTargets, type Target } from './targets.ts'
+
+interface Adapter extends Target {
+  /** [rank, inputs] */
+  down: ModelParameter
+  /** [outputs, rank] */
+  up: ModelParameter
+  scale: number
+}
+
+/** Of `Random`; training draws from those below. */
+const ADAPTER_STREAM = 3
+
+export function withAdapters(plain: Prepared, settings: Adapters, names: FrameworkNames): Prepared {
+  const { targets, whole } = chooseTargets(plain, settings, names)
+  const builder = new GraphBuilder([...namesOf(plain.model), ...plain.parameters.map(({ name }) => name)])
+  const random = new Random(settings.seed, ADAPTER_STREAM)
+  const adapters = targets.map((target) => {
+    const layer = (names.of(target.weight)[0] ?? '').replace(/\.weight$/, '')
+    return newAdapter(target, settings, random, (part) => builder.fresh(`${layer}.${part}`))
+  })
+  const parameters = [...adapters.flatMap(({ down, up }) => [down, up]), ...whole]
+  const fixed = emitNodes(builder, plain, adapters)
+  const values = [...plain.parameters, ...parameters].map(({ name, value }) => [name, value] as const)
+  const initializers = new Map([...plain.model.initializers, ...values, ...builder.initializers])
+  return {
+    ...plain,
+    model: { ...plain.model, nodes: builder.nodes, initializers },
+    nodes: builder.nodes.filter((node) => !fixed.has(node)),
+    constants: new Set([...plain.constants, ...builder.initializers.keys()]),
+    parameters,
+    base: plain.parameters
+      .filter((parameter) => !whole.includes(parameter))
+      .map((parameter) => baseWeight(parameter, settings.baseWeights, (name) => builder.fresh(name))),
+    adapted: adapters.map(described),
+  }
+}
+
+/** Draws `down` as PEFT does: uniformly within ±1/√inputs. */
+function newAdapter(
+  target: Target,
+  { rank, alpha = rank }: Adapters,
+  random: Random,
+  nameOf: (part: string) => string,
+): Adapter {
+  const { inputs, outputs } = target
+  const matrix = (name: string, shape: number[], data: Float32Array): ModelParameter => ({
+    name,
+    initializer: name,
+    trainable: true,
+    value: { type: 'float32', shape, data },
+  })
+  const drawn = new Float32Array(rank * inputs)
+  random.fillUniform(drawn)
+  const down = drawn.map((value) => (2 * value - 1) / Math.sqrt(inputs))
+  return {
+    ...target,
+    down: matrix(nameOf('lora_A'), [rank, inputs], down),
+    up: matrix(nameOf('lora_B'), [outputs, rank], new Float32Array(outputs * rank)),
+    scale: alpha / rank,
+  }
+}
+
+/** Adds the model's nodes and those of the adapters. Returns the nodes that vary with nothing. */
+function emitNodes(builder: GraphBuilder, plain: Prepared, adapters: readonly Adapter[]): Set<Node> {
+  const beside = new Map(
+    adapters.flatMap((each) => (each.products ?? []).map((node) => [node, each] as const)),
+  )
+  const sums = new Map(
+    adapters.filter(({ products }) => !products).map((each) => [each.weight.name, emitSum(builder, each)]),
+  )
+  const keyOf = ({ outputs }: Node): string => JSON.stringify(outputs)
+  const varying = new Map(plain.nodes.map((node) => [keyOf(node), node]))
+  const fixed = new Set(plain.model.nodes.filter((node) => !varying.has(keyOf(node))))
+  for (const original of plain.model.nodes) {
+    const node = varying.get(keyOf(original))
+    const adapter = node && beside.get(node)
+    const reading = node ? { ...node, inputs: node.inputs.map((name) => sums.get(name) ?? name) } : original
+    if (adapter) emitBeside(builder, reading, adapter)
+    else builder.append(reading)
+  }
+  return fixed
+}
+
+/** Adds the adapter to the weight itself. That is right for every use, but needs a gradient as large as the weight. */
+function emitSum(builder: GraphBuilder, { weight, down, up, scale, transposed }: Adapter): string {
+  const product = builder.add('Gemm', [up.name, down.name], { alpha: float(scale) })
+  const change = transposed ? turned(builder, product) : builder.reshape(product, weight.value.shape)
+  return builder.add('Add', [weight.name, change])
+}
+
+/** Sends the product's input through the two thin matrices, and adds the result. */
+function emitBeside(builder: GraphBuilder, node: Node, adapter: Adapter): void {
+  const ofBase = builder.fresh(`${node.outputs[0] ?? ''}.base`)
+  builder.append({ ...node, outputs: [ofBase] })
+  const inputs = [ofBase, emitChange(builder, node, adapter)]
+  builder.append({ op: 'Add', name: '', inputs, outputs: node.outputs, attributes: {} })
+}
+
+function emitChange(builder: GraphBuilder, node: Node, { weight, down, up, scale }: Adapter): string {
+  const [x = ''] = node.inputs
+  const scaled = (thin: string): string =>
+    builder.add('Mul', [thin, builder.scalar(scale * floatOf(node, 'alpha', 1))])
+  if (node.op === 'Conv') {
+    const filter = ({ name, value }: ModelParameter): string =>
+      builder.reshape(name, [...value.shape, ...weight.value.shape.slice(2)])
+    return builder.add('Conv', [scaled(builder.add('Conv', [x, filter(down)], node.attributes)), filter(up)])
+  }
+  if (node.op === 'Gemm') {
+    const thin = builder.add('Gemm', [x, down.name], {
+      transA: int(intOf(node, 'transA', 0)),
+      transB: int(1),
+    })
+    return builder.add('Gemm', [scaled(thin), up.name], { transB: int(1) })
+  }
+  const thin = builder.add('MatMul', [x, turned(builder, down.name)])
+  return builder.add('MatMul', [scaled(thin), turned(builder, up.name)])
+}
+
+function turned(builder: GraphBuilder, matrix: string): string {
+  return builder.add('Transpose', [matrix], { perm: ints([1, 0]) })
+}
+
+function described({ weight, transposed, scale, down, up }: Adapter): AdaptedWeight {
+  const { name, initializer, uses, value } = weight
+  const shape = [...value.shape]
+  return { name, initializer, ...(uses && { uses }), shape, transposed, scale, down: down.name, up: up.name }
+}

@@ -1,0 +1,21 @@
+/* A compiled graph that is ready to run. Its callers feed what changes; it adds the inputs that never do. */
+import { InferenceSession, type Tensor } from './onnx-runtime.ts'
+
+import type { Tensors } from './feeds.ts'
+import { sessionOptions } from './session-options.ts'
+
+export interface LoadedGraph {
+  run: (feeds: Tensors, fetches?: Record<string, Tensor | null>) => Promise<InferenceSession.ReturnType>
+  release: () => Promise<void>
+}
+
+export async function loadOnCpu(file: Uint8Array, threads: number, fixed: Tensors): Promise<LoadedGraph> {
+  const session = await InferenceSession.create(file, sessionOptions(threads))
+  return {
+    run: async (feeds, fetches) => {
+      const all = { ...fixed, ...feeds }
+      return await (fetches ? session.run(all, fetches) : session.run(all))
+    },
+    release: async () => await session.release(),
+  }
+}
