@@ -46,6 +46,7 @@ function filesOf(compiled: CompiledModel): Record<string, Uint8Array | string> {
   return {
     'training-step.onnx': compiled.trainingStep,
     'evaluation.onnx': compiled.evaluation,
+    ...(compiled.base && { 'base.bin': compiled.base }),
     'manifest.json': jsonText(compiled.manifest),
     'parameters.bin': compiled.initialParameters,
     'report.json': jsonText(compiled.report),

@@ -1,11 +1,11 @@
 // How a FederatedRound's nodes train and how the merged model is evaluated on them.
 import { z } from 'zod'
-import { GradientClipping, LOSSES } from '#training/configuration.ts'
+import { ADAPTER_FIELDS, GradientClipping, LOSSES } from '#training/configuration.ts'
 import { Quantity } from './kubernetes.ts'
 import { meaningsOf, memberRules, membersOf, typesOf } from './members.ts'
 import { Optimizer } from './optimizer.ts'
 import { Schedule } from './schedule.ts'
-import { seconds, validations } from './rules.ts'
+import { rule, seconds, validations } from './rules.ts'
 
 const Loss = z
   .object({ type: typesOf(LOSSES).describe(meaningsOf(LOSSES)), ...membersOf(LOSSES) })
@@ -50,6 +50,12 @@ export const Training = z
       .describe(
         'Parameters of the model that keep their value: names of initializers or those in the framework, or patterns in which * stands for any characters, such as body.* for a layer.',
       ),
+    adapters: z
+      .object(ADAPTER_FIELDS)
+      .describe(
+        'Fine-tunes a large model: only small adapters learn and travel. Nodes fetch the other weights once, and published versions have the adapters merged in.',
+      )
+      .optional(),
     memoryLimit: Quantity.optional().describe(
       'Memory that training may take beside the samples and the process itself, for example 64Mi. The compiler chooses a plan that stays below: one step a call, activations computed again, the batch in parts. A model that no plan brings below is refused.',
     ),
@@ -71,6 +77,15 @@ export const Training = z
         'Seed of everything drawn in the campaign: participants, shuffles, dropout, the Random split.',
       ),
   })
+  .meta(
+    validations(
+      rule(
+        '!has(self.adapters) || !has(self.frozenParameters)',
+        'adapters freeze everything but adapters.alsoTrain: leave frozenParameters out',
+        { fieldPath: '.frozenParameters' },
+      ),
+    ),
+  )
   .describe('How nodes train. Cannot be changed.')
 
 export const Evaluation = z

@@ -78,6 +78,18 @@ const rounds: WrongManifest[] = [
     says: ['spec.training.frozenParameters[1]', 'Duplicate value: "features.*"'],
   },
   {
+    name: 'frozen parameters beside adapters',
+    manifest: minimalRound({
+      training: { ...regression, adapters: { type: 'LoRA' }, frozenParameters: ['body.*'] },
+    }),
+    says: ['spec.training.frozenParameters', 'leave frozenParameters out'],
+  },
+  {
+    name: 'adapters without a width',
+    manifest: minimalRound({ training: { ...regression, adapters: { type: 'LoRA', rank: 0 } } }),
+    says: ['spec.training.adapters.rank', 'Invalid value: 0', 'greater than or equal to 1'],
+  },
+  {
     name: 'a learning rate of nothing',
     manifest: minimalRound({ training: { ...regression, optimizer: { learningRate: 0 } } }),
     says: ['spec.training.optimizer.learningRate', 'Invalid value: 0', 'greater than 0'],

@@ -78,6 +78,8 @@ export function workKey(work: Work): string {
     work.kind,
     round,
     [graphs?.manifest?.digest, graphs?.trainingStep?.digest, graphs?.evaluation?.digest],
+    // Absent without adapters: keys that older releases stored must still match.
+    ...(graphs?.base ? [graphs.base.digest] : []),
     [graphs?.personalManifest?.digest, graphs?.personalTrainingStep?.digest],
     parameters?.digest,
     training && [

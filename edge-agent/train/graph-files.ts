@@ -10,6 +10,7 @@ export function graphFiles(graphs: CompiledGraphs, pathOf: (blob: Blob) => strin
     manifest: path(graphs.manifest, 'manifest'),
     trainingStep: path(graphs.trainingStep, 'training_step'),
     evaluation: path(graphs.evaluation, 'evaluation'),
+    base: graphs.base && pathOf(graphs.base),
     personal: graphs.personalManifest && {
       manifest: pathOf(graphs.personalManifest),
       trainingStep: path(graphs.personalTrainingStep, 'personal_training_step'),

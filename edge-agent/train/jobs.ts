@@ -10,6 +10,8 @@ export interface GraphFiles {
   readonly manifest: string
   readonly trainingStep: string
   readonly evaluation: string
+  /** With adapters: the weights that do not learn. */
+  readonly base?: string | undefined
   /** The model that the node trains for itself, with Ditto. */
   readonly personal?: { readonly manifest: string; readonly trainingStep: string } | undefined
 }

@@ -15,6 +15,8 @@ export interface CompiledTraining {
   readonly manifest: Made
   readonly trainingStep: Made
   readonly evaluation: Made
+  /** With adapters: the weights that do not learn. */
+  readonly base?: Made
   /** The model's own parameters: float32, little-endian, in the manifest's order. */
   readonly parameters: Made
   /** Values at their beginning that training moves; the rest is running state. */

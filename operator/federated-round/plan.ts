@@ -113,6 +113,7 @@ export function trainingConfiguration({ training, aggregation }: FederatedRoundS
     ...(gradientClipping && { gradientClipping }),
     ...(output !== undefined && { output }),
     ...(frozenParameters && { frozen: frozenParameters }),
+    ...(training.adapters && { adapters: { ...training.adapters, seed: training.seed } }),
     ...(memoryLimit !== undefined && { memoryLimitBytes: Math.max(1, Math.floor(memoryLimit)) }),
   }
 }

@@ -161,6 +161,7 @@ async function compileAsItIs(
     manifest: await make(json(shared.manifest)),
     trainingStep: await make(shared.trainingStep),
     evaluation: await make(shared.evaluation),
+    ...(shared.base && { base: await make(shared.base) }),
     parameters: await make(shared.initialParameters),
     trainableCount: shared.manifest.trainableCount,
     tensors: shared.manifest.parameters.map(({ shape, trainable }) => ({ shape, trainable })),

@@ -163,12 +163,13 @@ async function recordResult(
 
 async function putGraphs(
   blobs: BlobStore,
-  { manifest, trainingStep, evaluation, personal }: CompiledTraining,
+  { manifest, trainingStep, evaluation, base, personal }: CompiledTraining,
 ): Promise<StartRecord['graphs']> {
   return {
     manifest: await blobs.put(manifest),
     trainingStep: await blobs.put(trainingStep),
     evaluation: await blobs.put(evaluation),
+    ...(base && { base: await blobs.put(base) }),
     ...(personal && {
       personalManifest: await blobs.put(personal.manifest),
       personalTrainingStep: await blobs.put(personal.trainingStep),

@@ -52,6 +52,8 @@ export const StartRecord = z.object({
     /** Of the model that a node trains for itself: both or none. */
     personalManifest: BlobRecord.optional(),
     personalTrainingStep: BlobRecord.optional(),
+    /** With adapters. */
+    base: BlobRecord.optional(),
   }),
   parameters: BlobRecord,
   /** Values at the beginning of the parameters that training moves; the rest is running state. */

@@ -356,7 +356,11 @@ export interface CompiledGraphs {
     | undefined;
   /** Both or none: the model that a node trains for itself beside the global one (Ditto). Same parameters, same evaluation. */
   personalManifest?: Blob | undefined;
-  personalTrainingStep?: Blob | undefined;
+  personalTrainingStep?:
+    | Blob
+    | undefined;
+  /** with adapters: the weights that do not learn, as the manifest lists them */
+  base?: Blob | undefined;
 }
 
 /** An offer: a node that has none of the bases, or cannot use a delta, fetches the parameters as a whole. */
@@ -3268,6 +3272,7 @@ function createBaseCompiledGraphs(): CompiledGraphs {
     evaluation: undefined,
     personalManifest: undefined,
     personalTrainingStep: undefined,
+    base: undefined,
   };
 }
 
@@ -3287,6 +3292,9 @@ export const CompiledGraphs: MessageFns<CompiledGraphs> = {
     }
     if (message.personalTrainingStep !== undefined) {
       Blob.encode(message.personalTrainingStep, writer.uint32(42).fork()).join();
+    }
+    if (message.base !== undefined) {
+      Blob.encode(message.base, writer.uint32(50).fork()).join();
     }
     return writer;
   },
@@ -3344,6 +3352,14 @@ export const CompiledGraphs: MessageFns<CompiledGraphs> = {
             message.personalTrainingStep = Blob.decode(reader, reader.uint32());
             continue;
           }
+          case 6: {
+            if (tag !== 50) {
+              break;
+            }
+
+            message.base = Blob.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -3376,6 +3392,7 @@ export const CompiledGraphs: MessageFns<CompiledGraphs> = {
     message.personalTrainingStep = (object.personalTrainingStep !== undefined && object.personalTrainingStep !== null)
       ? Blob.fromPartial(object.personalTrainingStep)
       : undefined;
+    message.base = (object.base !== undefined && object.base !== null) ? Blob.fromPartial(object.base) : undefined;
     return message;
   },
 };

@@ -645,6 +645,56 @@ spec:
                         minLength: 1
                         maxLength: 256
                       x-kubernetes-list-type: set
+                    adapters:
+                      type: object
+                      properties:
+                        type:
+                          type: string
+                          enum:
+                            - LoRA
+                          description: "LoRA: two thin matrices beside a weight, whose product is added to it."
+                        rank:
+                          default: 8
+                          description: "Width of the thin matrices. Updates grow with it. Default: 8."
+                          type: integer
+                          minimum: 1
+                          maximum: 256
+                        alpha:
+                          description: "Their product counts alpha / rank times. Default: rank."
+                          type: number
+                          minimum: 0
+                          exclusiveMinimum: true
+                          maximum: 1000000
+                        targets:
+                          description: "Weights that get an adapter: names, or patterns in which * stands for any characters, such as *.query.*. Default: all weights of MatMul, Gemm and Conv of 1×1."
+                          minItems: 1
+                          maxItems: 256
+                          type: array
+                          items:
+                            type: string
+                            minLength: 1
+                            maxLength: 256
+                          x-kubernetes-list-type: set
+                        alsoTrain:
+                          description: Parameters that learn as a whole, such as classifier.* for a new last layer. They get no adapter.
+                          minItems: 1
+                          maxItems: 256
+                          type: array
+                          items:
+                            type: string
+                            minLength: 1
+                            maxLength: 256
+                          x-kubernetes-list-type: set
+                        baseWeights:
+                          default: Float32
+                          description: "How nodes fetch and hold the matrices that do not learn. Int8 takes a quarter of the bytes. Published versions have the exact ones. Default: Float32."
+                          type: string
+                          enum:
+                            - Float32
+                            - Int8
+                      required:
+                        - type
+                      description: "Fine-tunes a large model: only small adapters learn and travel. Nodes fetch the other weights once, and published versions have the adapters merged in."
                     memoryLimit:
                       description: "Memory that training may take beside the samples and the process itself, for example 64Mi. The compiler chooses a plan that stays below: one step a call, activations computed again, the batch in parts. A model that no plan brings below is refused."
                       x-kubernetes-int-or-string: true
@@ -669,6 +719,10 @@ spec:
                       maximum: 2147483647
                   required:
                     - loss
+                  x-kubernetes-validations:
+                    - rule: "!has(self.adapters) || !has(self.frozenParameters)"
+                      message: "adapters freeze everything but adapters.alsoTrain: leave frozenParameters out"
+                      fieldPath: .frozenParameters
                   description: How nodes train. Cannot be changed.
                 evaluation:
                   description: "Federated evaluation: each node measures the merged model on samples that stay there. Cannot be changed."
