@@ -1,6 +1,7 @@
 // The four suites, told apart by file name (docs: CONTRIBUTING.md). A unit test opens no socket; a loopback test speaks
 // to itself because a protocol is its subject; a cluster test has a real kube-apiserver; a story has a whole cluster.
 import { configDefaults, defineConfig } from 'vitest/config'
+import { SOFTWARE_GPU } from './e2e/gpu/environment.ts'
 import { COMPILED_ONCE } from './federation/process/testing/startable.ts'
 
 const seconds = (n: number): number => n * 1000
@@ -22,7 +23,7 @@ export default defineConfig({
           include: ['**/*.test.ts'],
           exclude: [...NEVER, ...OTHER_SUITES],
           setupFiles: ['./e2e/suites/no-sockets.ts'],
-          env: COMPILED_ONCE,
+          env: { ...COMPILED_ONCE, ...SOFTWARE_GPU },
           // Files that run one after the other share a process: loading the same modules anew for each took most of the time.
           isolate: false,
           // One for each processor: these tests only compute.
@@ -38,7 +39,7 @@ export default defineConfig({
           include: suffixed('loopback'),
           exclude: NEVER,
           globalSetup: './e2e/suites/bundles.ts',
-          env: COMPILED_ONCE,
+          env: { ...COMPILED_ONCE, ...SOFTWARE_GPU },
           // These tests wait for each other's processes more than they compute: one file a processor leaves it idle.
           maxWorkers: 3,
           sequence: { groupOrder: 1 },

@@ -148,6 +148,10 @@ export const PERSONALIZATIONS = {
 export const Personalization = configurationOf(PERSONALIZATIONS)
 export type Personalization = z.infer<typeof Personalization>
 
+/** What computes. Auto: each node tries both, and takes the faster. */
+export const Device = z.enum(['CPU', 'GPU', 'Auto'])
+export type Device = z.infer<typeof Device>
+
 /** Of one training. */
 export const Threads = z.int().min(1).max(64)
 
@@ -252,6 +256,8 @@ const fields = z.strictObject({
   /** Initializers that keep their value: exact names, or patterns in which `*` stands for any characters. */
   frozen: z.array(z.string().min(1).max(256)).max(256).optional(),
   adapters: Adapters.optional(),
+  /** Unless it is the CPU, a second step is compiled, for GPUs. */
+  device: Device.optional(),
 })
 
 export const TrainingConfiguration = fields

@@ -42,4 +42,6 @@ export type {
 } from './runtime/requests.ts'
 export type { Samples } from './runtime/samples.ts'
 export { assertServable } from './model/servable.ts'
-export { LocalTrainer, type TrainerOptions, type TrainingArtifacts } from './runtime/session.ts'
+export type { TrainerOptions } from './runtime/cpu-engine.ts'
+export type { TrainingArtifacts } from './runtime/engine.ts'
+export { LocalTrainer } from './runtime/session.ts'

@@ -4,7 +4,16 @@
  */
 import { z } from 'zod'
 
-import { ClassWeights, Loss, Objective, Optimizer, Privacy, Threads, Update } from './configuration.ts'
+import {
+  ClassWeights,
+  Device,
+  Loss,
+  Objective,
+  Optimizer,
+  Privacy,
+  Threads,
+  Update,
+} from './configuration.ts'
 import { ModelError } from './errors.ts'
 
 const name = z.string().min(1).max(1024)
@@ -108,7 +117,7 @@ const Input = z.strictObject({
 export const Metric = z.enum(['loss', 'accuracy', 'meanAbsoluteError', 'meanSquaredError'])
 export type Metric = z.infer<typeof Metric>
 
-export const TrainingManifest = z.strictObject({
+const Common = z.strictObject({
   version: z.literal(1),
   loss: Loss,
   optimizer: Optimizer,
@@ -173,6 +182,29 @@ export const TrainingManifest = z.strictObject({
     absoluteError: name.optional(),
     squaredError: name.optional(),
   }),
+})
+
+/**
+ * The step for GPUs. It takes one batch, so its inputs have no axis of steps, and it takes the optimiser's step itself.
+ * `outputs` hold the new parameters, in their order.
+ */
+const GpuStep = Common.pick({
+  input: true,
+  label: true,
+  sampleWeight: true,
+  learningRate: true,
+  corrections: true,
+  uniforms: true,
+  normals: true,
+  state: true,
+  constants: true,
+  training: true,
+}).extend({ outputs: z.array(name) })
+export type GpuStep = z.infer<typeof GpuStep>
+
+export const TrainingManifest = Common.extend({
+  /** Absent: nodes train on the CPU. */
+  gpu: z.strictObject({ device: Device.exclude(['CPU']), step: GpuStep }).optional(),
 })
 export type TrainingManifest = z.infer<typeof TrainingManifest>
 

@@ -16,6 +16,7 @@ export interface VitestSuite {
 const PYTHON = ['e2e/clients/main.ts']
 /** Loopback tests need it. It is fetched while others wait for clusters. */
 const BROKER = ['e2e/broker/main.ts']
+const GPU_DRIVER = ['e2e/gpu/main.ts']
 const API_SERVER = ['e2e/cluster/main.ts', 'tools', '--for', 'apiserver']
 const WHOLE_CLUSTER = ['e2e/cluster/main.ts', 'tools']
 const IMAGES = ['e2e/images/build.ts']
@@ -24,10 +25,15 @@ export const CHECK_LIMIT_MINUTES = 20
 export const PREPARE_LIMIT_MINUTES = 45
 
 export const SUITES: readonly VitestSuite[] = [
-  { name: 'unit', files: '**/*.test.ts', prepare: [PYTHON, BROKER], limitMinutes: 30 },
+  { name: 'unit', files: '**/*.test.ts', prepare: [PYTHON, BROKER, GPU_DRIVER], limitMinutes: 30 },
   { name: 'cluster', files: '**/*.cluster.test.ts', prepare: [API_SERVER], limitMinutes: 30 },
   { name: 'story', files: '**/*.story.test.ts', prepare: [WHOLE_CLUSTER, IMAGES], limitMinutes: 75 },
-  { name: 'loopback', files: '**/*.loopback.test.ts', prepare: [PYTHON, BROKER], limitMinutes: 40 },
+  {
+    name: 'loopback',
+    files: '**/*.loopback.test.ts',
+    prepare: [PYTHON, BROKER, GPU_DRIVER],
+    limitMinutes: 40,
+  },
 ]
 
 interface Stage {

@@ -124,6 +124,8 @@ async function gradientsOf(op: string, operands: [Operand, Operand], dy: number[
     output: 'y',
     parameters,
     frozen: [],
+    base: [],
+    adapted: [],
     nodes,
     constants: new Set<string>(),
   }

@@ -28,7 +28,7 @@ import { prune } from './prune.ts'
 import { type CompileReport, reportOf } from './report.ts'
 import { assertRowsApart } from './rows.ts'
 import { addLoss } from './step.ts'
-import { type CompiledStep, compileStep } from './training-step.ts'
+import { type CompiledStep, compileGpuStep, compileStep } from './training-step.ts'
 import { COMPILED_OPSET, writeModel } from '../model/write.ts'
 
 export interface CompiledModel {
@@ -38,6 +38,8 @@ export interface CompiledModel {
   evaluation: Uint8Array
   /** With adapters: the weights that do not learn, as `manifest.base` lists them. */
   base?: Uint8Array
+  /** An ONNX file: the step that `manifest.gpu` describes. */
+  gpuStep?: Uint8Array
   manifest: TrainingManifest
   /** The model's own parameters: float32 little-endian, in manifest order. */
   initialParameters: Uint8Array
@@ -58,6 +60,7 @@ export async function compileTraining(
   const asAWhole = await compileWithin(settings.memoryLimitBytes, subject)
   const graphs = (await compileInShards(subject, asAWhole)) ?? { ...asAWhole, shards: 1 }
   const { training, evaluation, memory, shards } = graphs
+  const gpu = await compileForGpu(subject, training.plan)
   const counts = prepared.parameters.map(({ value }) => elementCount(value.shape))
   const manifest: TrainingManifest = {
     version: 1,
@@ -76,11 +79,13 @@ export async function compileTraining(
     parameterCount: sum(counts),
     trainableCount: sum(counts.filter((_, index) => prepared.parameters[index]?.trainable)),
     evaluation: evaluation.outputs,
+    ...(gpu && { gpu: gpu.described }),
   }
   return {
     trainingStep: training.bytes,
     evaluation: evaluation.bytes,
     ...(settings.adapters && { base: writeBase(prepared.base) }),
+    ...(gpu && { gpuStep: gpu.bytes }),
     manifest,
     initialParameters: flatParameters(prepared.parameters),
     report: reportOf({
@@ -175,6 +180,17 @@ async function compileInShards(
   const graphs = await compileBy(UNLIMITED, ofShard, asAWhole.evaluation, shards)
   if (!graphs || graphs.memory > (settings.memoryLimitBytes ?? Infinity)) return undefined
   return { ...graphs, shards }
+}
+
+/** Follows the CPU's plan, so that a memory limit bounds the activations on a GPU, too. */
+async function compileForGpu(
+  { prepared, discovered, settings }: Subject,
+  plan: MemoryPlan,
+): Promise<{ bytes: Uint8Array; described: TrainingManifest['gpu'] } | undefined> {
+  const { device = 'CPU' } = settings
+  if (device === 'CPU') return undefined
+  const { bytes, step } = await compileGpuStep(prepared, discovered, settings, plan)
+  return { bytes, described: { device, step } }
 }
 
 /** Running statistics, such as those of BatchNormalization, depend on the whole batch. */

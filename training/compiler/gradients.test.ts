@@ -19,6 +19,7 @@ import {
 } from '../model/graph.ts'
 import { OPERATORS } from '../operators/index.ts'
 import { type GraphRun, runGraph } from '../testing/graph-run.ts'
+import { LACKS_GPU_PROVIDER } from '../testing/gpu.ts'
 
 const numbers = z.array(z.number())
 const Values = z.object({ shape: numbers, data: numbers })
@@ -62,15 +63,17 @@ const TOLERANCE = 2e-6
 
 describe('the gradient of', () => {
   it.each(cases)('$name', async (given) => {
-    const run = await runCase(given)
-    for (const [index, output] of given.outputs.entries()) {
-      if (output) expectClose(Array.from(run.outputs.get(outputName(index))?.data ?? [], Number), output.data)
-    }
-    for (const [index, gradient] of given.gradients.entries()) {
-      if (gradient) expectClose(run.gradients.get(`input${index}`) ?? [], gradient)
-    }
-    for (const [index, state] of (given.newState ?? []).entries())
-      expectClose(run.newState[index] ?? [], state)
+    expect(await errorOf(given, 'CPU')).toBeLessThan(TOLERANCE)
+  })
+})
+
+/** What gpu/ rewrites, or keeps from the GPU. */
+const OWN_WAYS =
+  /^(MaxPool (overlapping, |3-D over|1-D dilated|padded with)|GlobalMaxPool 2|LogSoftmax axis 1|Sum |Sign|BatchNormalization of rows|Slice backwards|Conv.*9 channels, |Conv 3-D dep|ConvTranspose 3-D)/
+
+describe.skipIf(LACKS_GPU_PROVIDER)('on a GPU, the gradient of', () => {
+  it.each(cases.filter(({ name }) => OWN_WAYS.test(name)))('$name', async (given) => {
+    expect(await errorOf(given, 'GPU')).toBeLessThan(10 * TOLERANCE)
   })
 })
 
@@ -81,8 +84,22 @@ describe('the golden files', () => {
   })
 })
 
+/** The largest among outputs, gradients and new state. */
+async function errorOf(given: Case, device: 'CPU' | 'GPU'): Promise<number> {
+  const run = await runCase(given, device)
+  const valuesOf = (index: number): number[] =>
+    Array.from(run.outputs.get(outputName(index))?.data ?? [], Number)
+  return Math.max(
+    ...given.outputs.map((output, index) => (output ? distance(valuesOf(index), output.data) : 0)),
+    ...given.gradients.map((want, index) =>
+      want ? distance(run.gradients.get(`input${index}`) ?? [], want) : 0,
+    ),
+    ...(given.newState ?? []).map((want, index) => distance(run.newState[index] ?? [], want)),
+  )
+}
+
 /** The case as a graph of one node whose inputs are all parameters, so that each gets a gradient. */
-function runCase(given: Case): Promise<GraphRun> {
+function runCase(given: Case, device: 'CPU' | 'GPU'): Promise<GraphRun> {
   const inputs: string[] = []
   const constants: Record<string, TensorValue> = {}
   for (const [position, constant] of Object.entries(given.constants)) {
@@ -102,6 +119,7 @@ function runCase(given: Case): Promise<GraphRun> {
   const outputs = given.outputs.map((output, index) => (output ? outputName(index) : ''))
   const node: Node = { op: given.op, name: 'tested', inputs, outputs, attributes }
   return runGraph({
+    device,
     nodes: [node],
     ...(given.opset !== undefined && { opset: given.opset }),
     parameters: Object.fromEntries(
@@ -144,9 +162,8 @@ function attribute(value: z.infer<typeof GivenAttribute>): Attribute {
   return Array.isArray(value) ? ints(value) : float(value.float)
 }
 
-function expectClose(got: readonly number[], want: readonly number[]): void {
+function distance(got: readonly number[], want: readonly number[]): number {
   expect(got.length).toBe(want.length)
   const scale = Math.max(1, ...want.map(Math.abs))
-  const worst = Math.max(...want.map((value, index) => Math.abs((got[index] ?? NaN) - value)), 0) / scale
-  expect(worst).toBeLessThan(TOLERANCE)
+  return Math.max(...want.map((value, index) => Math.abs((got[index] ?? NaN) - value)), 0) / scale
 }

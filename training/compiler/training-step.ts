@@ -8,11 +8,12 @@ import { emitClipping } from './clipping.ts'
 import type { TrainingConfiguration } from '../configuration.ts'
 import { isFasterOnHost, stepMicroseconds, stepsPerCall } from './cost.ts'
 import type { Discovered } from './discover.ts'
+import { loweredForGpu } from '../gpu/lowering.ts'
 import { gradientOf } from './gradient.ts'
 import type { Graph, ValueInfo } from '../model/graph.ts'
 import { hostStep } from '../runtime/host-step.ts'
 import { imagesIn, inferShapes } from '../model/infer.ts'
-import { elementCount, type Parameter, type TrainingManifest } from '../manifest.ts'
+import { elementCount, type GpuStep, type Parameter, type TrainingManifest } from '../manifest.ts'
 import { arenaBytes } from '../memory/memory-estimate.ts'
 import type { MemoryPlan } from '../memory/memory-plan.ts'
 import { emitObjective } from './objectives/index.ts'
@@ -92,12 +93,36 @@ function isLargeForGraph({ parameters }: Prepared, optimizer: TrainingConfigurat
 
 type Settings = TrainingConfiguration & Pick<TrainingManifest, 'update'>
 
-async function compileStepWith(
+/** The step for GPUs, which keep parameters and optimiser state between calls. */
+export async function compileGpuStep(
+  prepared: Prepared,
+  discovered: Discovered,
+  settings: TrainingConfiguration,
+  plan: MemoryPlan,
+): Promise<{ bytes: Uint8Array; step: GpuStep }> {
+  const one = await oneStep(prepared, discovered, { ...settings, update: 'Graph' }, plan)
+  if (!one) throw new Error('unreachable: the same plan has worked for the CPU')
+  const { graph, shapes } = one.refined
+  const { parameters, ...described } = one.described
+  const lowered = readingBase(loweredForGpu(graph, shapes), prepared.base)
+  return {
+    bytes: writeModel(lowered, 'gpu-step', COMPILED_OPSET),
+    step: { ...described, outputs: parameters.map(({ output }) => output) },
+  }
+}
+
+interface OneStep {
+  refined: Refined
+  fusions: CompiledStep['fusions']
+  described: Omit<GpuStep, 'outputs'> & Pick<Interface, 'parameters'>
+}
+
+async function oneStep(
   prepared: Prepared,
   discovered: Discovered,
   settings: Settings,
   plan: MemoryPlan,
-): Promise<CompiledStep | undefined> {
+): Promise<OneStep | undefined> {
   const step = await emitGradients(prepared, discovered, settings, plan)
   if (!step) return undefined
   const update = addUpdate(prepared, step, settings)
@@ -106,6 +131,32 @@ async function compileStepWith(
   if (!refined) return undefined
   const { input, label, sampleWeight, uniforms, normals, loss } = step
   const { corrections, learningRate, state, constants } = update
+  const described = {
+    input,
+    label,
+    sampleWeight,
+    ...(learningRate !== undefined && { learningRate }),
+    ...(corrections && { corrections }),
+    uniforms: uniforms.map(({ name, shape }) => ({ name, shape: [...shape] })),
+    normals: normals.map(({ name, shape }) => ({ name, shape: [...shape] })),
+    parameters,
+    state,
+    constants,
+    training: { loss },
+  }
+  return { refined, fusions: step.builder.fusions, described }
+}
+
+async function compileStepWith(
+  prepared: Prepared,
+  discovered: Discovered,
+  settings: Settings,
+  plan: MemoryPlan,
+): Promise<CompiledStep | undefined> {
+  const one = await oneStep(prepared, discovered, settings, plan)
+  if (!one) return undefined
+  const { refined, fusions, described } = one
+  const { input, label, sampleWeight, learningRate, corrections, uniforms, normals } = described
   const roles: StepRoles = {
     samples: [input.name, label.name],
     perStep: [
@@ -114,8 +165,8 @@ async function compileStepWith(
       ...(corrections ? [corrections.first, corrections.second] : []),
       ...[...uniforms, ...normals].map(({ name }) => name),
     ],
-    carried: [...parameters, ...state],
-    loss,
+    carried: [...described.parameters, ...described.state],
+    loss: described.training.loss,
     batchSize: settings.batchSize,
   }
   const count = stepsPerCallOf(refined, roles, { settings, plan })
@@ -127,7 +178,7 @@ async function compileStepWith(
     recomputedNodes: refined.nodes,
     foldedNodes: refined.folded,
     repeatedNodes: refined.repeated,
-    fusions: step.builder.fusions,
+    fusions,
     microseconds: stepMicroseconds(refined.graph, refined.shapes),
     arenaBytes: await arenaBytes(graph, settings.batchSize),
     interface: {
@@ -135,17 +186,7 @@ async function compileStepWith(
       rows,
       ...(steps !== undefined && { steps }),
       update: settings.update,
-      input,
-      label,
-      sampleWeight,
-      ...(learningRate !== undefined && { learningRate }),
-      ...(corrections && { corrections }),
-      uniforms: uniforms.map(({ name, shape }) => ({ name, shape: [...shape] })),
-      normals: normals.map(({ name, shape }) => ({ name, shape: [...shape] })),
-      parameters,
-      state,
-      constants,
-      training: { loss },
+      ...described,
     },
   }
 }

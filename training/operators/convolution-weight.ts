@@ -13,7 +13,7 @@ import type { Shape } from '../compiler/builder.ts'
 import { int, ints } from '../model/graph.ts'
 import { elementCount } from '../manifest.ts'
 import type { Emitter } from './operator.ts'
-import { at, type Window } from './window.ts'
+import { at, positionsIn, reachOf, type Window } from './window.ts'
 
 export interface Convolution {
   emitter: Emitter
@@ -146,11 +146,6 @@ function afterIn({ window, x, y }: Convolution): number[] {
   })
 }
 
-/** How many positions all windows together reach over, padding included. */
-function reachOf({ kernel, strides, dilations }: Window, y: Shape, axis: number): number {
-  return (at(y, axis + 2) - 1) * at(strides, axis) + (at(kernel, axis) - 1) * at(dilations, axis) + 1
-}
-
 /** For each element of the kernel, in order, the data that it meets, window after window. */
 function tapsOf({ emitter: { builder }, window, y }: Convolution, data: string, spatial: Shape): string[] {
   const { kernel, strides, dilations } = window
@@ -167,14 +162,6 @@ function tapsOf({ emitter: { builder }, window, y }: Convolution, data: string, 
       builder.int64(strides),
     ])
   })
-}
-
-function positionsIn(kernel: Shape): number[][] {
-  return kernel.reduce<number[][]>(
-    (outer, size) =>
-      outer.flatMap((position) => Array.from({ length: size }, (_, next) => [...position, next])),
-    [[]],
-  )
 }
 
 function concat({ builder }: Emitter, values: readonly string[], axis: number): string {

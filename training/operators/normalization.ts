@@ -6,7 +6,7 @@
  */
 import type { GraphBuilder } from '../compiler/builder.ts'
 import { ModelError } from '../errors.ts'
-import { type Attributes, describeNode, float, floatOf, type Node } from '../model/graph.ts'
+import { describeNode, float, floatOf, type Node } from '../model/graph.ts'
 import { elementCount } from '../manifest.ts'
 import { type Backward, type Emitter, emitInstead, input, type Operator } from './operator.ts'
 import { allBut } from './window.ts'
@@ -27,13 +27,21 @@ const batchNormalization: Operator = {
   },
 }
 
-function attributesOf(node: Node): Attributes {
-  return { epsilon: float(floatOf(node, 'epsilon', 1e-5)) }
+function emitNormalized(node: Node, emitter: Emitter, [x = '', ...others]: readonly string[]): void {
+  const { builder, shape } = emitter
+  const attributes = { epsilon: float(floatOf(node, 'epsilon', 1e-5)) }
+  if (shape(x).length > 2) {
+    emitInstead(node, emitter, { op: 'BatchNormalization', inputs: [x, ...others], attributes })
+    return
+  }
+  // Without an axis behind the channels, the WebGPU provider gives neighbouring channels the statistics of one.
+  const y = builder.add('BatchNormalization', [builder.reshape(x, [...shape(x), 1]), ...others], attributes)
+  emitInstead(node, emitter, { op: 'Reshape', inputs: [y, builder.int64(shape(x))], attributes: {} })
 }
 
 /** y = scale · (x - mean) / √(variance + ε) + bias with given statistics. */
 function emitWithStatistics(node: Node, inputs: Inputs, emitter: Emitter): Backward {
-  emitInstead(node, emitter, { op: 'BatchNormalization', inputs, attributes: attributesOf(node) })
+  emitNormalized(node, emitter, inputs)
   const [x, scale, , mean, variance] = inputs
   const { builder, shape } = emitter
   const rank = shape(x).length
@@ -75,11 +83,7 @@ function emitWithBatch(node: Node, inputs: Inputs, emitter: Emitter): Backward {
   const square = builder.add('Mul', [centred, centred])
   const variance = meanOf(builder.add('Mul', [square, mask]))
   const flat = [mean, variance].map((value) => builder.reshape(value, [shape[1] ?? 1]))
-  emitInstead(node, emitter, {
-    op: 'BatchNormalization',
-    inputs: [x, scale, bias, ...flat],
-    attributes: attributesOf(node),
-  })
+  emitNormalized(node, emitter, [x, scale, bias, ...flat])
   const momentum = floatOf(node, 'momentum', 0.9)
   for (const [index, running] of [runningMean, runningVariance].entries()) {
     emitter.updateState(running, moved(builder, running, flat[index] ?? '', momentum))

@@ -101,3 +101,17 @@ export function refuseSpatial(rank: number): string | undefined {
 export function allBut(axis: number, rank: number): number[] {
   return Array.from({ length: rank }, (_, index) => index).filter((index) => index !== axis)
 }
+
+/** How many positions all windows together reach over, padding included. */
+export function reachOf({ kernel, strides, dilations }: Window, y: Shape, axis: number): number {
+  return (at(y, axis + 2) - 1) * at(strides, axis) + (at(kernel, axis) - 1) * at(dilations, axis) + 1
+}
+
+/** All positions within these sizes, the last axis counting fastest. */
+export function positionsIn(kernel: Shape): number[][] {
+  return kernel.reduce<number[][]>(
+    (outer, size) =>
+      outer.flatMap((position) => Array.from({ length: size }, (_, next) => [...position, next])),
+    [[]],
+  )
+}

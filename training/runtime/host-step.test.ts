@@ -15,7 +15,8 @@ import { Optimizer, type TrainingConfigurationInput } from '../configuration.ts'
 import { hostStep } from './host-step.ts'
 import { readModel } from '../model/model.ts'
 import type { TrainResult } from './requests.ts'
-import { LocalTrainer, type TrainerOptions } from './session.ts'
+import type { TrainerOptions } from './cpu-engine.ts'
+import { LocalTrainer } from './session.ts'
 import { filled, modelBytes, type ModelParts, node, someNumbers, weight, x } from '../testdata/models.ts'
 
 await ensureAddon()

@@ -1,4 +1,4 @@
 /* Import ONNX Runtime from here only: then it reports nothing to its maker. */
 import './no-telemetry.ts'
 
-export { InferenceSession, Tensor, type OnnxValue } from 'onnxruntime-node'
+export { InferenceSession, listSupportedBackends, Tensor, type OnnxValue } from 'onnxruntime-node'

@@ -20,7 +20,9 @@ export interface Run {
   /** Takes the steps over `order[first…]`, as many as a call takes. */
   call: (order: Uint32Array, first: number) => Promise<Step[]>
   /** The new parameters. */
-  finish: () => Float32Array<ArrayBuffer>
+  finish: () => Float32Array<ArrayBuffer> | Promise<Float32Array<ArrayBuffer>>
+  /** Frees what it holds on a GPU, whether it has finished or not. */
+  release?: () => void
 }
 
 /** Throws TrainingDiverged where a parameter is infinite or not a number. */

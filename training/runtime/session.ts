@@ -10,13 +10,9 @@ import { setImmediate as nextTurn } from 'node:timers/promises'
 
 import type * as ort from './onnx-runtime.ts'
 
-import { referenceKernels } from '#kernels/reference-kernels.ts'
-
-import { fittedToMachine } from '../compiler/blocked/index.ts'
-import { baseTensors, usableBase } from './base.ts'
-import { type LoadedGraph, loadOnCpu } from './loaded-graph.ts'
-import { Crew } from './data-parallel/crew.ts'
-import { DataParallelRun } from './data-parallel/run.ts'
+import { loadGpuEngine } from '../gpu/engine.ts'
+import { loadCpuEngine, type TrainerOptions } from './cpu-engine.ts'
+import type { Engine, TrainingArtifacts } from './engine.ts'
 import { batchTensors, parameterTensors, type Tensors } from './feeds.ts'
 import type { Metric, TrainingManifest } from '../manifest.ts'
 import { Random } from './random.ts'
@@ -29,58 +25,48 @@ import type {
 } from './requests.ts'
 import { ascending, checkSamples, fillBatch, newBatch } from './samples.ts'
 import type { Run } from './run.ts'
-import { TrainingRun } from './training-run.ts'
-import type { Host } from './training-state.ts'
-
-export interface TrainingArtifacts {
-  trainingStep: Uint8Array
-  evaluation: Uint8Array
-  /** With adapters. It is not copied if it lies in a SharedArrayBuffer, or if one thread reads it. */
-  base?: Uint8Array | undefined
-  manifest: TrainingManifest
-}
-
-export interface TrainerOptions {
-  /** What takes the optimiser's step where the graph does not: compiled kernels, or, when absent, TypeScript. Same bits. */
-  kernels?: Host['kernels']
-  /** The module that threads start from, where this code is part of a bundle: it imports data-parallel/worker-thread.ts. */
-  threadEntry?: URL
-}
-
-/** What computes gradients. */
-interface Training {
-  begin: (request: TrainRequest) => Run
-  close: () => Promise<void>
-}
 
 const SHUFFLE_STREAM = 0
 
 export class LocalTrainer {
   readonly manifest: TrainingManifest
-  private readonly training: Training
-  private readonly evaluation: LoadedGraph
+  private readonly engine: Engine
 
-  private constructor(manifest: TrainingManifest, training: Training, evaluation: LoadedGraph) {
-    this.manifest = manifest
-    this.training = training
-    this.evaluation = evaluation
+  private constructor(engine: Engine) {
+    this.manifest = engine.manifest
+    this.engine = engine
   }
 
   static async load(artifacts: TrainingArtifacts, options: TrainerOptions = {}): Promise<LocalTrainer> {
-    const { manifest } = artifacts
-    const base = usableBase(manifest, artifacts.base)
-    const file = await fittedToMachine(artifacts.evaluation)
-    const evaluation = await loadOnCpu(file, manifest.threads, baseTensors(manifest, base))
-    // Comes last, because its threads would have to be ended if a later step failed.
-    const training = await loadTraining(artifacts, base, options)
-    return new LocalTrainer(artifacts.manifest, training, evaluation)
+    return new LocalTrainer(await loadCpuEngine(artifacts, options))
+  }
+
+  /**
+   * Only one thread of a process may use the GPU at a time.
+   * @param scratchFolder takes a file until the first step has ended
+   */
+  static async loadOnGpu(artifacts: TrainingArtifacts, scratchFolder: string): Promise<LocalTrainer> {
+    return new LocalTrainer(await loadGpuEngine(artifacts, scratchFolder))
+  }
+
+  /** On a GPU, after the first step: the operators that it left to the CPU. */
+  get operatorsOnCpu(): readonly string[] {
+    return this.engine.operatorsOnCpu?.() ?? []
   }
 
   async trainEpochs(request: TrainRequest): Promise<TrainResult> {
     checkTrainRequest(request, this.manifest)
-    const { samples, epochs, seed } = request
     const initialLoss = request.measureInitialLoss ? (await this.evaluate(request)).metrics.loss : undefined
-    const run = this.training.begin(request)
+    const run = this.engine.begin(request)
+    try {
+      return { ...(await this.takeEpochs(run, request)), ...(initialLoss !== undefined && { initialLoss }) }
+    } finally {
+      run.release?.()
+    }
+  }
+
+  private async takeEpochs(run: Run, request: TrainRequest): Promise<TrainResult> {
+    const { samples, epochs, seed } = request
     const shuffle = new Random(seed, SHUFFLE_STREAM)
     const order = ascending(samples.count)
     const stepsAnEpoch = Math.ceil(samples.count / this.manifest.batchSize)
@@ -100,12 +86,11 @@ export class LocalTrainer {
       }
       epochLosses.push(lossSum / samples.count)
     }
-    const parameters = run.finish()
+    const parameters = await run.finish()
     return {
       parameters,
       loss: epochLosses.at(-1) ?? 0,
       epochLosses,
-      ...(initialLoss !== undefined && { initialLoss }),
       samples: samples.count,
       steps: run.steps,
     }
@@ -125,7 +110,7 @@ export class LocalTrainer {
     for (let first = 0; first < order.length; first += manifest.evaluationBatchSize) {
       request.signal?.throwIfAborted()
       fillBatch(batch, request.samples, order, first)
-      addSums(sums, await this.evaluation.run(feeds), manifest)
+      addSums(sums, await this.engine.evaluate(feeds), manifest)
       await nextTurn()
     }
     return { samples: request.samples.count, sums, metrics: metricsOf(sums) }
@@ -133,29 +118,7 @@ export class LocalTrainer {
 
   /** Frees what ONNX Runtime holds; the trainer is not usable afterwards. */
   async close(): Promise<void> {
-    await this.training.close()
-    await this.evaluation.release()
-  }
-}
-
-async function loadTraining(
-  { manifest, trainingStep }: TrainingArtifacts,
-  base: Uint8Array,
-  { kernels = referenceKernels, threadEntry }: TrainerOptions,
-): Promise<Training> {
-  const graph = await fittedToMachine(trainingStep)
-  const host = { kernels, threads: manifest.threads }
-  if (manifest.shards > 1) {
-    const crew = await Crew.start(graph, manifest, base, threadEntry)
-    return {
-      begin: (request) => new DataParallelRun(manifest, crew, request, host),
-      close: async () => await crew.close(),
-    }
-  }
-  const session = await loadOnCpu(graph, manifest.threads, baseTensors(manifest, base))
-  return {
-    begin: (request) => new TrainingRun(manifest, session, request, host),
-    close: async () => await session.release(),
+    await this.engine.close()
   }
 }
 

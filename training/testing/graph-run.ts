@@ -8,6 +8,8 @@ import { emitBackward } from '../compiler/backward.ts'
 import { fittedToMachine } from '../compiler/blocked/index.ts'
 import { observe } from '../compiler/discover.ts'
 import { emitForward } from '../compiler/emit.ts'
+import { fittedToGpu } from '../gpu/fitting.ts'
+import { loweredForGpu } from '../gpu/lowering.ts'
 import { NO_NOTES } from '../model/exporter-notes.ts'
 import { floatTensor, type Graph, type Node, type TensorValue, type ValueInfo } from '../model/graph.ts'
 import { imagesIn, inferShapes } from '../model/infer.ts'
@@ -32,6 +34,7 @@ export interface GraphCase {
   rowMask?: readonly number[]
   uniform?: readonly number[]
   mode?: 'training' | 'evaluation'
+  device?: 'CPU' | 'GPU'
 }
 
 export interface GraphRun {
@@ -70,7 +73,7 @@ export async function runGraph(given: GraphCase): Promise<GraphRun> {
   const found = [...gradients].map(([name, value]) => [name, builder.add('Identity', [value])] as const)
   const state = [...forward.newState.values()]
   const outputs = [...names, ...found.map(([, value]) => value), ...state].map((name) => ({ name }))
-  const results = await run(await fitted(prune(builder, outputs)), feeds)
+  const results = await run(await loaded(prune(builder, outputs), given.device), feeds)
   return {
     outputs: new Map(names.map((name) => [name, read(results, name)])),
     gradients: new Map(found.map(([name, value]) => [name, Array.from(read(results, value).data, Number)])),
@@ -79,14 +82,19 @@ export async function runGraph(given: GraphCase): Promise<GraphRun> {
 }
 
 /** As a trainer would load it. */
-async function fitted(graph: Graph): Promise<Uint8Array> {
+async function loaded(graph: Graph, device: GraphCase['device']): Promise<InferenceSession> {
+  if (device === 'GPU') {
+    const lowered = loweredForGpu(graph, await inferShapes(graph))
+    const { file, options } = fittedToGpu(writeModel(lowered, 'test', COMPILED_OPSET), 1)
+    return InferenceSession.create(file, options)
+  }
   const hasConvolution = graph.nodes.some(({ op }) => op === 'Conv')
   const values = hasConvolution ? imagesIn(graph, await inferShapes(graph)) : []
-  return fittedToMachine(writeModel({ ...graph, values }, 'test', COMPILED_OPSET))
+  const file = await fittedToMachine(writeModel({ ...graph, values }, 'test', COMPILED_OPSET))
+  return InferenceSession.create(file, { intraOpNumThreads: 1, logSeverityLevel: 3 })
 }
 
-async function run(bytes: Uint8Array, feeds: Record<string, Tensor>): Promise<Map<string, Tensor>> {
-  const session = await InferenceSession.create(bytes, { intraOpNumThreads: 1, logSeverityLevel: 3 })
+async function run(session: InferenceSession, feeds: Record<string, Tensor>): Promise<Map<string, Tensor>> {
   try {
     return new Map(Object.entries(await session.run(feeds)))
   } finally {
@@ -123,6 +131,8 @@ function preparedFor({
     parameters: [...named(parameters, true), ...named(state, false)],
     nodes: [...model.nodes],
     frozen: [],
+    base: [],
+    adapted: [],
     constants: new Set(used),
   }
 }

@@ -9,7 +9,8 @@ import { compileTraining } from '../compiler/compile.ts'
 import { elementCount, readManifest, type TrainingManifest } from '../manifest.ts'
 import { readModel } from '../model/model.ts'
 import type { Samples } from '../runtime/samples.ts'
-import { LocalTrainer, type TrainingArtifacts } from '../runtime/session.ts'
+import type { TrainingArtifacts } from '../runtime/engine.ts'
+import { LocalTrainer } from '../runtime/session.ts'
 import { MLP, modelBytes } from '../testdata/models.ts'
 
 const folder = process.argv[2] ?? ''
@@ -19,7 +20,7 @@ function samplesFor({ batchSize, input, label }: TrainingManifest): Samples {
   const count = 2 * batchSize
   const size = (shape: readonly number[]): number => count * elementCount(shape.slice(1))
   return {
-    x: new Float32Array(size(input.shape)).fill(0.1),
+    x: new Float32Array(size(input.shape)).fill(input.integers ? 1 : 0.1),
     y:
       label.type === 'int32'
         ? new Int32Array(size(label.shape))
@@ -61,5 +62,5 @@ const samples = samplesFor(manifest)
 globalThis.gc?.()
 const before = status('VmRSS')
 writeFileSync('/proc/self/clear_refs', '5')
-await trainOnce(artifacts, parameters, samples)
+await trainOnce({ ...artifacts, base: manifest.base && file('base.bin') }, parameters, samples)
 process.stdout.write(String((status('VmHWM') - before) * 1024))

@@ -10,7 +10,8 @@ import { TrainingDiverged } from '../../errors.ts'
 import { readManifest } from '../../manifest.ts'
 import { readModel } from '../../model/model.ts'
 import type { TrainRequest } from '../requests.ts'
-import { LocalTrainer, type TrainerOptions } from '../session.ts'
+import type { TrainerOptions } from '../cpu-engine.ts'
+import { LocalTrainer } from '../session.ts'
 import { MLP, modelBytes, type ModelParts, node, someNumbers, weight, x } from '../../testdata/models.ts'
 import { Crew } from './crew.ts'
 
@@ -235,11 +236,13 @@ describe('a thread that does not do its part fails the training', () => {
       parentPort.postMessage({ kind: 'ready' })`
     const channel = new BroadcastChannel('shards')
     const heard = once(channel, 'message') as Promise<[{ data: string }]>
-    await expect(Crew.start(new Uint8Array(8), manifest, entry(text).threadEntry)).rejects.toThrow('model')
+    await expect(
+      Crew.start(new Uint8Array(8), manifest, new Uint8Array(), entry(text).threadEntry),
+    ).rejects.toThrow('model')
     const [{ data }] = await heard
     expect(data).toBe('close')
     channel.close()
-    await expect(Crew.start(new Uint8Array(8), manifest)).rejects.toThrow('model')
+    await expect(Crew.start(new Uint8Array(8), manifest, new Uint8Array())).rejects.toThrow('model')
   })
 
   it('when its graph fails', async () => {

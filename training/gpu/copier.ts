@@ -1,0 +1,35 @@
+/* Moves float32 tensors to the GPU or back. The binding has no call for that, so a graph of Identity nodes does it. */
+import { InferenceSession, type Tensor } from '../runtime/onnx-runtime.ts'
+
+import type { Tensors } from '../runtime/feeds.ts'
+import { copyingGraph, gpuOptions } from './provider.ts'
+
+export interface Copier {
+  /** The copies have the same names. Those on the GPU must be disposed before the copier is released. */
+  copy: (tensors: Tensors) => Promise<Tensors>
+  release: () => Promise<void>
+}
+
+export async function newCopier(
+  entries: readonly { name: string; shape: readonly number[] }[],
+  to: 'cpu' | 'gpu-buffer',
+): Promise<Copier> {
+  const session = await InferenceSession.create(copyingGraph(entries.map(({ shape }) => shape)), {
+    ...gpuOptions(1),
+    preferredOutputLocation: to,
+  })
+  return {
+    copy: async (tensors) => {
+      const feeds = entries.map(({ name }, index) => [`in.${index}`, named(tensors, name)] as const)
+      const copies = await session.run(Object.fromEntries(feeds))
+      return Object.fromEntries(entries.map(({ name }, index) => [name, named(copies, `out.${index}`)]))
+    },
+    release: async () => await session.release(),
+  }
+}
+
+export function named(tensors: Readonly<Tensors>, name: string): Tensor {
+  const found = tensors[name]
+  if (!found) throw new Error(`unreachable: there is no tensor ${name}`)
+  return found
+}

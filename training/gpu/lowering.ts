@@ -1,0 +1,55 @@
+/*
+ * Rewrites operators that the WebGPU provider lacks into ones that it has. Each would otherwise run on the CPU, and
+ * stop the GPU for a copy back and forth. The results are the same to float32 accuracy.
+ */
+import { GraphBuilder, type Shape } from '../compiler/builder.ts'
+import { withoutDead } from '../compiler/passes/dead.ts'
+import { type Attribute, type Graph, int, intOf, type Node, valuesOf } from '../model/graph.ts'
+import type { Shapes } from '../model/infer.ts'
+import { maxPoolWithIndices } from './max-pool.ts'
+
+/** Adds nodes, and returns the values that stand for the node's outputs. Undefined leaves the node as it is. */
+type Lowering = (builder: GraphBuilder, node: Node, shapeOf: (name: string) => Shape) => string[] | undefined
+
+const LOWERINGS: Readonly<Record<string, Lowering>> = {
+  Sum: (builder, { inputs }) => [inputs.reduce((sum, next) => builder.add('Add', [sum, next]))],
+  LogSoftmax: (builder, node) => {
+    const axes = builder.int64([intOf(node, 'axis', -1)])
+    const shifted = builder.add('Sub', [...node.inputs, builder.add('ReduceMax', [...node.inputs, axes])])
+    const total = builder.add('ReduceSum', [builder.add('Exp', [shifted]), axes], { keepdims: int(1) })
+    return [builder.add('Sub', [shifted, builder.add('Log', [total])])]
+  },
+  Sign: (builder, { inputs }) => {
+    const is = (op: string): string =>
+      builder.cast(builder.add(op, [...inputs, builder.scalar(0)]), 'float32')
+    return [builder.add('Sub', [is('Greater'), is('Less')])]
+  },
+  MaxPool: maxPoolWithIndices,
+}
+
+export function loweredForGpu(
+  graph: Graph,
+  shapes: Shapes,
+  names = new GraphBuilder(valuesOf(graph)),
+): Graph {
+  const builder = names.body()
+  const shapeOf = (name: string): Shape => shapes.get(name)?.shape ?? []
+  const inBody = (attribute: Attribute): Attribute =>
+    attribute.kind === 'graph'
+      ? { kind: 'graph', value: loweredForGpu(attribute.value, shapes, names) }
+      : attribute
+  for (const node of graph.nodes) {
+    const isFloat = shapes.get(node.inputs[0] ?? '')?.type === 'float32'
+    const values = isFloat ? LOWERINGS[node.op]?.(builder, node, shapeOf) : undefined
+    const attributes = Object.entries(node.attributes).map(([key, value]) => [key, inBody(value)] as const)
+    const nodes = values?.map((value, index) => identity(value, node.outputs[index] ?? ''))
+    for (const each of nodes ?? [{ ...node, attributes: Object.fromEntries(attributes) }])
+      builder.append(each)
+  }
+  const initializers = new Map([...graph.initializers, ...builder.initializers])
+  return withoutDead({ ...graph, nodes: builder.nodes, initializers })
+}
+
+function identity(input: string, output: string): Node {
+  return { op: 'Identity', name: '', inputs: [input], outputs: [output], attributes: {} }
+}

@@ -1,0 +1,57 @@
+/* Which operators of a graph ran on the CPU although it has a GPU. ONNX Runtime tells that only in a profile. */
+import { mkdtemp, readdir, readFile, rm } from 'node:fs/promises'
+import { join } from 'node:path'
+
+import { z } from 'zod'
+
+import { InferenceSession } from '../runtime/onnx-runtime.ts'
+
+import type { LoadedGraph } from '../runtime/loaded-graph.ts'
+
+const Profile = z.array(
+  z.object({ args: z.object({ op_name: z.string().optional(), provider: z.string().optional() }) }),
+)
+
+export interface PlacedGraph extends LoadedGraph {
+  /** Sorted. Empty before the first run. */
+  operatorsOnCpu: () => readonly string[]
+}
+
+/** Profiles the first run. A profile holds names and shapes, no values. */
+export async function loadPlaced(
+  file: Uint8Array,
+  options: InferenceSession.SessionOptions,
+  scratchFolder: string,
+): Promise<PlacedGraph> {
+  const folder = await mkdtemp(join(scratchFolder, 'profile-'))
+  const remove = async (): Promise<void> => await rm(folder, { recursive: true, force: true })
+  const profiled = { ...options, enableProfiling: true, profileFilePrefix: join(folder, 'run') }
+  const session = await InferenceSession.create(file, profiled).catch(async (error: unknown) => {
+    await remove()
+    throw error
+  })
+  let operators: readonly string[] | undefined
+  return {
+    run: async (feeds) => {
+      const outputs = await session.run(feeds)
+      if (operators) return outputs
+      session.endProfiling()
+      // A full disk cuts the profile short. That is no reason to stop training.
+      operators = await operatorsIn(folder).catch(() => [])
+      await remove()
+      return outputs
+    },
+    operatorsOnCpu: () => operators ?? [],
+    release: async () => {
+      await session.release()
+      await remove()
+    },
+  }
+}
+
+async function operatorsIn(folder: string): Promise<string[]> {
+  const [name = ''] = await readdir(folder)
+  const events = Profile.parse(JSON.parse(await readFile(join(folder, name), 'utf8')))
+  const onCpu = events.filter(({ args }) => args.provider === 'CPUExecutionProvider')
+  return [...new Set(onCpu.flatMap(({ args }) => args.op_name ?? []))].sort()
+}

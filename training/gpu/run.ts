@@ -1,0 +1,93 @@
+/*
+ * A training on the GPU. Parameters, optimiser state and the objective's vectors go there once and stay. A step sends
+ * its batch and its random numbers, and gets its loss back.
+ */
+import { TrainingDiverged } from '../errors.ts'
+import { elementCount, type TrainingManifest } from '../manifest.ts'
+import { constantTensors } from '../runtime/constants.ts'
+import { batchTensors, parameterTensors, tensor, type Tensors } from '../runtime/feeds.ts'
+import type { LoadedGraph } from '../runtime/loaded-graph.ts'
+import { TrainingMemory } from '../runtime/memory.ts'
+import type { TrainRequest } from '../runtime/requests.ts'
+import { checkFinite, type Run, type Step } from '../runtime/run.ts'
+import { type Batch, fillBatch, newBatch } from '../runtime/samples.ts'
+import { StepInputs } from '../runtime/step-inputs.ts'
+import { type Copier, named } from './copier.ts'
+
+interface Parts {
+  upload: Copier
+  step: LoadedGraph
+  download: Copier
+}
+
+export class GpuRun implements Run {
+  steps = 0
+  private readonly manifest: TrainingManifest
+  private readonly parts: Parts
+  private readonly request: TrainRequest
+  private readonly inputs: StepInputs
+  private readonly batch: Batch
+  private readonly feeds: Tensors
+  /** On the GPU, by the names of the step's inputs. */
+  private resident: Tensors = {}
+
+  constructor(manifest: TrainingManifest, parts: Parts, request: TrainRequest) {
+    this.manifest = manifest
+    this.parts = parts
+    this.request = request
+    this.inputs = new StepInputs(manifest, request)
+    this.batch = newBatch(manifest, manifest.batchSize)
+    // The step takes what a call of several steps takes for one of them.
+    const ofOneStep = Object.entries(this.inputs.feeds).map(
+      ([name, all]) => [name, all.reshape(all.dims.slice(1))] as const,
+    )
+    this.feeds = { ...batchTensors(manifest, this.batch), ...Object.fromEntries(ofOneStep) }
+  }
+
+  /** Takes one step, over `order[first…]`. */
+  async call(order: Uint32Array, first: number): Promise<Step[]> {
+    const { manifest, request } = this
+    request.signal?.throwIfAborted()
+    if (this.steps === 0) this.resident = await this.parts.upload.copy(this.start())
+    this.steps += 1
+    const rows = this.inputs.fill(0, order.subarray(first, first + manifest.batchSize), this.steps)
+    fillBatch(this.batch, request.samples, Uint32Array.from(this.inputs.rows), 0)
+    const outputs = await this.parts.step.run({ ...this.feeds, ...this.resident })
+    for (const { name, output } of [...manifest.parameters, ...manifest.state]) {
+      named(this.resident, name).dispose()
+      this.resident[name] = named(outputs, output)
+    }
+    const loss = Number(named(outputs, manifest.training.loss).data[0])
+    if (!Number.isFinite(loss)) throw new TrainingDiverged(this.steps, `the loss is ${loss}`)
+    return [{ rows, loss }]
+  }
+
+  async finish(): Promise<Float32Array<ArrayBuffer>> {
+    const { memory = new TrainingMemory() } = this.request
+    const copies = await this.parts.download.copy(this.resident)
+    memory.begin()
+    const parameters = memory.take(this.manifest.parameterCount)
+    for (const { name, offset } of this.manifest.parameters)
+      parameters.set(named(copies, name).data as Float32Array, offset)
+    checkFinite(this.manifest, parameters, this.steps)
+    return parameters
+  }
+
+  release(): void {
+    for (const each of Object.values(this.resident)) each.dispose()
+    this.resident = {}
+  }
+
+  private start(): Tensors {
+    const { manifest, request } = this
+    const state = manifest.state.map(
+      ({ name, shape, initial }) =>
+        [name, tensor(new Float32Array(elementCount(shape)).fill(initial), shape)] as const,
+    )
+    return {
+      ...parameterTensors(manifest, request.parameters, 'name'),
+      ...Object.fromEntries(state),
+      ...constantTensors(manifest, request.constants),
+    }
+  }
+}

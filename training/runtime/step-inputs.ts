@@ -1,0 +1,65 @@
+/* What differs from step to step: rows, their weights, random numbers. Each has a part for every step of a call. */
+import { elementCount, type TrainingManifest } from '../manifest.ts'
+import { tensor, type Tensors } from './feeds.ts'
+import { correctionsAt } from './host-step.ts'
+import { Random } from './random.ts'
+import type { TrainRequest } from './requests.ts'
+import { DROPOUT_STREAM, noiseSeedOf } from './run.ts'
+
+const NOISE_STREAM = 2
+
+export class StepInputs {
+  /** The samples of each batch. Padding repeats the first. */
+  readonly rows: Int32Array
+  /** Everything but the rows. */
+  readonly feeds: Tensors = {}
+  private readonly manifest: TrainingManifest
+  private readonly labels: TrainRequest['samples']['y']
+  private readonly dropout: Random
+  private readonly noise: Random
+  private readonly weight: Float32Array
+  private readonly corrections: { first: Float32Array; second: Float32Array }
+  private readonly uniforms: Float32Array[]
+  private readonly normals: Float32Array[]
+
+  constructor(manifest: TrainingManifest, request: TrainRequest) {
+    const { stepsPerCall, batchSize, corrections } = manifest
+    const fed = (name: string | undefined, shape: readonly number[] = []): Float32Array => {
+      const data = new Float32Array(stepsPerCall * elementCount(shape))
+      if (name !== undefined) this.feeds[name] = tensor(data, [stepsPerCall, ...shape])
+      return data
+    }
+    this.manifest = manifest
+    this.labels = request.samples.y
+    this.dropout = new Random(request.seed, DROPOUT_STREAM)
+    this.noise = new Random(noiseSeedOf(request, manifest), NOISE_STREAM)
+    this.rows = new Int32Array(stepsPerCall * batchSize)
+    this.weight = fed(manifest.sampleWeight, [batchSize])
+    this.corrections = { first: fed(corrections?.first), second: fed(corrections?.second) }
+    this.uniforms = manifest.uniforms.map(({ name, shape }) => fed(name, shape))
+    this.normals = manifest.normals.map(({ name, shape }) => fed(name, shape))
+    fed(manifest.learningRate).fill(request.learningRate)
+  }
+
+  /**
+   * Fills in what the call's step `index` gets; returns the number of its samples.
+   * @param step its number in the training, from 1 on
+   */
+  fill(index: number, batch: Uint32Array, step: number): number {
+    const { stepsPerCall, batchSize, optimizer, classWeights } = this.manifest
+    const partOf = (all: Float32Array): Float32Array => {
+      const size = all.length / stepsPerCall
+      return all.subarray(index * size, (index + 1) * size)
+    }
+    const start = index * batchSize
+    this.rows.fill(batch[0] ?? 0, start, start + batchSize).set(batch, start)
+    const weight = partOf(this.weight).fill(1).fill(0, batch.length)
+    if (classWeights) weight.set(Array.from(batch, (sample) => classWeights[this.labels[sample] ?? 0] ?? 1))
+    const { first, second } = correctionsAt(optimizer, step)
+    this.corrections.first[index] = first
+    this.corrections.second[index] = second
+    for (const numbers of this.uniforms) this.dropout.fillUniform(partOf(numbers))
+    for (const numbers of this.normals) this.noise.fillNormal(partOf(numbers))
+    return batch.length
+  }
+}
