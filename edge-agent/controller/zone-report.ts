@@ -76,9 +76,9 @@ export function saidOfPods({ rounds, current }: Pick<Campaign, 'rounds' | 'curre
 
 function saidByPods(round: Round): Said[] {
   const { number, result } = round
-  const evaluations = [...round.evaluations.values()].map(({ participant: node, samples, metrics }) => {
+  const evaluations = [...round.evaluations.values()].map(({ participant: node, ...said }) => {
     const parametersDigest = result?.parameters.digest ?? ''
-    const value = { node, result: { round: number, parametersDigest, samples, metrics } }
+    const value = { node, result: { round: number, parametersDigest, ...said } }
     const message: AggregatorMessage = { kind: { $case: 'evaluation', value } }
     return [`${number}/${node}/evaluation`, message] as Said
   })
