@@ -77,6 +77,14 @@ export class AgentChart extends TemplateChart {
     this.fill(serves, {
       ...perNode,
       ...podValues('agent'),
+      '/spec/template/spec/runtimeClassName': onlyIf(
+        '.Values.agent.runtimeClassName',
+        text('agent.runtimeClassName'),
+      ),
+      '/spec/template/spec/containers/0/env/2': onlyIf(
+        '.Values.agent.gpu',
+        variable('TRIBUTARY_GPU', 'true'),
+      ),
       '/spec/template/spec/containers/0/ports/0/containerPort': plain('agent.port'),
     })
     const fetches = this.addDaemonSet('agent-fetcher', fetching, [tokenVolume])

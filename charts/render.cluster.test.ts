@@ -265,7 +265,7 @@ describe('the programs', () => {
   const provided = { POD_NAME: 'tributary-operator-0', POD_NAMESPACE: 'tributary-system' }
 
   it('find the settings that they read', async () => {
-    const objects = await rendered({ ...withAddress(), logLevel: 'debug' })
+    const objects = await rendered({ ...withAddress(), logLevel: 'debug', agent: { gpu: true } })
     const operator = environmentOf(podOf(objects, 'operator'), provided)
     const { TRIBUTARY_COLLECTOR: collector, ...settings } = operatorEnvironment(operator)
     expect(collector).toEqual(JSON.parse(operator['TRIBUTARY_COLLECTOR'] ?? ''))
@@ -283,6 +283,13 @@ describe('the programs', () => {
     expect(Object.keys(serving)).toEqual(Object.keys(ServingSettings.shape))
     const fetching = environmentOf(podOf(objects, 'agent-fetcher'), provided)
     expect(Object.keys(fetching)).toEqual([...Object.keys(HubSettings.shape), 'HTTPS_PROXY'])
+  })
+
+  it('serve on a GPU only when told to, and fetch without its runtime', async () => {
+    const objects = await rendered({ ...withAddress(), agent: { runtimeClassName: 'nvidia' } })
+    expect(podOf(objects, 'agent')).toMatchObject({ runtimeClassName: 'nvidia' })
+    expect(podOf(objects, 'agent-fetcher')).not.toHaveProperty('runtimeClassName')
+    expect(environmentOf(podOf(objects, 'agent'), provided)).not.toHaveProperty('TRIBUTARY_GPU')
   })
 
   it('are given the proxies and authorities of a company', async () => {

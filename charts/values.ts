@@ -194,6 +194,19 @@ const Agent = z
       .max(65535)
       .default(8000)
       .describe('Port of the Open Inference Protocol on the node.'),
+    gpu: z
+      .boolean()
+      .default(false)
+      .describe(
+        "True: models answer on the node's GPU where the pod has one that gives the CPU's answers. The log says where each answers.",
+      ),
+    runtimeClassName: z
+      .string()
+      .max(253)
+      .default('')
+      .describe(
+        "RuntimeClass of the serving pods, such as one that gives them the node's GPU driver. Empty: the node's default.",
+      ),
     storePath: z
       .string()
       .regex(HOST_PATH)

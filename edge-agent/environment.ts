@@ -99,6 +99,7 @@ export const ServingSettings = z.object({
     .min(1)
     .max(64 * 1024),
   TRIBUTARY_POD_UID: podUid,
+  TRIBUTARY_GPU: z.enum(['true', 'false'], 'expected true or false').optional(),
 })
 
 export const AgentSettings = HubSettings.extend(ServingSettings.shape)

@@ -146,6 +146,7 @@ function servingOptions(flags: ServeFlags, { entry, environment, log, ending }: 
   return {
     keys: readPublicKeys(settings.TRIBUTARY_SIGNING_PUBLIC_KEY),
     pod: settings.TRIBUTARY_POD_UID,
+    gpu: settings.TRIBUTARY_GPU === 'true',
     stateFolder: flags.stateFolder,
     host: readHost(flags.host),
     port: readNumber('--port', flags.port, 65_535),

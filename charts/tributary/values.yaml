@@ -149,6 +149,12 @@ agent:
   hostNetwork: true
   # Port of the Open Inference Protocol on the node.
   port: 8000
+  # True: models answer on the node's GPU where the pod has one that gives the CPU's answers. The log says
+  # where each answers.
+  gpu: false
+  # RuntimeClass of the serving pods, such as one that gives them the node's GPU driver. Empty: the node's
+  # default.
+  runtimeClassName: ""
   # Folder on the node for the model store; made when absent, kept on uninstall.
   storePath: /var/lib/tributary
   # How an upgrade reaches the agents. RollingUpdate: by itself, node after node. OnDelete: each when

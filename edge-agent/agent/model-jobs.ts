@@ -65,6 +65,8 @@ export interface ModelDescription {
   readonly outputs: readonly TensorDescription[]
   /** Absent where the model knows nothing of it. */
   readonly data?: DataDescription | undefined
+  /** Why the CPU answers although a GPU was wanted. */
+  readonly whyNoGpu?: string | undefined
 }
 
 export type ModelRequest =
@@ -86,6 +88,7 @@ export interface Trial {
   readonly path: string
   readonly digest: string
   readonly size: number
+  readonly gpu?: boolean | undefined
 }
 
 /** What a process is asked that makes the file of a version from an older one: to apply `delta` to `base`. */
@@ -98,4 +101,6 @@ export interface Rebuilding {
 /** Given to the thread when it starts. */
 export interface ModelThreadSettings {
   readonly role: 'model'
+  /** Whether to answer on a GPU where one works. */
+  readonly gpu: boolean
 }

@@ -25,6 +25,8 @@ export interface CarefulLoaderOptions {
   readonly journal: Journal
   readonly softwareVersion: string
   readonly pod?: string | undefined
+  /** Present: models answer on a GPU where one works. It hears of each that is loaded. */
+  readonly gpu?: { readonly onLoaded: (whyNoGpu: string | undefined) => void } | undefined
   /** Bytes that this process and its trials may use. */
   readonly memoryBytes: number
   /** Milliseconds of a clock that does not jump; that of the process unless given. */
@@ -77,7 +79,7 @@ export class CarefulLoader implements ModelLoader {
     if (before && before.times >= TRIES && memoryBytes < before.memoryBytes * MORE_MEMORY)
       throw before.refusal
     try {
-      const trial: Trial = { path, digest, size }
+      const trial: Trial = { path, digest, size, gpu: this.#options.gpu !== undefined }
       await inChild(trial, { ...limits, role: 'trial', signal })
       this.#failures.delete(digest)
     } catch (error) {
@@ -95,7 +97,10 @@ export class CarefulLoader implements ModelLoader {
   }
 
   async load(bytes: Uint8Array): Promise<ModelThread> {
-    return await ModelThread.load(this.#options.entry, bytes)
+    const { entry, gpu } = this.#options
+    const thread = await ModelThread.load(entry, bytes, DEFAULT_LIMITS, gpu !== undefined)
+    gpu?.onLoaded(thread.description.whyNoGpu)
+    return thread
   }
 
   /** The memory that this process leaves. */

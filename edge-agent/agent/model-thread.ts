@@ -3,6 +3,7 @@
 import { Worker } from 'node:worker_threads'
 
 import '#training/runtime/no-telemetry.ts'
+import { inGpuTurn } from './gpu-turns.ts'
 import type {
   ModelDescription,
   ModelReply,
@@ -42,15 +43,17 @@ type RequestBody = ModelRequest extends infer Request
 export class ModelThread {
   readonly #worker: Worker
   readonly #limits: ModelThreadLimits
+  readonly #gpu: boolean
   readonly #pending = new Map<number, Pending>()
   readonly #uses = new Set<Promise<unknown>>()
   #description: ModelDescription = { inputs: [], outputs: [] }
   #lastId = 0
   #ended: Error | undefined
 
-  private constructor(entry: URL, limits: ModelThreadLimits) {
+  private constructor(entry: URL, limits: ModelThreadLimits, gpu: boolean) {
+    this.#gpu = gpu
     this.#limits = limits
-    this.#worker = new Worker(entry, { workerData: { role: 'model' } satisfies ModelThreadSettings })
+    this.#worker = new Worker(entry, { workerData: { role: 'model', gpu } satisfies ModelThreadSettings })
     this.#worker.on('message', (reply: ModelReply) => this.#pending.get(reply.id)?.resolve(reply))
     this.#worker.on('error', (error) => {
       this.#end(error instanceof Error ? error.message : String(error))
@@ -68,8 +71,9 @@ export class ModelThread {
     entry: URL,
     bytes: Uint8Array,
     limits: ModelThreadLimits = DEFAULT_LIMITS,
+    gpu = false,
   ): Promise<ModelThread> {
-    const thread = new ModelThread(entry, limits)
+    const thread = new ModelThread(entry, limits, gpu)
     try {
       const reply = await thread.#ask({ kind: 'load', bytes: ownBuffer(bytes) }, limits.loadMs)
       if (reply.kind !== 'loaded') throw new InferenceError('failed', messageOf(reply))
@@ -122,7 +126,9 @@ export class ModelThread {
   }
 
   async terminate(): Promise<void> {
-    await this.#worker.terminate()
+    const end = async (): Promise<number> => await this.#worker.terminate()
+    // Ending frees what it holds on the GPU. A thread that hangs in its turn is ended all the same.
+    await (this.#gpu ? inGpuTurn(end, AbortSignal.timeout(this.#limits.loadMs)).catch(end) : end())
   }
 
   async #ask(body: RequestBody, timeoutMs: number): Promise<ModelReply> {

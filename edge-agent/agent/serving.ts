@@ -29,6 +29,8 @@ export interface ServingOptions {
   readonly keys: readonly KeyObject[]
   /** UID of the own pod. */
   readonly pod?: string | undefined
+  /** Whether models answer on a GPU where one works. */
+  readonly gpu?: boolean
   /** Keeps models and downloads. */
   readonly stateFolder: string
   /** Address to listen on; all unless given. */
@@ -109,6 +111,11 @@ function loadingContext(options: ServingOptions, journal: Journal, drift: Answer
   const store = new ModelStore(join(stateFolder, 'models'))
   const catalogue = new Catalogue(drift)
   const circumstances = `${memoryBytes} ${softwareVersion} ${pod}`
+  const onLoaded = (reason: string | undefined): void =>
+    reason === undefined
+      ? log.info('the model answers on the GPU')
+      : log.warn({ reason }, 'the model answers on the CPU')
+  const gpu = options.gpu ? { onLoaded } : undefined
   return {
     store,
     catalogue,
@@ -116,7 +123,7 @@ function loadingContext(options: ServingOptions, journal: Journal, drift: Answer
     shadow: new Shadow({ counts: catalogue.counts, log }),
     keys,
     downloadFolder: downloadFolderOf(stateFolder),
-    loader: new CarefulLoader({ entry, journal, softwareVersion, pod, memoryBytes }),
+    loader: new CarefulLoader({ entry, journal, softwareVersion, pod, memoryBytes, gpu }),
     firstMinutes: new FirstMinutes({ store, circumstances }),
     trials: new UnseenTrials({ store, circumstances, counts: catalogue.counts }),
     log,

@@ -15,27 +15,31 @@ export class Session {
   readonly description: ModelDescription
   readonly #session: ort.InferenceSession
 
-  private constructor(session: ort.InferenceSession, data?: DataDescription) {
+  private constructor(session: ort.InferenceSession, data?: DataDescription, whyNoGpu?: string) {
     this.#session = session
     this.description = {
       inputs: withColumns(session.inputMetadata.map(describe), data),
       outputs: session.outputMetadata.map(describe),
       data,
+      ...(whyNoGpu !== undefined && { whyNoGpu }),
     }
   }
 
   /** The bytes are gone afterwards. */
-  static async load(bytes: Uint8Array): Promise<Session> {
-    const session = new Session(
-      await ort.InferenceSession.create(bytes, {
-        intraOpNumThreads: 1,
-        interOpNumThreads: 1,
-        executionMode: 'sequential',
-        // Errors are thrown. In the log they would quote what was asked.
-        logSeverityLevel: 4,
-      }),
-      descriptionIn(bytes),
-    )
+  static async load(bytes: Uint8Array, gpu = false): Promise<Session> {
+    const onCpu = await ort.InferenceSession.create(bytes, {
+      intraOpNumThreads: 1,
+      interOpNumThreads: 1,
+      executionMode: 'sequential',
+      // Errors are thrown. In the log they would quote what was asked.
+      logSeverityLevel: 4,
+    })
+    const probe = () => feedsOf(onCpu.inputMetadata.map(describe).map(someNumbers))
+    // Agents without a GPU do not load that code.
+    const chosen = gpu
+      ? await (await import('./gpu-session.ts')).preferGpu(bytes, onCpu, probe())
+      : { session: onCpu }
+    const session = new Session(chosen.session, descriptionIn(bytes), chosen.whyNoGpu)
     release(bytes)
     await session.run(session.description.inputs.map(zeros), [])
     return session
@@ -43,7 +47,7 @@ export class Session {
 
   /** @param outputs names of the outputs wanted; none means all */
   async run(inputs: readonly TensorValue[], outputs: readonly string[]): Promise<TensorValue[]> {
-    const feeds = Object.fromEntries(inputs.map((input) => [input.name, toTensor(input)]))
+    const feeds = feedsOf(inputs)
     const fetches = outputs.length > 0 ? outputs : this.#session.outputNames
     const results = await this.#session.run(feeds, [...fetches])
     return fetches.map((name) => fromTensor(name, results[name]))
@@ -90,8 +94,17 @@ function zeros({ name, type, shape }: TensorDescription): TensorValue {
   return { name, type, shape: sizes, data }
 }
 
-function toTensor({ type, data, shape }: TensorValue): ort.Tensor {
-  return new ort.Tensor(type, data, shape)
+/** Zeros would hide a wrong product. Integers stay 0, as they may be indices. */
+function someNumbers(input: TensorDescription): TensorValue {
+  const value = zeros(input)
+  const { data } = value
+  return data instanceof Float32Array ? { ...value, data: data.map((_, at) => Math.sin(at + 1) ** 2) } : value
+}
+
+function feedsOf(inputs: readonly TensorValue[]): Record<string, ort.Tensor> {
+  return Object.fromEntries(
+    inputs.map(({ name, type, data, shape }) => [name, new ort.Tensor(type, data, shape)]),
+  )
 }
 
 function fromTensor(name: string, tensor: ort.OnnxValue | undefined): TensorValue {

@@ -4,21 +4,25 @@ import { type MessagePort, isMainThread, parentPort, workerData } from 'node:wor
 
 import { SerialQueue } from '#federation/serial-queue.ts'
 
+import { inGpuTurn } from './gpu-turns.ts'
 import type { ModelReply, ModelRequest, ModelThreadSettings } from './model-jobs.ts'
 import { Session } from './session.ts'
 
-function serveModel(port: MessagePort): void {
+function serveModel(port: MessagePort, gpu: boolean): void {
   let session: Session | undefined
   const queue = new SerialQueue()
   port.on('message', (request: ModelRequest) => {
-    queue.add(async () => port.postMessage(await answer(request)))
+    const reply = async (): Promise<void> => port.postMessage(await answer(request))
+    queue.add(
+      async () => await (gpu && session?.description.whyNoGpu === undefined ? inGpuTurn(reply) : reply()),
+    )
   })
 
   async function answer(request: ModelRequest): Promise<ModelReply> {
     const { id } = request
     try {
       if (request.kind === 'load') {
-        session = await Session.load(request.bytes)
+        session = await Session.load(request.bytes, gpu)
         return { id, kind: 'loaded', description: session.description }
       }
       if (!session) throw new Error('no model is loaded')
@@ -30,5 +34,5 @@ function serveModel(port: MessagePort): void {
 }
 
 const settings = workerData as Partial<ModelThreadSettings> | null
-if (parentPort && settings?.role === 'model') serveModel(parentPort)
+if (parentPort && settings?.role === 'model') serveModel(parentPort, settings.gpu === true)
 else if (isMainThread) await import('./trial.ts')

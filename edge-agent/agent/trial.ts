@@ -9,9 +9,9 @@ import { Session } from './session.ts'
 import { checkModel } from './verify.ts'
 
 async function tryModel(work: unknown): Promise<void> {
-  const { path, ...model } = work as Trial
+  const { path, gpu, ...model } = work as Trial
   const { bytes } = checkModel({ model }, await readBounded(path, model.size))
-  await Session.load(bytes)
+  await Session.load(bytes, gpu)
 }
 
 if (ownRole() === 'trial') await serveParent(tryModel)

@@ -46,6 +46,10 @@ spec:
               valueFrom:
                 fieldRef:
                   fieldPath: metadata.uid
+            {{- if .Values.agent.gpu }}
+            - name: TRIBUTARY_GPU
+              value: "true"
+            {{- end }}
           image: {{ include "tributary.image" (list .Values.image.edgeAgent .Chart.AppVersion) | quote }}
           imagePullPolicy: {{ .Values.image.edgeAgent.pullPolicy }}
           livenessProbe:
@@ -109,6 +113,9 @@ spec:
       {{- with (include "tributary.agentAffinity" . | fromYaml) }}
       affinity:
         {{- toYaml . | nindent 8 }}
+      {{- end }}
+      {{- if .Values.agent.runtimeClassName }}
+      runtimeClassName: {{ .Values.agent.runtimeClassName | quote }}
       {{- end }}
   {{- with (include "tributary.agentUpdateStrategy" . | fromYaml) }}
   updateStrategy:

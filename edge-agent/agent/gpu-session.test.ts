@@ -1,0 +1,47 @@
+import { describe, expect, it } from 'vitest'
+
+import { int64Tensor } from '#training/model/graph.ts'
+import { filled, modelBytes, node, x } from '#training/testdata/models.ts'
+import { LACKS_GPU_PROVIDER } from '#training/testing/gpu.ts'
+
+import { DEFAULT_LIMITS, ModelThread } from './model-thread.ts'
+
+const load = async (model: Uint8Array) =>
+  ModelThread.load(new URL('./thread.ts', import.meta.url), model, DEFAULT_LIMITS, true)
+
+async function answer(thread: ModelThread, row: readonly number[]): Promise<unknown> {
+  const [output] = await thread.run(
+    [{ name: 'x', type: 'float32', shape: [1, row.length], data: Float32Array.from(row) }],
+    [],
+  )
+  return output?.data
+}
+
+describe.skipIf(LACKS_GPU_PROVIDER)('an agent with a GPU', () => {
+  it('answers on it with several models at once, while others come and go', async () => {
+    const serve = async (factor: number): Promise<void> => {
+      const thread = await load(
+        modelBytes({ nodes: [node('MatMul', ['x', 'w'], 'y')], initializers: { w: filled(factor, 3, 1) } }),
+      )
+      expect(thread.description.whyNoGpu).toBeUndefined()
+      for (let value = 0; value < 60 * factor; value++)
+        expect(await answer(thread, [value, 1, 2])).toEqual(Float32Array.of(factor * (value + 3)))
+      await thread.retire()
+    }
+    await Promise.all([serve(4), serve(1).then(async () => serve(2))])
+  })
+
+  it('answers on the CPU where the GPU computes something else', async () => {
+    const initializers = {
+      from: int64Tensor([5]),
+      to: int64Tensor([0]),
+      axis: int64Tensor([1]),
+      step: int64Tensor([-2]),
+    }
+    const nodes = [node('Slice', ['x', ...Object.keys(initializers)], 'y')]
+    const thread = await load(modelBytes({ nodes, initializers, inputs: [x('batch', 7)] }))
+    expect(thread.description.whyNoGpu).toBe('the GPU computes output y otherwise than the CPU')
+    expect(await answer(thread, [0, 1, 2, 3, 4, 5, 6])).toEqual(Float32Array.of(5, 3, 1))
+    await thread.retire()
+  })
+})
