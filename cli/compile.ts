@@ -47,6 +47,7 @@ function filesOf(compiled: CompiledModel): Record<string, Uint8Array | string> {
     'training-step.onnx': compiled.trainingStep,
     'evaluation.onnx': compiled.evaluation,
     ...(compiled.base && { 'base.bin': compiled.base }),
+    ...(compiled.gpuStep && { 'gpu-step.onnx': compiled.gpuStep }),
     'manifest.json': jsonText(compiled.manifest),
     'parameters.bin': compiled.initialParameters,
     'report.json': jsonText(compiled.report),

@@ -75,6 +75,22 @@ const Tier = z.object({
   message: z.string().max(512).optional().describe('A sentence for people, when something is wrong.'),
 })
 
+const TrainedOn = z.object({
+  device: z.string().max(16).describe('CPU or GPU.'),
+  reason: z
+    .string()
+    .max(63)
+    .describe(
+      'Requested: training.device says so. Faster: it won the trial. NoGpu: the pod finds none. GpuFailed: its GPU fails with this model.',
+    ),
+  count: z.int().min(1).describe('Number of these nodes.'),
+  nodes: z.array(z.string().max(253)).max(50).describe('The first 50 by name.'),
+  message: z
+    .string()
+    .max(512)
+    .describe('What the first says: the time of a step and operators that its GPU lacks, or what is wrong.'),
+})
+
 export const FederatedRoundStatus = z
   .object({
     observedGeneration: ObservedGeneration,
@@ -122,6 +138,13 @@ export const FederatedRoundStatus = z
         'Nodes that need attention, with the reason: those that cannot train, and those of the current round.',
       ),
     survey: SurveyStatus.optional(),
+    trainedOn: z
+      .array(TrainedOn)
+      .max(8)
+      .optional()
+      .describe(
+        'Which nodes of the last rounds trained on what. Absent unless training.device is GPU or Auto.',
+      ),
     zonesProgress: z
       .string()
       .max(32)

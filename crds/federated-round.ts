@@ -100,6 +100,9 @@ const PodTemplate = z
       .max(16)
       .optional()
       .describe("Secrets in the FederatedRound's namespace to pull the image with."),
+    runtimeClassName: ObjectName.optional().describe(
+      "RuntimeClass of the training pods, such as one that gives them the node's GPU driver. Absent: the node's default.",
+    ),
     priorityClassName: ObjectName.optional().describe(
       "PriorityClass of the training pods, which says what goes when a node has not enough for all. Absent: the cluster's default.",
     ),

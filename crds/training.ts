@@ -1,6 +1,6 @@
 // How a FederatedRound's nodes train and how the merged model is evaluated on them.
 import { z } from 'zod'
-import { ADAPTER_FIELDS, GradientClipping, LOSSES } from '#training/configuration.ts'
+import { ADAPTER_FIELDS, Device, GradientClipping, LOSSES } from '#training/configuration.ts'
 import { Quantity } from './kubernetes.ts'
 import { meaningsOf, memberRules, membersOf, typesOf } from './members.ts'
 import { Optimizer } from './optimizer.ts'
@@ -68,6 +68,9 @@ export const Training = z
       .describe(
         'Processor threads that a training pod computes with; template.resources should ask for as many CPUs. Where a step is long enough, each thread computes the gradients of a part of the batch; with BatchNormalization that learns, or gradientClipping, the threads share out the single operators instead, which saves less. The same number gives the same bits.',
       ),
+    device: Device.optional().describe(
+      'What nodes train on. GPU: a node without a working one fails. Auto: each node tries a few steps on both, and takes the faster. Pods get a GPU by template.resources and template.runtimeClassName. Default: CPU.',
+    ),
     seed: z
       .int()
       .min(0)

@@ -52,7 +52,7 @@ export async function runAndExit(
 }
 
 /** A container has none of its node's variables; these only say where programs and files are. */
-const INHERITED = ['PATH', 'HOME', 'TMPDIR', 'NODE_COMPILE_CACHE']
+const INHERITED = ['PATH', 'HOME', 'TMPDIR', 'NODE_COMPILE_CACHE', 'LD_LIBRARY_PATH', 'VK_ICD_FILENAMES']
 
 function machineOf({ entry, environment, now, random }: Surroundings): Machine {
   const level = environment['TRIBUTARY_LOG_LEVEL'] ?? 'fatal'

@@ -12,7 +12,7 @@ const modulesFolder = path.join(checkoutFolder, 'node_modules')
 
 /** Debian's packages that give an image its libraries and certificates. */
 export async function basePackages(architecture: Architecture): Promise<Unpacked> {
-  return unpackedPackages(['libc6', 'libgcc-s1', 'libstdc++6', 'ca-certificates'], architecture)
+  return unpackedPackages(['libc6', 'libgcc-s1', 'libstdc++6', 'libvulkan1', 'ca-certificates'], architecture)
 }
 
 export async function makeBase(root: string, architecture: Architecture): Promise<void> {
@@ -26,6 +26,8 @@ export async function makeBase(root: string, architecture: Architecture): Promis
   await copyLibraries(
     {
       programs: [node, ...native.map((file) => path.join(runtime, file))],
+      // ONNX Runtime opens Vulkan's loader when it looks for a GPU. Container runtimes bring drivers, but no loader.
+      opened: ['libvulkan.so.1'],
       provided: native,
       packages: unpacked,
     },

@@ -5,6 +5,8 @@ import { run } from '#e2e/cluster/run.ts'
 
 export interface LibrarySearch {
   readonly programs: readonly string[]
+  /** Libraries that the programs open while they run. */
+  readonly opened?: readonly string[]
   /** Libraries that the programs bring along. */
   readonly provided: readonly string[]
   /** Root of the unpacked packages. */
@@ -17,7 +19,7 @@ export async function copyLibraries(search: LibrarySearch, root: string): Promis
   const done = new Set(search.provided)
   const pending = [...search.programs]
   for (let file = pending.pop(); file !== undefined; file = pending.pop()) {
-    for (const name of await neededBy(file)) {
+    for (const name of [...(await neededBy(file)), ...(search.opened ?? [])]) {
       if (done.has(name)) continue
       done.add(name)
       const places = available.get(name)

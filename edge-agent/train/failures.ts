@@ -10,6 +10,8 @@ export const FAILURE_REASONS = {
   TrainingDiverged: 'The loss or a parameter became infinite or not a number during training.',
   GraphsUnusable:
     'The compiled graphs or the parameters could not be loaded: the manifest does not fit them, or ONNX Runtime refuses them.',
+  GpuUnusable:
+    '`training.device` is GPU, and the pod finds none, or its GPU fails with this model. The message says what to change.',
   BlobRefused: 'The hub does not have, or does not give out, a blob that the assignment names.',
   DiskUnusable: "The pod's work folder cannot be written: it is full, read-only or not permitted.",
   UpdateRefused: 'The hub refused the finished update; the message holds its reason.',

@@ -11,9 +11,11 @@ export function graphFiles(graphs: CompiledGraphs, pathOf: (blob: Blob) => strin
     trainingStep: path(graphs.trainingStep, 'training_step'),
     evaluation: path(graphs.evaluation, 'evaluation'),
     base: graphs.base && pathOf(graphs.base),
+    gpuStep: graphs.gpuStep && pathOf(graphs.gpuStep),
     personal: graphs.personalManifest && {
       manifest: pathOf(graphs.personalManifest),
       trainingStep: path(graphs.personalTrainingStep, 'personal_training_step'),
+      gpuStep: graphs.personalGpuStep && pathOf(graphs.personalGpuStep),
     },
   }
 }

@@ -2,18 +2,23 @@
 // were downloaded, and a message between threads stays small.
 import type { Summary } from '#federation/survey/summary.ts'
 import type { HoldoutSplit } from '#federation/wire/generated/tributary.ts'
+import type { DeviceUse } from '#federation/wire/devices.ts'
 
 import type { StateVector } from './client-state.ts'
 import type { EncodingSettings } from './encoding.ts'
 
-export interface GraphFiles {
+export interface StepFiles {
   readonly manifest: string
   readonly trainingStep: string
+  readonly gpuStep?: string | undefined
+}
+
+export interface GraphFiles extends StepFiles {
   readonly evaluation: string
   /** With adapters: the weights that do not learn. */
   readonly base?: string | undefined
   /** The model that the node trains for itself, with Ditto. */
-  readonly personal?: { readonly manifest: string; readonly trainingStep: string } | undefined
+  readonly personal?: StepFiles | undefined
 }
 
 export interface DataJob {
@@ -55,6 +60,8 @@ export interface TrainJob extends GraphJob {
 
 export interface EvaluateJob extends GraphJob {
   readonly kind: 'evaluate'
+  /** For the steps that choose the device, if a pod begins with this job. */
+  readonly learningRate?: number
 }
 
 /** What the samples look like. */
@@ -88,6 +95,8 @@ export interface EvaluateAnswer {
   readonly metrics: Record<string, number>
   /** Digest of the names of the feature columns, in their order. */
   readonly columns?: string
+  /** Absent in campaigns on the CPU. */
+  readonly device?: DeviceUse | undefined
 }
 
 export interface TrainerProgress {

@@ -83,7 +83,7 @@ export class JournaledTrainer implements Trainer {
 
 /** Files are named by their digests. */
 function digestsOf({ personal, ...shared }: GraphFiles): string[] {
-  return [...Object.values(shared), ...Object.values(personal ?? {})].flatMap((path) =>
+  return [...Object.values(shared), ...Object.values({ ...personal })].flatMap((path) =>
     path === undefined ? [] : [basename(path)],
   )
 }

@@ -1,35 +1,71 @@
-// Loads the files of a compiled model. Whatever fails here is a TrainingFailure.
+// Loads the files of a compiled model, on the device that the campaign asks for or that proves faster.
 import { readFile } from 'node:fs/promises'
 
 import { openFile } from '#federation/tensors/source.ts'
 import { loadKernels } from '#kernels/native-kernels.ts'
-import { LocalTrainer, readManifest, type TrainingManifest } from '#training/index.ts'
+import { LocalTrainer, readManifest, type TrainingArtifacts, type TrainingManifest } from '#training/index.ts'
+import type { DeviceUse } from '#federation/wire/devices.ts'
 
 import { causeWithoutData } from './causes.ts'
+import { deviceFor, type TrialStart, tryOut } from './device-choice.ts'
 import { TrainingFailure } from './failures.ts'
-import type { GraphFiles, ThreadSettings } from './jobs.ts'
+import type { GraphFiles, StepFiles, ThreadSettings } from './jobs.ts'
 import type { Trainers } from './local-training.ts'
+
+export interface LoadSettings extends Pick<ThreadSettings, 'shardEntry'> {
+  /** Takes files for a moment. Absent: the CPU trains, as in simulations, whose threads cannot share a GPU. */
+  readonly gpuFolder?: string
+}
+
+export interface Loaded extends Trainers {
+  readonly device?: DeviceUse | undefined
+}
+
+type Load = (step: StepFiles) => Promise<LocalTrainer>
 
 export async function loadTrainers(
   graphs: GraphFiles,
-  manifest: TrainingManifest,
-  { shardEntry }: Pick<ThreadSettings, 'shardEntry'>,
-): Promise<Trainers> {
-  const { personal } = graphs
-  const own = personal && { ...personal, manifest: await readManifestFile(personal.manifest) }
-  try {
-    const { kernels } = loadKernels()
-    const options = { kernels, ...(shardEntry !== undefined && { threadEntry: new URL(shardEntry) }) }
-    const evaluation = await readFile(graphs.evaluation)
-    const base = graphs.base === undefined ? undefined : await readShared(graphs.base)
-    const load = async (step: NonNullable<typeof own>): Promise<LocalTrainer> => {
-      const trainingStep = await readFile(step.trainingStep)
-      return await LocalTrainer.load({ manifest: step.manifest, trainingStep, evaluation, base }, options)
-    }
-    const shared = await load({ ...graphs, manifest })
-    return own ? { shared, personal: await load(own) } : { shared }
-  } catch (error) {
-    throw graphsUnusable(error)
+  start: TrialStart,
+  settings: LoadSettings,
+): Promise<Loaded> {
+  const { onCpu, onGpu } = await loadersOf(graphs, settings).catch(refuseGraphs)
+  const manifest = await readManifestFile(graphs.manifest)
+  const device =
+    manifest.gpu && onGpu
+      ? await deviceFor(manifest, start.signal, async (where) => {
+          const trainer = await (where === 'GPU' ? onGpu : onCpu)(graphs)
+          // One at a time, so that the pod never needs the memory of both.
+          return await tryOut(trainer, start).finally(async () => await trainer.close())
+        })
+      : undefined
+  const load = onGpu && device?.device === 'GPU' ? onGpu : onCpu
+  return { device, shared: await load(graphs), personal: graphs.personal && (await load(graphs.personal)) }
+}
+
+async function loadersOf(
+  graphs: GraphFiles,
+  { shardEntry, gpuFolder }: LoadSettings,
+): Promise<{ onCpu: Load; onGpu?: Load }> {
+  const { kernels } = loadKernels()
+  const options = { kernels, ...(shardEntry !== undefined && { threadEntry: new URL(shardEntry) }) }
+  const evaluation = await readFile(graphs.evaluation)
+  const base = graphs.base === undefined ? undefined : await readShared(graphs.base)
+  const read = async ({ manifest, trainingStep, gpuStep }: StepFiles): Promise<TrainingArtifacts> => ({
+    manifest: await readManifestFile(manifest),
+    trainingStep: await readFile(trainingStep),
+    gpuStep: gpuStep === undefined ? undefined : await readFile(gpuStep),
+    evaluation,
+    base,
+  })
+  const by =
+    (load: (artifacts: TrainingArtifacts) => Promise<LocalTrainer>): Load =>
+    async (step) =>
+      await read(step).then(load).catch(refuseGraphs)
+  return {
+    onCpu: by(async (artifacts) => await LocalTrainer.load(artifacts, options)),
+    ...(gpuFolder !== undefined && {
+      onGpu: by(async (artifacts) => await LocalTrainer.loadOnGpu(artifacts, gpuFolder)),
+    }),
   }
 }
 
@@ -49,11 +85,11 @@ export async function readManifestFile(path: string): Promise<TrainingManifest> 
   try {
     return readManifest(JSON.parse(await readFile(path, 'utf8')))
   } catch (error) {
-    throw graphsUnusable(error)
+    return refuseGraphs(error)
   }
 }
 
 /** While graphs are loaded there are no samples in play: the error speaks of what the hub gave. */
-function graphsUnusable(error: unknown): TrainingFailure {
-  return new TrainingFailure('GraphsUnusable', causeWithoutData(error))
+function refuseGraphs(error: unknown): never {
+  throw new TrainingFailure('GraphsUnusable', causeWithoutData(error))
 }

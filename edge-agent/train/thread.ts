@@ -1,5 +1,6 @@
 // The training thread's side of the conversation: one job at a time, progress at most once a second, an answer to every
 // job. Importing this file does nothing but in a thread that was started with the settings of a trainer.
+import { dirname } from 'node:path'
 import { type MessagePort, parentPort, workerData } from 'node:worker_threads'
 
 import { SerialQueue } from '#federation/serial-queue.ts'
@@ -77,5 +78,5 @@ if (parentPort && settings?.role === 'trainer') {
     port.postMessage({ kind: 'read', rows: table.rows, leftOut } satisfies ThreadReply)
     return table
   }
-  serveJobs(port, new Workbench({ shardEntry, readData, samplesFile }))
+  serveJobs(port, new Workbench({ shardEntry, readData, samplesFile, gpuFolder: dirname(samplesFile) }))
 }

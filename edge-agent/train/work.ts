@@ -149,6 +149,7 @@ async function jobParts({ state }: WorkContext, { graphs, parameters, training }
   return {
     graphs,
     parameters,
+    learningRate: training.learningRate,
     ...splitSettings(training),
     state: await state.vectors(),
   }

@@ -17,22 +17,21 @@ import type {
   EvaluateAnswer,
   EvaluateJob,
   SurveyJob,
-  ThreadSettings,
   TrainAnswer,
   TrainJob,
   TrainerProgress,
 } from './jobs.ts'
-import { loadTrainers, readManifestFile } from './load-trainers.ts'
-import { type Trainers, trainLocally } from './local-training.ts'
+import { type Loaded, type LoadSettings, loadTrainers, readManifestFile } from './load-trainers.ts'
+import { trainLocally } from './local-training.ts'
 import { ParameterFile } from './parameter-file.ts'
 import { type ClientVectors, personalParameters } from './personal.ts'
 
 interface Work {
-  readonly trainers: Trainers
+  readonly trainers: Loaded
   readonly samples: DividedSamples
 }
 
-export interface WorkbenchSettings extends Pick<ThreadSettings, 'shardEntry'> {
+export interface WorkbenchSettings extends LoadSettings {
   readonly readData: ReadData
   /** Where it is written down what the samples are; absent: nowhere. */
   readonly samplesFile?: string
@@ -43,7 +42,7 @@ export class Workbench {
   readonly #parameters = new ParameterFile()
   readonly #memory = new TrainingMemory()
   readonly #samples: CampaignSamples
-  #trainers: { readonly graphs: string; readonly loaded: Trainers } | undefined
+  #trainers: { readonly graphs: string; readonly loaded: Loaded } | undefined
 
   constructor(settings: WorkbenchSettings) {
     this.#settings = settings
@@ -55,7 +54,7 @@ export class Workbench {
     onProgress: (progress: TrainerProgress) => void,
     signal: AbortSignal,
   ): Promise<TrainAnswer> {
-    const { trainers, samples } = await this.#load(job)
+    const { trainers, samples } = await this.#load(job, signal)
     const { manifest } = trainers.shared
     const { epochs, learningRate, seed, measureInitialLoss } = job
     const running = runningMean(samples.training.count, manifest.batchSize)
@@ -82,10 +81,10 @@ export class Workbench {
   }
 
   async evaluate(job: EvaluateJob, signal: AbortSignal): Promise<EvaluateAnswer> {
-    const { trainers, samples } = await this.#load(job)
+    const { trainers, samples } = await this.#load(job, signal)
     const { columns } = samples
-    if (samples.heldOut.count === 0) return { samples: 0, metrics: {}, columns }
-    const { shared } = trainers
+    const { shared, device } = trainers
+    if (samples.heldOut.count === 0) return { samples: 0, metrics: {}, columns, device }
     const { manifest } = shared
     const global = await this.#parameters.read(job.parameters, manifest.parameterCount)
     const state = await readState(job)
@@ -93,19 +92,29 @@ export class Workbench {
       const parameters = personalParameters(manifest, global, state)
       return await shared.evaluate({ parameters, samples: samples.heldOut, signal })
     })
-    return { samples: result.samples, metrics: finiteMetrics(result.metrics), columns }
+    return { samples: result.samples, metrics: finiteMetrics(result.metrics), columns, device }
   }
 
   async survey(job: SurveyJob): Promise<Summary> {
     return await this.#samples.survey(job)
   }
 
-  async #load(job: TrainJob | EvaluateJob): Promise<Work> {
+  async #load(job: TrainJob | EvaluateJob, signal: AbortSignal): Promise<Work> {
     const graphs = JSON.stringify(job.graphs)
     if (this.#trainers?.graphs !== graphs) await this.#dropTrainers()
     const manifest = this.#trainers?.loaded.shared.manifest ?? (await readManifestFile(job.graphs.manifest))
     const samples = await this.#samples.of(job, manifest)
-    this.#trainers ??= { graphs, loaded: await loadTrainers(job.graphs, manifest, this.#settings) }
+    if (!this.#trainers) {
+      const parameters = await this.#parameters.read(job.parameters, manifest.parameterCount)
+      const start = {
+        parameters,
+        samples: samples.training,
+        learningRate: job.learningRate ?? Number.EPSILON,
+        signal,
+      }
+      const loaded = await guarded(signal, async () => loadTrainers(job.graphs, start, this.#settings))
+      this.#trainers = { graphs, loaded }
+    }
     return { trainers: this.#trainers.loaded, samples }
   }
 

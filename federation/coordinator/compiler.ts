@@ -17,6 +17,8 @@ export interface CompiledTraining {
   readonly evaluation: Made
   /** With adapters: the weights that do not learn. */
   readonly base?: Made
+  /** Unless the campaign trains on the CPU. */
+  readonly gpuStep?: Made
   /** The model's own parameters: float32, little-endian, in the manifest's order. */
   readonly parameters: Made
   /** Values at their beginning that training moves; the rest is running state. */
@@ -26,7 +28,7 @@ export interface CompiledTraining {
   /** Where the parameters lie that stay on the nodes; none when absent. */
   readonly localRanges?: readonly Range[]
   /** The model that each node trains for itself, when it does. */
-  readonly personal?: { readonly manifest: Made; readonly trainingStep: Made }
+  readonly personal?: { readonly manifest: Made; readonly trainingStep: Made; readonly gpuStep?: Made }
   /** The model with the scales that the survey gave, if there was one. */
   readonly model?: Made
 }

@@ -114,6 +114,7 @@ export function trainingConfiguration({ training, aggregation }: FederatedRoundS
     ...(output !== undefined && { output }),
     ...(frozenParameters && { frozen: frozenParameters }),
     ...(training.adapters && { adapters: { ...training.adapters, seed: training.seed } }),
+    ...(training.device && { device: training.device }),
     ...(memoryLimit !== undefined && { memoryLimitBytes: Math.max(1, Math.floor(memoryLimit)) }),
   }
 }

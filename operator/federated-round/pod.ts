@@ -29,7 +29,7 @@ export const WORK_FOLDER = '/work'
 const CAMPAIGNS_FOLDER = '/campaigns'
 
 export function trainingPod(campaign: FederatedRound, pod: TrainingPod, settings: PodSettings): Applied<Pod> {
-  const { tolerations, imagePullSecrets, priorityClassName } = campaign.spec.template
+  const { tolerations, imagePullSecrets, priorityClassName, runtimeClassName } = campaign.spec.template
   return {
     apiVersion: 'v1',
     kind: 'Pod',
@@ -45,6 +45,7 @@ export function trainingPod(campaign: FederatedRound, pod: TrainingPod, settings
       tolerations: [...tolerations, ...stay(campaign.spec.maxOfflineSeconds)],
       ...(imagePullSecrets ? { imagePullSecrets } : {}),
       ...(priorityClassName === undefined ? {} : { priorityClassName }),
+      ...(runtimeClassName === undefined ? {} : { runtimeClassName }),
       securityContext: podSecurity,
       initContainers: [campaignPreparation(campaign, settings)],
       containers: [

@@ -1,6 +1,6 @@
 // The status of a FederatedRound: recomputed whole on every pass from the observation and its situation.
 import type { FederatedRoundStatus } from '#crds/federated-round.ts'
-import type { RoundState } from '#federation/wire/generated/tributary.ts'
+import type { CampaignState, RoundState } from '#federation/wire/generated/tributary.ts'
 import { RoundState_Phase as Phase } from '#federation/wire/generated/tributary.ts'
 import { commonStatus, isTrue, timestamp } from '#operator/conditions.ts'
 import { shownMetrics } from '#operator/shown-metrics.ts'
@@ -118,9 +118,14 @@ function progress(seen: Observation): Partial<FederatedRoundStatus> {
     ...metricOf(seen, done),
     ...(version === undefined ? {} : { modelVersion: `v${version}` }),
     ...surveyStatus(seen.hub.state.survey, seen.model?.data),
+    ...trainedOnStatus(seen.hub.state),
     history: summaries(current, history),
     ...(conflicts.length > 0 && { refusedUpdates: conflicts.slice(0, HISTORY) }),
   }
+}
+
+function trainedOnStatus({ trainedOn }: CampaignState): Partial<FederatedRoundStatus> {
+  return trainedOn ? { trainedOn: trainedOn.groups } : {}
 }
 
 function currentRound(round: RoundState): Partial<FederatedRoundStatus> {

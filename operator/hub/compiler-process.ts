@@ -162,6 +162,7 @@ async function compileAsItIs(
     trainingStep: await make(shared.trainingStep),
     evaluation: await make(shared.evaluation),
     ...(shared.base && { base: await make(shared.base) }),
+    ...(shared.gpuStep && { gpuStep: await make(shared.gpuStep) }),
     parameters: await make(shared.initialParameters),
     trainableCount: shared.manifest.trainableCount,
     tensors: shared.manifest.parameters.map(({ shape, trainable }) => ({ shape, trainable })),
@@ -170,6 +171,7 @@ async function compileAsItIs(
       personal: {
         manifest: await make(json(personal.manifest)),
         trainingStep: await make(personal.trainingStep),
+        ...(personal.gpuStep && { gpuStep: await make(personal.gpuStep) }),
       },
     }),
   }

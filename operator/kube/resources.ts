@@ -105,6 +105,7 @@ export interface PodSpec {
   affinity?: object | undefined
   tolerations?: Toleration[] | undefined
   priorityClassName?: string | undefined
+  runtimeClassName?: string | undefined
   terminationGracePeriodSeconds?: number | undefined
   activeDeadlineSeconds?: number | undefined
   securityContext?: (SecurityContext & { fsGroup?: number | undefined }) | undefined

@@ -163,13 +163,15 @@ async function recordResult(
 
 async function putGraphs(
   blobs: BlobStore,
-  { manifest, trainingStep, evaluation, base, personal }: CompiledTraining,
+  { manifest, trainingStep, evaluation, base, gpuStep, personal }: CompiledTraining,
 ): Promise<StartRecord['graphs']> {
   return {
     manifest: await blobs.put(manifest),
     trainingStep: await blobs.put(trainingStep),
     evaluation: await blobs.put(evaluation),
     ...(base && { base: await blobs.put(base) }),
+    ...(gpuStep && { gpuStep: await blobs.put(gpuStep) }),
+    ...(personal?.gpuStep && { personalGpuStep: await blobs.put(personal.gpuStep) }),
     ...(personal && {
       personalManifest: await blobs.put(personal.manifest),
       personalTrainingStep: await blobs.put(personal.trainingStep),

@@ -22,6 +22,7 @@
 //
 // Every phase of a round follows from which of these exist; nothing else is remembered.
 import { z } from 'zod'
+import { DeviceUse } from '#federation/wire/devices.ts'
 
 const BlobRecord = z.object({ digest: z.string(), size: z.number() })
 const ServerState = z.record(z.string(), BlobRecord)
@@ -54,6 +55,9 @@ export const StartRecord = z.object({
     personalTrainingStep: BlobRecord.optional(),
     /** With adapters. */
     base: BlobRecord.optional(),
+    /** Unless the campaign trains on the CPU. */
+    gpuStep: BlobRecord.optional(),
+    personalGpuStep: BlobRecord.optional(),
   }),
   parameters: BlobRecord,
   /** Values at the beginning of the parameters that training moves; the rest is running state. */
@@ -230,6 +234,7 @@ export const EvaluationRecord = z.object({
   metrics: Metrics,
   /** Digest of the names of its feature columns. */
   columns: z.string().optional(),
+  device: DeviceUse.optional(),
 })
 export type EvaluationRecord = z.infer<typeof EvaluationRecord>
 

@@ -201,12 +201,23 @@ export interface EvaluationResult {
   /** mean over the held-out samples, by metric name */
   metrics: { [key: string]: number };
   /** digest of the names of the feature columns, in their order */
-  columns?: string | undefined;
+  columns?:
+    | string
+    | undefined;
+  /** absent in campaigns on the CPU */
+  device?: NodeDevice | undefined;
 }
 
 export interface EvaluationResult_MetricsEntry {
   key: string;
   value: number;
+}
+
+/** What a node trains on, and why. devices.ts has the words. */
+export interface NodeDevice {
+  device: string;
+  reason: string;
+  message: string;
 }
 
 /** What a node says of its training samples before the first round, when the hub asks for it. No value of a single sample. */
@@ -360,7 +371,12 @@ export interface CompiledGraphs {
     | Blob
     | undefined;
   /** with adapters: the weights that do not learn, as the manifest lists them */
-  base?: Blob | undefined;
+  base?:
+    | Blob
+    | undefined;
+  /** ONNX; unless the campaign trains on the CPU */
+  gpuStep?: Blob | undefined;
+  personalGpuStep?: Blob | undefined;
 }
 
 /** An offer: a node that has none of the bases, or cannot use a delta, fetches the parameters as a whole. */
@@ -1204,6 +1220,23 @@ export interface CampaignState {
     | undefined;
   /** why the first round does not begin at the moment, such as a full disk; it is tried again */
   problem: string;
+  /** absent in campaigns on the CPU */
+  trainedOn?: TrainedOn | undefined;
+}
+
+export interface TrainedOn {
+  groups: DeviceGroup[];
+}
+
+/** Nodes that train on the same kind of device for the same reason. */
+export interface DeviceGroup {
+  device: string;
+  reason: string;
+  /** of the first node */
+  message: string;
+  count: number;
+  /** the first 50 by name */
+  nodes: string[];
 }
 
 /** What the data of the nodes look like, all together. */
@@ -1937,7 +1970,7 @@ export const TrainingProgress: MessageFns<TrainingProgress> = {
 };
 
 function createBaseEvaluationResult(): EvaluationResult {
-  return { round: 0, parametersDigest: "", samples: 0, metrics: {}, columns: undefined };
+  return { round: 0, parametersDigest: "", samples: 0, metrics: {}, columns: undefined, device: undefined };
 }
 
 export const EvaluationResult: MessageFns<EvaluationResult> = {
@@ -1956,6 +1989,9 @@ export const EvaluationResult: MessageFns<EvaluationResult> = {
     });
     if (message.columns !== undefined) {
       writer.uint32(42).string(message.columns);
+    }
+    if (message.device !== undefined) {
+      NodeDevice.encode(message.device, writer.uint32(50).fork()).join();
     }
     return writer;
   },
@@ -2016,6 +2052,14 @@ export const EvaluationResult: MessageFns<EvaluationResult> = {
             message.columns = reader.string();
             continue;
           }
+          case 6: {
+            if (tag !== 50) {
+              break;
+            }
+
+            message.device = NodeDevice.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2046,6 +2090,9 @@ export const EvaluationResult: MessageFns<EvaluationResult> = {
       {},
     );
     message.columns = object.columns ?? undefined;
+    message.device = (object.device !== undefined && object.device !== null)
+      ? NodeDevice.fromPartial(object.device)
+      : undefined;
     return message;
   },
 };
@@ -2113,6 +2160,85 @@ export const EvaluationResult_MetricsEntry: MessageFns<EvaluationResult_MetricsE
     const message = createBaseEvaluationResult_MetricsEntry();
     message.key = object.key ?? "";
     message.value = object.value ?? 0;
+    return message;
+  },
+};
+
+function createBaseNodeDevice(): NodeDevice {
+  return { device: "", reason: "", message: "" };
+}
+
+export const NodeDevice: MessageFns<NodeDevice> = {
+  encode(message: NodeDevice, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.device !== "") {
+      writer.uint32(10).string(message.device);
+    }
+    if (message.reason !== "") {
+      writer.uint32(18).string(message.reason);
+    }
+    if (message.message !== "") {
+      writer.uint32(26).string(message.message);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): NodeDevice {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseNodeDevice();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.device = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.reason = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.message = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<NodeDevice>): NodeDevice {
+    return NodeDevice.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<NodeDevice>): NodeDevice {
+    const message = createBaseNodeDevice();
+    message.device = object.device ?? "";
+    message.reason = object.reason ?? "";
+    message.message = object.message ?? "";
     return message;
   },
 };
@@ -3273,6 +3399,8 @@ function createBaseCompiledGraphs(): CompiledGraphs {
     personalManifest: undefined,
     personalTrainingStep: undefined,
     base: undefined,
+    gpuStep: undefined,
+    personalGpuStep: undefined,
   };
 }
 
@@ -3295,6 +3423,12 @@ export const CompiledGraphs: MessageFns<CompiledGraphs> = {
     }
     if (message.base !== undefined) {
       Blob.encode(message.base, writer.uint32(50).fork()).join();
+    }
+    if (message.gpuStep !== undefined) {
+      Blob.encode(message.gpuStep, writer.uint32(58).fork()).join();
+    }
+    if (message.personalGpuStep !== undefined) {
+      Blob.encode(message.personalGpuStep, writer.uint32(66).fork()).join();
     }
     return writer;
   },
@@ -3360,6 +3494,22 @@ export const CompiledGraphs: MessageFns<CompiledGraphs> = {
             message.base = Blob.decode(reader, reader.uint32());
             continue;
           }
+          case 7: {
+            if (tag !== 58) {
+              break;
+            }
+
+            message.gpuStep = Blob.decode(reader, reader.uint32());
+            continue;
+          }
+          case 8: {
+            if (tag !== 66) {
+              break;
+            }
+
+            message.personalGpuStep = Blob.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -3393,6 +3543,12 @@ export const CompiledGraphs: MessageFns<CompiledGraphs> = {
       ? Blob.fromPartial(object.personalTrainingStep)
       : undefined;
     message.base = (object.base !== undefined && object.base !== null) ? Blob.fromPartial(object.base) : undefined;
+    message.gpuStep = (object.gpuStep !== undefined && object.gpuStep !== null)
+      ? Blob.fromPartial(object.gpuStep)
+      : undefined;
+    message.personalGpuStep = (object.personalGpuStep !== undefined && object.personalGpuStep !== null)
+      ? Blob.fromPartial(object.personalGpuStep)
+      : undefined;
     return message;
   },
 };
@@ -9779,6 +9935,7 @@ function createBaseCampaignState(): CampaignState {
     conflicts: [],
     survey: undefined,
     problem: "",
+    trainedOn: undefined,
   };
 }
 
@@ -9828,6 +9985,9 @@ export const CampaignState: MessageFns<CampaignState> = {
     }
     if (message.problem !== "") {
       writer.uint32(114).string(message.problem);
+    }
+    if (message.trainedOn !== undefined) {
+      TrainedOn.encode(message.trainedOn, writer.uint32(130).fork()).join();
     }
     return writer;
   },
@@ -9965,6 +10125,14 @@ export const CampaignState: MessageFns<CampaignState> = {
             message.problem = reader.string();
             continue;
           }
+          case 16: {
+            if (tag !== 130) {
+              break;
+            }
+
+            message.trainedOn = TrainedOn.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -10001,6 +10169,167 @@ export const CampaignState: MessageFns<CampaignState> = {
       ? DataSurvey.fromPartial(object.survey)
       : undefined;
     message.problem = object.problem ?? "";
+    message.trainedOn = (object.trainedOn !== undefined && object.trainedOn !== null)
+      ? TrainedOn.fromPartial(object.trainedOn)
+      : undefined;
+    return message;
+  },
+};
+
+function createBaseTrainedOn(): TrainedOn {
+  return { groups: [] };
+}
+
+export const TrainedOn: MessageFns<TrainedOn> = {
+  encode(message: TrainedOn, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.groups) {
+      DeviceGroup.encode(v!, writer.uint32(10).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): TrainedOn {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseTrainedOn();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.groups.push(DeviceGroup.decode(reader, reader.uint32()));
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<TrainedOn>): TrainedOn {
+    return TrainedOn.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<TrainedOn>): TrainedOn {
+    const message = createBaseTrainedOn();
+    message.groups = object.groups?.map((e) => DeviceGroup.fromPartial(e)) || [];
+    return message;
+  },
+};
+
+function createBaseDeviceGroup(): DeviceGroup {
+  return { device: "", reason: "", message: "", count: 0, nodes: [] };
+}
+
+export const DeviceGroup: MessageFns<DeviceGroup> = {
+  encode(message: DeviceGroup, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.device !== "") {
+      writer.uint32(10).string(message.device);
+    }
+    if (message.reason !== "") {
+      writer.uint32(18).string(message.reason);
+    }
+    if (message.message !== "") {
+      writer.uint32(26).string(message.message);
+    }
+    if (message.count !== 0) {
+      writer.uint32(32).uint32(message.count);
+    }
+    for (const v of message.nodes) {
+      writer.uint32(42).string(v!);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): DeviceGroup {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseDeviceGroup();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.device = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.reason = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.message = reader.string();
+            continue;
+          }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.count = reader.uint32();
+            continue;
+          }
+          case 5: {
+            if (tag !== 42) {
+              break;
+            }
+
+            message.nodes.push(reader.string());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<DeviceGroup>): DeviceGroup {
+    return DeviceGroup.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<DeviceGroup>): DeviceGroup {
+    const message = createBaseDeviceGroup();
+    message.device = object.device ?? "";
+    message.reason = object.reason ?? "";
+    message.message = object.message ?? "";
+    message.count = object.count ?? 0;
+    message.nodes = object.nodes?.map((e) => e) || [];
     return message;
   },
 };

@@ -711,6 +711,13 @@ spec:
                       type: integer
                       minimum: 1
                       maximum: 64
+                    device:
+                      description: "What nodes train on. GPU: a node without a working one fails. Auto: each node tries a few steps on both, and takes the faster. Pods get a GPU by template.resources and template.runtimeClassName. Default: CPU."
+                      type: string
+                      enum:
+                        - CPU
+                        - GPU
+                        - Auto
                     seed:
                       default: 0
                       description: "Seed of everything drawn in the campaign: participants, shuffles, dropout, the Random split. Default: 0."
@@ -1640,6 +1647,14 @@ spec:
                             description: Name of the Secret.
                         required:
                           - name
+                    runtimeClassName:
+                      description: "RuntimeClass of the training pods, such as one that gives them the node's GPU driver. Absent: the node's default."
+                      type: string
+                      maxLength: 253
+                      x-kubernetes-validations:
+                        - rule: self.matches(r'^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                          message: "must be a name: lower-case letters, digits, - and ."
+                          messageExpression: "'\"' + self + '\": must be a name: lower-case letters, digits, - and .'"
                     priorityClassName:
                       description: "PriorityClass of the training pods, which says what goes when a node has not enough for all. Absent: the cluster's default."
                       type: string
@@ -1967,6 +1982,42 @@ spec:
                     - samples
                     - columns
                   description: What the data of all nodes look like together; absent where nobody was asked.
+                trainedOn:
+                  description: Which nodes of the last rounds trained on what. Absent unless training.device is GPU or Auto.
+                  maxItems: 8
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      device:
+                        type: string
+                        maxLength: 16
+                        description: CPU or GPU.
+                      reason:
+                        type: string
+                        maxLength: 63
+                        description: "Requested: training.device says so. Faster: it won the trial. NoGpu: the pod finds none. GpuFailed: its GPU fails with this model."
+                      count:
+                        type: integer
+                        minimum: 1
+                        description: Number of these nodes.
+                      nodes:
+                        maxItems: 50
+                        type: array
+                        items:
+                          type: string
+                          maxLength: 253
+                        description: The first 50 by name.
+                      message:
+                        type: string
+                        maxLength: 512
+                        description: "What the first says: the time of a step and operators that its GPU lacks, or what is wrong."
+                    required:
+                      - device
+                      - reason
+                      - count
+                      - nodes
+                      - message
                 zonesProgress:
                   description: "Column ZONES: zones whose edge controller takes updates, of those that have work."
                   type: string

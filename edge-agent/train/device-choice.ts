@@ -1,0 +1,107 @@
+// Chooses between CPU and GPU by a few steps of both on the node's first batch. A GPU whose losses are not the CPU's is
+// not used: drivers and their kernels have faults. What leaves the node are times and names of operators.
+import type { DeviceUse } from '#federation/wire/devices.ts'
+import {
+  type LocalTrainer,
+  type TrainRequest,
+  TrainingDiverged,
+  type TrainingManifest,
+} from '#training/index.ts'
+import { whyNoGpu } from '#training/gpu/provider.ts'
+
+import { causeInGraph } from './causes.ts'
+import { TrainingFailure } from './failures.ts'
+
+export type TrialStart = Pick<TrainRequest, 'parameters' | 'samples' | 'learningRate' | 'signal'>
+
+export interface Trial {
+  readonly losses: readonly number[]
+  /** The loss by the evaluation graph, which has operators of its own. */
+  readonly evaluated: number
+  readonly stepMs: number
+  readonly operatorsOnCpu: readonly string[]
+}
+
+/** The first one compiles the GPU's shaders, and is not timed. */
+const STEPS = 4
+/** Of the first loss, and of how far the steps moved it. */
+const TOLERANCE = { ofLoss: 1e-3, ofChange: 0.05 }
+
+export async function tryOut(trainer: LocalTrainer, start: TrialStart): Promise<Trial> {
+  const { batchSize, constants, trainableCount } = trainer.manifest
+  const { x, y, count: all } = start.samples
+  const count = Math.min(all, batchSize)
+  const vectorOf = (role: string): Float32Array =>
+    role === 'reference' ? start.parameters.subarray(0, trainableCount) : new Float32Array(trainableCount)
+  const roles = new Set(constants.map(({ role }) => role))
+  const ends: number[] = []
+  const { epochLosses, initialLoss = NaN } = await trainer.trainEpochs({
+    ...start,
+    samples: {
+      x: x.subarray(0, (x.length / all) * count),
+      y: y.subarray(0, (y.length / all) * count),
+      count,
+    },
+    measureInitialLoss: true,
+    constants: Object.fromEntries([...roles].map((role) => [role, vectorOf(role)])),
+    epochs: STEPS,
+    seed: 0,
+    onProgress: () => ends.push(performance.now()),
+  })
+  const stepMs = Math.min(...ends.slice(1).map((end, index) => end - (ends[index] ?? 0)))
+  return { losses: epochLosses, evaluated: initialLoss, stepMs, operatorsOnCpu: trainer.operatorsOnCpu }
+}
+
+type Wish = Pick<TrainingManifest, 'shards' | 'uniforms'> & {
+  readonly gpu?: { device: 'GPU' | 'Auto' } | undefined
+}
+
+export async function deviceFor(
+  wish: Wish,
+  signal: AbortSignal | undefined,
+  trial: (device: DeviceUse['device']) => Promise<Trial>,
+): Promise<DeviceUse> {
+  const missing = await whyNoGpu()
+  if (missing !== undefined) return withoutGpu(wish, 'NoGpu', missing)
+  const cpu = await trial('CPU')
+  const gpu = await trial('GPU').catch(gpuFailure)
+  signal?.throwIfAborted()
+  return typeof gpu === 'string' ? withoutGpu(wish, 'GpuFailed', gpu) : chooseDevice(wish, { cpu, gpu })
+}
+
+export function chooseDevice(wish: Wish, { cpu, gpu }: Record<'cpu' | 'gpu', Trial>): DeviceUse {
+  if (!computeAlike(wish, cpu, gpu))
+    return withoutGpu(wish, 'GpuFailed', 'the GPU computes other losses than the CPU: try another driver')
+  const left =
+    gpu.operatorsOnCpu.length > 0 ? `; the GPU leaves to the CPU: ${gpu.operatorsOnCpu.join(', ')}` : ''
+  const message = `a step takes ${gpu.stepMs.toFixed(1)} ms on the GPU and ${cpu.stepMs.toFixed(1)} ms on the CPU${left}`
+  if (wish.gpu?.device === 'GPU') return { device: 'GPU', reason: 'Requested', message }
+  return { device: gpu.stepMs < cpu.stepMs ? 'GPU' : 'CPU', reason: 'Faster', message }
+}
+
+/** With Auto the CPU takes over. With GPU the node fails. */
+function withoutGpu({ gpu }: Wish, reason: 'NoGpu' | 'GpuFailed', message: string): DeviceUse {
+  if (gpu?.device === 'Auto') return { device: 'CPU', reason, message }
+  throw new TrainingFailure(
+    'GpuUnusable',
+    `training.device is GPU, but ${message}; with Auto the CPU takes over`,
+  )
+}
+
+function gpuFailure(error: unknown): string {
+  const cause = error instanceof TrainingDiverged ? 'its loss is not finite' : causeInGraph(error)
+  return `the GPU fails with this model: ${cause.slice(0, 300)}`
+}
+
+/** Random numbers may differ: evaluations draw their own, and threads that divide a batch draw in another order. */
+function computeAlike({ shards, uniforms }: Wish, cpu: Trial, gpu: Trial): boolean {
+  if (uniforms.length > 0) return shards > 1 || agree(cpu.losses, gpu.losses)
+  return agree(cpu.losses, gpu.losses) && agree([cpu.evaluated], [gpu.evaluated])
+}
+
+function agree(expected: readonly number[], found: readonly number[]): boolean {
+  const [first = 0] = expected
+  const change = Math.max(...expected) - Math.min(...expected)
+  const allowed = TOLERANCE.ofLoss * Math.max(Math.abs(first), 0.01) + TOLERANCE.ofChange * change
+  return expected.every((loss, step) => Math.abs(loss - (found[step] ?? NaN)) <= allowed)
+}

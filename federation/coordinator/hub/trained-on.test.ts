@@ -1,0 +1,32 @@
+import { expect, it } from 'vitest'
+
+import type { DeviceUse } from '#federation/wire/devices.ts'
+import { trainedOn } from './trained-on.ts'
+
+const GPU = { device: 'GPU', reason: 'Faster', message: 'fast' } as const
+const CPU = { device: 'CPU', reason: 'NoGpu', message: 'none' } as const
+
+function round(number: number, nodes: readonly string[], device?: DeviceUse) {
+  const evaluations = nodes.map(
+    (participant) => [participant, { participant, samples: 1, metrics: {}, device }] as const,
+  )
+  return { number, evaluations: new Map(evaluations) }
+}
+
+it('a node counts once, with what it said last', () => {
+  expect(trainedOn([round(2, ['b'], GPU), round(1, ['c', 'b', 'a'], CPU)])?.groups).toEqual([
+    { ...CPU, count: 2, nodes: ['a', 'c'] },
+    { ...GPU, count: 1, nodes: ['b'] },
+  ])
+})
+
+it('all nodes are counted, and 50 are named', () => {
+  const nodes = Array.from({ length: 1000 }, (_, index) => `node-${index}`)
+  expect(trainedOn([round(1, nodes, GPU)])?.groups).toEqual([
+    { ...GPU, count: 1000, nodes: nodes.toSorted().slice(0, 50) },
+  ])
+})
+
+it('a campaign on the CPU says nothing', () => {
+  expect(trainedOn([round(1, ['a'])])).toBeUndefined()
+})

@@ -1,0 +1,20 @@
+// Which nodes train on what, by what each said last. The answer does not grow with the fleet. Pure.
+import type { DeviceUse } from '#federation/wire/devices.ts'
+import type { DeviceGroup, TrainedOn } from '#federation/wire/generated/tributary.ts'
+import type { Round } from '../campaign/round.ts'
+
+const MOST_NAMED = 50
+
+/** Undefined if no node has said anything, as in campaigns on the CPU. */
+export function trainedOn(rounds: Iterable<Pick<Round, 'number' | 'evaluations'>>): TrainedOn | undefined {
+  const uses = new Map<string, DeviceUse>()
+  for (const { evaluations } of [...rounds].sort((a, b) => a.number - b.number))
+    for (const { participant, device } of evaluations.values()) if (device) uses.set(participant, device)
+  const groups = new Map<string, DeviceGroup>()
+  for (const [node, use] of [...uses].sort(([a], [b]) => (a < b ? -1 : 1))) {
+    const key = `${use.device} ${use.reason}`
+    const { count, nodes, ...first } = groups.get(key) ?? { ...use, count: 0, nodes: [] }
+    groups.set(key, { ...first, count: count + 1, nodes: count < MOST_NAMED ? [...nodes, node] : nodes })
+  }
+  return groups.size === 0 ? undefined : { groups: [...groups.values()] }
+}
