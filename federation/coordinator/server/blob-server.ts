@@ -11,6 +11,7 @@ import { RequestError } from '../errors.ts'
 import { requireMethod, type Exchange } from './http.ts'
 import type { HubMetrics } from './metrics.ts'
 import type { ReviewedIdentity } from './identity.ts'
+import { SmallBlobs } from './small-blobs.ts'
 import type { BlobStore } from '../store/blobs.ts'
 
 export interface BlobServerContext {
@@ -22,21 +23,35 @@ export interface BlobServerContext {
 
 export class BlobServer {
   readonly #context: BlobServerContext
+  readonly #small: SmallBlobs
 
   constructor(context: BlobServerContext) {
     this.#context = context
+    this.#small = new SmallBlobs(context.blobs)
   }
 
   async serve(exchange: Exchange, identity: ReviewedIdentity, digest: string): Promise<void> {
     requireMethod(exchange, ['GET', 'HEAD'])
     // A blob that may not be read looks like one that is not there.
-    const size = this.#context.mayRead(identity, digest) ? await this.#context.blobs.size(digest) : undefined
-    if (size === undefined) throw new RequestError('missing', 'UnknownBlob', `there is no blob ${digest}`)
+    const found = this.#context.mayRead(identity, digest) ? await this.#small.find(digest) : undefined
+    if (!found) throw new RequestError('missing', 'UnknownBlob', `there is no blob ${digest}`)
+    const { size, bytes } = found
     const pacer = pacerOf(exchange.request.headers)
     const start = beginBlob(exchange, { digest, size })
     if (start === undefined) return
+    if (bytes && !pacer) {
+      this.#sendAtOnce(bytes.subarray(start), exchange.response)
+      return
+    }
     await using file = await open(this.#context.blobs.path(digest))
     await this.#send(file, { start, end: size }, exchange.response, pacer)
+  }
+
+  #sendAtOnce(bytes: Buffer, response: ServerResponse): void {
+    const idle = new IdleTimer(this.#context.idleMs, () => response.destroy())
+    response.once('close', () => idle.stop())
+    response.end(bytes)
+    this.#context.metrics.bytesSent.inc(bytes.length)
   }
 
   async #send(

@@ -1,0 +1,42 @@
+import { afterEach, beforeEach, expect, it, vi } from 'vitest'
+
+import { SmallBlobs } from './small-blobs.ts'
+
+beforeEach(() => void vi.useFakeTimers())
+afterEach(() => void vi.useRealTimers())
+
+function stored(sizes: Map<string, number>) {
+  const read = vi.fn((digest: string) => Promise.resolve(Buffer.alloc(sizes.get(digest) ?? 0)))
+  return { read, blobs: new SmallBlobs({ size: (digest) => Promise.resolve(sizes.get(digest)), read }) }
+}
+
+it('a small blob is read once for all who ask, and a large one not at all', async () => {
+  const { read, blobs } = stored(
+    new Map([
+      ['small', 3],
+      ['large', 1e6],
+    ]),
+  )
+  await Promise.all([blobs.find('small'), blobs.find('small')])
+  expect(await blobs.find('small')).toEqual({ size: 3, bytes: Buffer.alloc(3) })
+  expect(await blobs.find('large')).toEqual({ size: 1e6 })
+  expect(read.mock.calls).toEqual([['small']])
+})
+
+it('a blob is found as soon as it exists, and missed a second after it has gone', async () => {
+  const sizes = new Map<string, number>()
+  const { blobs } = stored(sizes)
+  expect(await blobs.find('a')).toBeUndefined()
+  sizes.set('a', 1)
+  expect(await blobs.find('a')).toMatchObject({ size: 1 })
+  sizes.clear()
+  vi.advanceTimersByTime(1_000)
+  expect(await blobs.find('a')).toBeUndefined()
+})
+
+it('a read that failed is tried again', async () => {
+  const { read, blobs } = stored(new Map([['a', 1]]))
+  read.mockRejectedValueOnce(new Error('EMFILE'))
+  await expect(blobs.find('a')).rejects.toThrow('EMFILE')
+  expect(await blobs.find('a')).toMatchObject({ size: 1 })
+})

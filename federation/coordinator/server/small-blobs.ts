@@ -1,0 +1,42 @@
+// Keeps the small blobs that were asked for last in memory. Thousands of nodes fetch the same manifest within seconds,
+// and opening its file for each costs more than sending it.
+import type { BlobStore } from '../store/blobs.ts'
+
+const LARGEST_BYTES = 64 * 1024
+const MOST_KEPT = 64
+/** The store stays the truth: a blob that was swept or repaired is seen as such after this time. */
+const KEPT_MS = 1_000
+
+export interface FoundBlob {
+  readonly size: number
+  /** Absent if it is large. */
+  readonly bytes?: Buffer
+}
+
+export class SmallBlobs {
+  readonly #store: Pick<BlobStore, 'size' | 'read'>
+  readonly #kept = new Map<string, Promise<FoundBlob | undefined>>()
+
+  constructor(store: Pick<BlobStore, 'size' | 'read'>) {
+    this.#store = store
+  }
+
+  async find(digest: string): Promise<FoundBlob | undefined> {
+    const kept = this.#kept.get(digest)
+    if (kept) return await kept
+    const reading = this.#read(digest)
+    if (this.#kept.size >= MOST_KEPT) return await reading
+    this.#kept.set(digest, reading)
+    const forget = (): boolean => this.#kept.delete(digest)
+    const found = await reading.catch(() => undefined)
+    if (found?.bytes) setTimeout(forget, KEPT_MS).unref()
+    else forget()
+    return await reading
+  }
+
+  async #read(digest: string): Promise<FoundBlob | undefined> {
+    const size = await this.#store.size(digest)
+    if (size === undefined) return undefined
+    return size > LARGEST_BYTES ? { size } : { size, bytes: await this.#store.read(digest) }
+  }
+}
