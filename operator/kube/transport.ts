@@ -28,7 +28,8 @@ export interface Transport {
 
 const MAX_ERROR_BYTES = 256 * 1024
 const LONGEST_RETRY_AFTER_MS = 60_000
-const IDLE_SOCKETS = 16
+/** More than the hub's TokenReviews at a time: with fewer, each burst of them ends in new TLS handshakes. */
+const IDLE_SOCKETS = 64
 
 export function createTransport(kubeConfig: KubeConfig, userAgent: string): Transport {
   const agents = {
