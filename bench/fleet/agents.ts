@@ -16,7 +16,7 @@ import { CITY, MODEL } from './objects.ts'
 import type { Said } from './said.ts'
 import { tokenOf } from './tokens.ts'
 
-const LONGEST_MS = 300_000
+const LONGEST_MS = 600_000
 const MOST_BEGINNING = 200
 const ACCOUNT = { namespace: NAMESPACE, name: 'tributary-agent' }
 

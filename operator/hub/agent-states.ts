@@ -101,19 +101,27 @@ export class AgentStates {
   }
 
   all(): AgentState[] {
-    return [...this.#records.values()].map(({ lastReportMs, sinceMs: _since, ...record }) => {
+    return [...this.#records.values()].map((record) => {
       const details = this.#details.get(record.node)
       const connected = this.#connected.has(record.node)
       const silentSinceUnixMs = connected ? 0 : (this.#silentSince.get(record.node) ?? 0)
       const { heldSinceUnixMs = 0, preparedVersion = 0 } = details ?? {}
-      return {
-        ...record,
-        lastReportUnixMs: lastReportMs,
+      // Field by field: spreading takes many times as long, for each of thousands of agents.
+      const { node, version, digest, failureReason, failureMessage, failedVersion } = record
+      const state: AgentState = {
+        node,
+        version,
+        digest,
+        failureReason,
+        failureMessage,
+        failedVersion,
+        lastReportUnixMs: record.lastReportMs,
         connected,
         silentSinceUnixMs,
-        ...(heldSinceUnixMs > 0 && { heldSinceUnixMs }),
-        ...(preparedVersion > 0 && { preparedVersion }),
       }
+      if (heldSinceUnixMs > 0) state.heldSinceUnixMs = heldSinceUnixMs
+      if (preparedVersion > 0) state.preparedVersion = preparedVersion
+      return state
     })
   }
 

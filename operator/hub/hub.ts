@@ -131,7 +131,7 @@ class Hub {
       fleet: this.#fleet,
       planComes: async () => this.#hold.planComes(),
       onChange: (model, nodes) => {
-        this.#changes.notify(changeOfModel(model), stageOfModel(model))
+        this.#changes.notify(changeOfModel(model), stageOfModel(model), model.restMs)
         this.#agents.update(nodes)
         this.#campaigns.modelChanged(model.plan.uid)
       },
