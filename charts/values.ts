@@ -1,12 +1,10 @@
 // The chart's values: one shape for values.yaml (defaults and comments), values.schema.json and the paths that
 // templates may read. Unknown values are refused, so nothing is accepted and ignored.
 import { z } from 'zod'
-import { HOST_PATH, ResourceRequirements, Toleration } from '#crds/kubernetes.ts'
+import { HOST_PATH, ResourceRequirements } from '#crds/kubernetes.ts'
 import { CollectorSettings } from '#operator/collector-settings.ts'
 import { Authorities, Proxy, Publish } from './network-values.ts'
-
-const Annotations = z.record(z.string(), z.string())
-const NodeLabels = z.record(z.string(), z.string())
+import { Annotations, cloud, edge, NodeLabels, pod } from './pod-values.ts'
 
 const image = (repository: string, what: string) =>
   z
@@ -25,52 +23,6 @@ const image = (repository: string, what: string) =>
     })
     .prefault({})
     .describe(what)
-
-/** Every process except the agent needs the API server or the edge's way in, which edge nodes do not offer. */
-const NOT_ON_EDGE_NODES = {
-  nodeAffinity: {
-    requiredDuringSchedulingIgnoredDuringExecution: {
-      nodeSelectorTerms: [
-        { matchExpressions: [{ key: 'node-role.kubernetes.io/edge', operator: 'DoesNotExist' }] },
-      ],
-    },
-  },
-}
-
-interface PodDefaults {
-  nodeSelector: Record<string, string>
-  tolerations: z.infer<typeof Toleration>[]
-  affinity: Record<string, unknown>
-  resources: z.infer<typeof ResourceRequirements>
-}
-
-const cloud: Omit<PodDefaults, 'resources'> = {
-  nodeSelector: {},
-  tolerations: [],
-  affinity: NOT_ON_EDGE_NODES,
-}
-
-const edge: Omit<PodDefaults, 'resources'> = {
-  nodeSelector: { 'node-role.kubernetes.io/edge': '' },
-  tolerations: [{ key: 'node-role.kubernetes.io/edge', operator: 'Exists' }],
-  affinity: {},
-}
-
-/** What every component's pod can be given. */
-const pod = (defaults: PodDefaults) => ({
-  resources: ResourceRequirements.default(defaults.resources).describe('Resources of the container.'),
-  nodeSelector: NodeLabels.default(defaults.nodeSelector).describe('Labels of the nodes it may run on.'),
-  tolerations: z.array(Toleration).default(defaults.tolerations).describe('Taints that it tolerates.'),
-  affinity: z
-    .record(z.string(), z.unknown())
-    .default(defaults.affinity)
-    .describe('Affinity of the pod, as in a pod manifest.'),
-  podAnnotations: Annotations.default({}).describe('Annotations of the pod.'),
-  serviceAccount: z
-    .strictObject({ annotations: Annotations.default({}).describe('Annotations of the service account.') })
-    .prefault({})
-    .describe('The service account that the chart makes.'),
-})
 
 const seconds = (value: number) => z.int().min(1).max(3600).default(value)
 
