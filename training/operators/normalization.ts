@@ -10,6 +10,7 @@ import { describeNode, float, floatOf, type Node } from '../model/graph.ts'
 import { elementCount } from '../manifest.ts'
 import { type Backward, type Emitter, emitInstead, input, type Operator } from './operator.ts'
 import { allBut } from './window.ts'
+import { zerosLike } from './zeros.ts'
 
 /** [x, scale, bias, mean, variance] */
 type Inputs = readonly [string, string, string, string, string]
@@ -71,17 +72,19 @@ function emitWithBatch(node: Node, inputs: Inputs, emitter: Emitter): Backward {
       `${describeNode(node)}: its input has shape [${shape.join(', ')}]; the first dimension must be the batch`,
     )
   }
-  const axes = allBut(1, shape.length)
   const channels = channelShape(shape)
   const mask = builder.reshape(emitter.rowMask(), [shape[0], ...shape.slice(1).map(() => 1)])
   const spatial = elementCount(shape.slice(2))
   const count = builder.add('Mul', [builder.sumAll(emitter.rowMask()), builder.scalar(spatial)])
-  const meanOf = (value: string): string => builder.add('Div', [builder.reduceSum(value, axes, true), count])
+  // Passes over the whole input take the time. So padding is masked after each plane has been summed.
+  const meanOf = (value: string): string => {
+    const planes = shape.length > 2 ? builder.reduceSum(value, [...shape.keys()].slice(2), true) : value
+    return builder.add('Div', [builder.reduceSum(builder.add('Mul', [planes, mask]), [0], true), count])
+  }
 
-  const mean = meanOf(builder.add('Mul', [x, mask]))
+  const mean = meanOf(x)
   const centred = builder.add('Sub', [x, mean])
-  const square = builder.add('Mul', [centred, centred])
-  const variance = meanOf(builder.add('Mul', [square, mask]))
+  const variance = meanOf(builder.add('Mul', [centred, centred]))
   const flat = [mean, variance].map((value) => builder.reshape(value, [shape[1] ?? 1]))
   emitNormalized(node, emitter, [x, scale, bias, ...flat])
   const momentum = floatOf(node, 'momentum', 0.9)
@@ -90,14 +93,16 @@ function emitWithBatch(node: Node, inputs: Inputs, emitter: Emitter): Backward {
   }
   return (dy) => {
     const inverse = inverseDeviation(builder, variance, node)
-    const normalized = builder.add('Mul', [centred, inverse])
+    const axes = allBut(1, shape.length)
     const sum = builder.reduceSum(dy, axes, true)
-    const weighted = builder.reduceSum(builder.add('Mul', [dy, normalized]), axes, true)
+    const along = builder.reduceSum(builder.add('Mul', [dy, centred]), axes, true)
+    const weighted = builder.add('Mul', [along, inverse])
     return [
       () => {
         // scale / σ · (dy - mask · (Σ dy + x̂ · Σ dy · x̂) / n)
-        const common = builder.add('Add', [sum, builder.add('Mul', [normalized, weighted])])
-        const share = builder.add('Mul', [common, builder.add('Div', [mask, count])])
+        const part = builder.add('Div', [mask, count])
+        const slope = builder.add('Mul', [builder.add('Mul', [weighted, inverse]), part])
+        const share = linearInPlanes(builder, centred, shape, [slope, builder.add('Mul', [sum, part])])
         const factor = builder.add('Mul', [builder.reshape(scale, channels), inverse])
         return builder.add('Mul', [builder.add('Sub', [dy, share]), factor])
       },
@@ -105,6 +110,22 @@ function emitWithBatch(node: Node, inputs: Inputs, emitter: Emitter): Backward {
       () => builder.reshape(sum, [shape[1] ?? 1]),
     ]
   }
+}
+
+/** value · slope + offset, with both numbers for each sample and channel. BatchNormalization does it in one pass. */
+function linearInPlanes(
+  builder: GraphBuilder,
+  value: string,
+  shape: readonly number[],
+  [slope, offset]: readonly [string, string],
+): string {
+  if (shape.length === 2) return builder.add('Add', [builder.add('Mul', [value, slope]), offset])
+  const planes = elementCount(shape.slice(0, 2))
+  const zeros = zerosLike(builder, [planes])
+  const numbers = [slope, offset].map((each) => builder.reshape(each, [planes]))
+  const inputs = [builder.reshape(value, [1, planes, elementCount(shape.slice(2))]), ...numbers, zeros, zeros]
+  // A variance of 0 and an epsilon of 1 divide by 1.
+  return builder.reshape(builder.add('BatchNormalization', inputs, { epsilon: float(1) }), shape)
 }
 
 /** 1 / √(variance + ε) */
