@@ -6,9 +6,9 @@
 import { int, ints, type Node } from '../model/graph.ts'
 import { elementCount } from '../manifest.ts'
 import { gradientOfWindowed } from './convolution-data.ts'
-import { type Convolution, gradientOfWeight } from './convolution-weight.ts'
+import { gradientOfWeight } from './convolution-weight.ts'
 import { type Backward, emitInstead, type Emitter, input } from './operator.ts'
-import { allBut, at, type Window } from './window.ts'
+import { allBut, type Convolution, at, type Window } from './window.ts'
 
 /** Adds the node in this way if its kernel covers an axis, or returns undefined. */
 export function emitCovering(node: Node, convolution: Convolution): Backward | undefined {

@@ -2,9 +2,8 @@
  * The two directions of a convolution apart from its weight: from the data to the windows, and gradients back
  * from the windows to the data.
  */
-import { int, ints } from '../model/graph.ts'
-import type { Convolution } from './convolution-weight.ts'
-import { at, transposeAttributes, type Window } from './window.ts'
+import { floatTensor, int, ints } from '../model/graph.ts'
+import { at, type Convolution, transposeAttributes, type Window } from './window.ts'
 
 /** y of this x. */
 export function windowed({ emitter, window, group }: Convolution, values: { w: string; x: string }): string {
@@ -31,8 +30,38 @@ export function gradientOfWindowed(convolution: Convolution, values: { w: string
       pads: ints(pads),
     })
   }
+  const spread = perChannel ? spreadOut(convolution, values) : undefined
+  if (spread !== undefined) return spread
   const attributes = { group: int(group), ...transposeAttributes(window, y.slice(2), x.slice(2)) }
   return emitter.builder.add('ConvTranspose', [values.dy, values.w], attributes)
+}
+
+/** Beyond this, the product that spreads a row costs more than it saves. */
+const WIDEST_SPREAD = 64
+
+/**
+ * ONNX Runtime's ConvTranspose takes a depthwise convolution channel by channel. It is faster to put zeros between the
+ * gradients, which a product does for all rows at once, and to convolve at stride 1. Undefined where that cannot be done.
+ */
+function spreadOut(convolution: Convolution, values: { w: string; dy: string }): string | undefined {
+  const { emitter, window, group, x, y } = convolution
+  const { builder } = emitter
+  const sizes = window.strides.map((stride, axis) => stride * at(y, axis + 2))
+  const before = flippedPads(window)?.slice(0, 2)
+  const after = sizes.map((size, axis) => at(x, axis + 2) + at(window.before, axis) - size)
+  if (!before || sizes.length !== 2 || at(y, 3) > WIDEST_SPREAD || after.some((size) => size < 0))
+    return undefined
+  // A row of gradients becomes a row with gaps, and the rows of zeros below it.
+  const [width, made] = [at(y, 3), at(window.strides, 0) * at(sizes, 1)]
+  const places = new Float32Array(width * made)
+  for (let column = 0; column < width; column++) places[column * (made + at(window.strides, 1))] = 1
+  const rows = builder.add('MatMul', [values.dy, builder.constant(floatTensor(places, [width, made]))])
+  const spread = builder.reshape(rows, [...y.slice(0, 2), ...sizes])
+  return builder.add('Conv', [spread, flippedKernel(convolution, values.w)], {
+    group: int(group),
+    dilations: ints(window.dilations),
+    pads: ints([...before, ...after]),
+  })
 }
 
 /** The padding with which the flipped kernel undoes the window; undefined where it would be negative. */

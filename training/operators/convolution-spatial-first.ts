@@ -7,10 +7,9 @@ import type { GraphBuilder } from '../compiler/builder.ts'
 import { int, ints, type Node } from '../model/graph.ts'
 import { elementCount } from '../manifest.ts'
 import { gradientOfWindowed } from './convolution-data.ts'
-import type { Convolution } from './convolution-weight.ts'
 import { type Backward, input } from './operator.ts'
 import { batchFirst, concat, emitBatchFirst, slice, spatialFirst } from './spatial-first.ts'
-import { at } from './window.ts'
+import { at, type Convolution } from './window.ts'
 import { Winograd, winogradPays } from './winograd.ts'
 
 const FEW_CHANNELS = 4

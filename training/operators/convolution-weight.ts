@@ -1,6 +1,7 @@
 /*
  * The gradient of a convolution's weight: for each element of the kernel ("tap") the products of the data that it
- * meets with the gradients of the windows, summed over windows and samples. In one of three ways:
+ * meets with the gradients of the windows, summed over windows and samples. In one of four ways:
+ *   by shifts     one product for each sample, of a few shifted copies (convolution-shifts.ts)
  *   batch last    one product of matrices for each tap, with the batch as the last axis, where a tap's data
  *                 are long runs of memory
  *   batch first   one product of matrices for each sample with all taps side by side, then their sum. It moves no
@@ -12,20 +13,9 @@
 import type { Shape } from '../compiler/builder.ts'
 import { int, ints } from '../model/graph.ts'
 import { elementCount } from '../manifest.ts'
+import { gradientByShifts, shiftsPay } from './convolution-shifts.ts'
 import type { Emitter } from './operator.ts'
-import { at, positionsIn, reachOf, type Window } from './window.ts'
-
-export interface Convolution {
-  emitter: Emitter
-  window: Window
-  group: number
-  /** [batch, group · inputs, …] */
-  x: Shape
-  /** [outputs, inputs, …kernel]: of each group there are outputs / group. */
-  w: Shape
-  /** [batch, outputs, …windows] */
-  y: Shape
-}
+import { at, type Convolution, positionsIn, reachOf } from './window.ts'
 
 interface Values {
   x: string
@@ -34,7 +24,8 @@ interface Values {
 
 export function gradientOfWeight(convolution: Convolution, values: Values): string {
   if (isPerChannel(convolution)) return perChannel(convolution, values)
-  return prefersBatchFirst(convolution) ? batchFirst(convolution, values) : batchLast(convolution, values)
+  if (prefersBatchFirst(convolution)) return batchFirst(convolution, values)
+  return shiftsPay(convolution) ? gradientByShifts(convolution, values) : batchLast(convolution, values)
 }
 
 /** Channels in a block are 8 or 16, by the processor. */

@@ -7,9 +7,9 @@ import { intOf, intsOf, type Node } from '../model/graph.ts'
 import { emitCovering } from './convolution-covering.ts'
 import { gradientOfWindowed, windowed } from './convolution-data.ts'
 import { emitSpatialFirst } from './convolution-spatial-first.ts'
-import { type Convolution, gradientOfWeight } from './convolution-weight.ts'
+import { gradientOfWeight } from './convolution-weight.ts'
 import { emitAsIs, type Emitter, input, type Operator, output } from './operator.ts'
-import { allBut, refuseSpatial, transposedWindowOf, windowOf } from './window.ts'
+import { allBut, type Convolution, refuseSpatial, transposedWindowOf, windowOf } from './window.ts'
 
 const conv: Operator = {
   refuse: refuseKernel,

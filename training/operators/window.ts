@@ -4,6 +4,7 @@
  */
 import type { Shape } from '../compiler/builder.ts'
 import { type Attributes, ints, intsOf, type Node, stringOf } from '../model/graph.ts'
+import type { Emitter } from './operator.ts'
 
 export interface Window {
   kernel: Shape
@@ -12,6 +13,18 @@ export interface Window {
   /** Padding before and after, for each spatial dimension. */
   before: Shape
   after: Shape
+}
+
+export interface Convolution {
+  emitter: Emitter
+  window: Window
+  group: number
+  /** [batch, group · inputs, …] */
+  x: Shape
+  /** [outputs, inputs, …kernel]: of each group there are outputs / group. */
+  w: Shape
+  /** [batch, outputs, …windows] */
+  y: Shape
 }
 
 /** `x` and `y` are the shapes of input and output, batch and channels first. */

@@ -58,6 +58,24 @@ const depthwise = fc
     return { op: 'Conv', attributes, inputs: tensors([x, w], seed), learning: [1] }
   })
 
+/** At stride 1 and with rows that keep their length, the weight's gradient comes from shifted copies. */
+const keepingWidth = fc
+  .tuple(fc.integer({ min: 1, max: 2 }), axis, axis, seeds)
+  .map(([batch, down, across, seed]): NodeCase => {
+    const kernel = Math.max(2, across.kernel)
+    const reach = across.dilation * (kernel - 1)
+    const before = Math.min(across.before, reach)
+    const spatial = [
+      { ...down, kernel: Math.max(2, down.kernel), stride: 1 },
+      { ...across, kernel, stride: 1, before, after: reach - before },
+    ]
+    const shapes = [
+      [batch, 8, ...spatial.map(sizeOf)],
+      [2, 8, ...spatial.map((each) => each.kernel)],
+    ]
+    return { op: 'Conv', attributes: windowOf(spatial), inputs: tensors(shapes, seed), learning: [1] }
+  })
+
 /** Channels and kernels at which convolutions have recipes of their own; Winograd's takes more elements than differences can. */
 const shaped = fc.constantFrom(
   { group: 1, inputs: 1, outputs: 8, kernels: [5] },
@@ -152,6 +170,7 @@ const resizes = fc
 export const windows: readonly Family[] = [
   { name: 'convolutions', cases: convolutions },
   { name: 'depthwise convolutions', cases: depthwise },
+  { name: 'convolutions that keep the width', cases: keepingWidth },
   { name: 'convolutions of many channels or large kernels', cases: special },
   { name: 'transposed convolutions', cases: transposed },
   { name: 'pools', cases: pools },
