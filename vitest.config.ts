@@ -10,6 +10,7 @@ const minutes = (n: number): number => seconds(60 * n)
 const suffixed = (suffix: string): string[] => [`**/*.${suffix}.test.ts`]
 const OTHER_SUITES = ['loopback', 'cluster', 'story'].flatMap(suffixed)
 const NEVER = [...configDefaults.exclude, '.tributary/**', 'dist/**']
+const SEEDED = './e2e/suites/seed.ts'
 
 /** A busy machine stands still for many seconds: a test that waits for something fails only when it does not come at all. */
 const PATIENT = { timeout: seconds(90) }
@@ -22,7 +23,7 @@ export default defineConfig({
           name: 'unit',
           include: ['**/*.test.ts'],
           exclude: [...NEVER, ...OTHER_SUITES],
-          setupFiles: ['./e2e/suites/no-sockets.ts'],
+          setupFiles: ['./e2e/suites/no-sockets.ts', SEEDED],
           env: { ...COMPILED_ONCE, ...SOFTWARE_GPU },
           // Files that run one after the other share a process: loading the same modules anew for each took most of the time.
           isolate: false,
@@ -39,6 +40,7 @@ export default defineConfig({
           include: suffixed('loopback'),
           exclude: NEVER,
           globalSetup: './e2e/suites/bundles.ts',
+          setupFiles: [SEEDED],
           env: { ...COMPILED_ONCE, ...SOFTWARE_GPU },
           // These tests wait for each other's processes more than they compute: one file a processor leaves it idle.
           maxWorkers: 3,
@@ -53,6 +55,7 @@ export default defineConfig({
           name: 'cluster',
           include: suffixed('cluster'),
           exclude: NEVER,
+          setupFiles: [SEEDED],
           fileParallelism: false,
           testTimeout: minutes(3),
           hookTimeout: minutes(5),
