@@ -49,11 +49,12 @@ async function write(name: string, bytes: Uint8Array): Promise<void> {
 }
 
 async function writeAll(name: string, { model, configuration }: Job): Promise<void> {
-  const { manifest, trainingStep, evaluation, initialParameters } = await compileTraining(
+  const { manifest, trainingStep, evaluation, gpuStep, initialParameters } = await compileTraining(
     readModel(model),
     configuration,
   )
   await write(`${name}-training`, trainingStep)
+  if (gpuStep) await write(`${name}-gpu`, gpuStep)
   await write(`${name}-evaluation`, evaluation)
   await write(`${name}-published`, await publishModel(model, manifest, initialParameters))
 }
@@ -83,6 +84,14 @@ async function pack(name: string): Promise<void> {
 
 it('are valid', async () => {
   const jobs = new Map((await Promise.all(RUNS.map(jobsOf))).flat())
+  for (const name of ['torch/tokens-script.onnx', 'torch/resnet-script.onnx']) {
+    const { model, configuration } = jobs.get(name)!
+    const adapters = { type: 'LoRA', baseWeights: 'Int8' } as const
+    jobs.set(`${name}-adapters`, {
+      model,
+      configuration: { ...configuration, frozen: [], adapters, device: 'GPU' },
+    })
+  }
   for (const [name, job] of jobs) await writeAll(name, job)
   const configuration = {
     loss: { type: 'MeanSquaredError' },

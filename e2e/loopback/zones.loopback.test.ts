@@ -4,8 +4,10 @@ import { readdir } from 'node:fs/promises'
 
 import { afterEach, describe, expect, it } from 'vitest'
 
+import { relativeDistance } from '#e2e/faults/tiers/distance.ts'
+
 import { expectClose, flatModel, modelAfter, SETTINGS } from './testing/flat-model.ts'
-import { NODES } from './testing/local-campaign.ts'
+import { LocalCampaign, NODES } from './testing/local-campaign.ts'
 import { type Zone, Zones } from './testing/zones.ts'
 
 const [A, B, C] = NODES
@@ -24,8 +26,9 @@ interface Tiered {
 /** Two zones, connected, with a plan that names them. */
 async function tiered(
   start: (zone: Zone) => Promise<unknown> = async (zone) => await zone.start(),
+  settings = SETTINGS,
 ): Promise<Tiered> {
-  const zones = await Zones.begin(SETTINGS)
+  const zones = await Zones.begin(settings)
   ends.push(async () => await zones.end())
   const [east, west] = [zones.zone('east', [A, B], { minimumUpdates: 2 }), zones.zone('west', [C])]
   const { campaign } = zones
@@ -77,6 +80,27 @@ describe('a campaign in zones', () => {
       history: [{ received: 3 }, { received: 3 }, { received: 3 }],
       tiers: [{ name: 'east', connected: true }, { name: 'west' }],
     })
+  })
+
+  it('learns by adapters what it learns without zones, with a codec and a model of each node, and fetches the base once', async () => {
+    const settings = {
+      training: { ...SETTINGS.training, adapters: { type: 'LoRA', rank: 1 } },
+      strategy: { type: 'FedAvgM' },
+      transfer: { upload: { codec: { type: 'Float16' } } },
+      personalization: { type: 'Ditto', lambda: 1 },
+    } as const
+    const flat = await LocalCampaign.begin(settings)
+    ends.push(async () => await flat.end())
+    for (const node of NODES) flat.startPod(node).catch(() => undefined)
+    const wanted = await modelAfter(flat, 2)
+    const all = await tiered(undefined, settings)
+    await startPods(all)
+    const found = await modelAfter(all.zones.campaign, 2)
+    const start = new Float32Array((await flat.compileByHand()).initialParameters.buffer)
+    expect(relativeDistance(start, found)).toBeGreaterThan(0.1)
+    expect(relativeDistance(wanted, found)).toBeLessThan(2e-3)
+    const sent = (await all.zones.sentByHub()) - found.byteLength
+    expect(sent).toBe((await all.east.cachedBytes()) + (await all.west.cachedBytes()))
   })
 
   it('leaves nothing on its nodes when it is deleted in the middle of a round', async () => {

@@ -5,12 +5,14 @@ import type { Cluster } from '#e2e/cluster/cluster.ts'
 import { silentProgress } from '#e2e/cluster/progress.ts'
 import { attachCluster } from '#e2e/cluster/providers.ts'
 import { waitFor } from '#e2e/cluster/wait.ts'
+import { LACKS_GPU_PROVIDER } from '#training/testing/gpu.ts'
 import { deleteNamespace, EXAMPLE, startCampaign } from './campaign-namespace.ts'
 import { waitForCompletion, waitForRollout, waitForRound } from './campaign.ts'
 import { placeData } from './example.ts'
 import type { LabelledSample } from './example.ts'
 import { predictClasses } from './inference.ts'
 import { learnFromDevices } from './device-stories.ts'
+import { onCpuAndGpu } from './gpu-stories.ts'
 import { edgeNodes, listObjects } from './install.ts'
 import { disturbed, everyUpdateCounts, undisturbed } from './disturbed-campaigns.ts'
 import { operatorWrites, restartEverything } from './idle.ts'
@@ -123,6 +125,21 @@ describe('a campaign', () => {
       expect(status?.conditions?.find((condition) => condition.type === 'Complete')?.reason).toBe(
         'TargetReached',
       )
+    }))
+})
+
+describe.skipIf(LACKS_GPU_PROVIDER)('nodes with a GPU', () => {
+  it('train on it what their CPUs would, and the status says so', ({ skip }) =>
+    story('story-gpu', async (ref) => {
+      skip(cluster.provider !== 'netns', "kind's nodes have no runtime that brings the driver")
+      const { cpu, gpu } = await onCpuAndGpu(cluster, ref)
+      expect(cpu.trainedOn).toBeUndefined()
+      expect(gpu.trainedOn).toMatchObject([
+        { device: 'GPU', reason: 'Requested', count: 4, nodes: edgeNodes(cluster).toSorted() },
+      ])
+      const [expected = {}, found = {}] = [cpu, gpu].map(({ history }) => history?.[0]?.metrics)
+      expect(found['loss']).toBeCloseTo(expected['loss'] ?? NaN, 4)
+      expect(found['accuracy']).toBe(expected['accuracy'])
     }))
 })
 

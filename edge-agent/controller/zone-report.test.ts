@@ -147,3 +147,17 @@ describe('of whom nothing comes in an attempt any more', () => {
     })
   })
 })
+
+it("an evaluation goes on to the hub with the node's columns and device", async () => {
+  const zone = await tierAt('zone')
+  const said = {
+    samples: 3,
+    metrics: { loss: 1 },
+    columns: ACCEPTED,
+    device: { device: 'GPU', reason: 'Faster', message: '' },
+  } as const
+  await zone.rounds.get(1)!.addEvaluation({ participant: 'a', ...said })
+  expect([...saidOfPods(zone)].map(([, { kind }]) => kind)).toMatchObject([
+    { $case: 'evaluation', value: { node: 'a', result: said } },
+  ])
+})

@@ -128,6 +128,12 @@ describe('the priority of a training pod', () => {
   })
 })
 
+describe('the runtime of a training pod', () => {
+  it.each([{ runtimeClassName: 'nvidia' }, {}])('is that of the template %j', (template) => {
+    expect(podOf({ template }).runtimeClassName).toBe(template.runtimeClassName)
+  })
+})
+
 describe('what a pod is told', () => {
   it.each([{}, { bytesPerSecond: 250_000 }])('can be compared with what its profile says now: %j', (rate) => {
     const made = madeOf(smallPod(trainingPod(aCampaign(), { ...POD, ...rate }, SETTINGS) as Pod))

@@ -5,6 +5,8 @@ import type { NodeLayout } from './layout.ts'
 
 export const sandboxImage = 'docker.io/tributary/pause:dev'
 export const containerdSocket = '/run/containerd/containerd.sock'
+/** Pods of this runtime handler get the Vulkan driver that lies in this folder of their node. */
+export const gpuRuntime = { handler: 'vulkan', driverFolder: '/srv/vulkan' }
 const cniPlugins = '/usr/lib/cni'
 
 export interface ContainerdSettings {
@@ -44,6 +46,12 @@ disabled_plugins = [
 
 [plugins."io.containerd.grpc.v1.cri".containerd.runtimes.runc.options]
   SystemdCgroup = false
+
+[plugins."io.containerd.grpc.v1.cri".containerd.runtimes.${gpuRuntime.handler}]
+  runtime_type = "io.containerd.runc.v2"
+
+[plugins."io.containerd.grpc.v1.cri".containerd.runtimes.${gpuRuntime.handler}.options]
+  BinaryName = "${import.meta.dirname}/gpu-runtime.sh"
 `
 }
 

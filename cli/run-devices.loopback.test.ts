@@ -1,0 +1,66 @@
+// `training.device` and `training.adapters` from the manifest to the status, with real processes.
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { expect, it, onTestFinished } from 'vitest'
+import { parseAllDocuments } from 'yaml'
+import type { FederatedRoundStatus } from '#crds/federated-round.ts'
+import { startable } from '#federation/process/testing/startable.ts'
+import { LACKS_GPU_PROVIDER } from '#training/testing/gpu.ts'
+import { writeCampaign } from './testing/campaign-folder.ts'
+import { ProcessGroup } from './testing/process-group.ts'
+
+const TOOL = fileURLToPath(startable(new URL('./main.ts', import.meta.url)))
+const NO_DRIVER = { VK_ICD_FILENAMES: '/none.json' }
+
+function start(device: string, environment = {}, spec = {}): { run: ProcessGroup; folder: string } {
+  const folder = mkdtempSync(join(tmpdir(), 'tributary-test-'))
+  const training = {
+    loss: { type: 'MeanSquaredError' },
+    optimizer: { type: 'SGD', learningRate: 0.05 },
+    batchSize: 8,
+    adapters: { type: 'LoRA', rank: 2 },
+    device,
+  }
+  writeCampaign(join(folder, 'campaign'), {
+    training,
+    personalization: { type: 'Ditto', ditto: { lambda: 1 } },
+    ...spec,
+  })
+  const run = new ProcessGroup([TOOL, 'run', 'campaign', '--out=kept'], folder, {
+    TMPDIR: folder,
+    ...environment,
+  })
+  onTestFinished(() => {
+    run.killAll()
+    rmSync(folder, { recursive: true })
+  })
+  return { run, folder }
+}
+
+async function statusAfter({ run, folder }: ReturnType<typeof start>): Promise<FederatedRoundStatus> {
+  expect(await run.ended, run.output + run.errors).toBe(0)
+  expect(run.output).toContain('  a: version 2, ')
+  const objects = parseAllDocuments(readFileSync(join(folder, 'kept/objects.yaml'), 'utf8'))
+  const found = objects.find((object) => object.get('kind') === 'FederatedRound')
+  return (found?.toJS() as { status: FederatedRoundStatus }).status
+}
+
+it.skipIf(LACKS_GPU_PROVIDER)('adapters learn the same on a GPU as where Auto finds none', async () => {
+  const gpu = await statusAfter(start('GPU'))
+  const cpu = await statusAfter(start('Auto', NO_DRIVER))
+  expect(gpu.trainedOn).toMatchObject([{ device: 'GPU', reason: 'Requested', nodes: ['a', 'b'] }])
+  expect(cpu.trainedOn).toMatchObject([{ device: 'CPU', reason: 'NoGpu', nodes: ['a', 'b'] }])
+  const [last = NaN, first = NaN] = cpu.history?.map(({ metrics }) => metrics['loss']) ?? []
+  expect(last).toBeLessThan(first)
+  expect(gpu.history?.[0]?.metrics['loss']).toBeCloseTo(last, 4)
+})
+
+it('a campaign that needs a GPU and finds none says what to do', async () => {
+  const { run } = start('GPU', NO_DRIVER, { completion: { minUpdates: 2, maxAttempts: 1 } })
+  expect(await run.ended, run.errors).toBe(1)
+  expect(run.output).toMatch(
+    /GpuUnusable: training.device is GPU, but .*\(docs\/gpu.md\); with Auto the CPU takes over/,
+  )
+})

@@ -1,0 +1,11 @@
+#!/usr/bin/env bash
+# runc, but each container gets the node's Vulkan driver. The runtimes of GPU makers do the same with theirs.
+set -euo pipefail
+driver=/srv/vulkan
+mount='{"destination":"/usr/share/vulkan/icd.d","type":"bind","source":"'$driver'","options":["rbind","ro"]}'
+before=
+for word in "$@"; do
+  if [ "$before" = --bundle ] && [ -d "$driver" ]; then sed -i "s|\"mounts\":\[|&$mount,|" "$word/config.json"; fi
+  before=$word
+done
+exec runc "$@"

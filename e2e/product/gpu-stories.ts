@@ -1,0 +1,44 @@
+// The same campaign on the nodes' CPUs and on SwiftShader, which a RuntimeClass brings into pods of the usual image.
+import path from 'node:path'
+import type { FederatedRoundStatus } from '#crds/federated-round.ts'
+import type { Cluster } from '#e2e/cluster/cluster.ts'
+import { gpuRuntime } from '#e2e/cluster/netns/node-config.ts'
+import { ensureSoftwareGpu } from '#e2e/gpu/driver.ts'
+import { DRIVER_FILES, DRIVER_FOLDER } from '#e2e/gpu/environment.ts'
+import { placeModel, startRound } from './campaign-namespace.ts'
+import { type Ref, waitForCompletion } from './campaign.ts'
+import { everyUpdateCounts } from './disturbed-campaigns.ts'
+import { edgeNodes } from './install.ts'
+
+export async function onCpuAndGpu(
+  cluster: Cluster,
+  ref: Ref,
+): Promise<Record<'cpu' | 'gpu', FederatedRoundStatus>> {
+  const { handler, driverFolder } = gpuRuntime
+  await ensureSoftwareGpu()
+  for (const node of edgeNodes(cluster))
+    for (const file of DRIVER_FILES)
+      await cluster.copyToNode(node, path.join(DRIVER_FOLDER, file), path.join(driverFolder, file))
+  const runtimeClass = {
+    apiVersion: 'node.k8s.io/v1',
+    kind: 'RuntimeClass',
+    metadata: { name: handler },
+    handler,
+  }
+  await cluster.kubectl(['apply', '--filename=-'], { input: JSON.stringify(runtimeClass) })
+  await placeModel(cluster, ref.namespace)
+  const run = async (device: string, template: object): Promise<FederatedRoundStatus> => {
+    const spec = { rounds: 2, publish: 'Never', training: { device, epochs: 1, batchSize: 64 }, template }
+    await startRound(cluster, ref.namespace, { ...everyUpdateCounts(cluster), ...spec })
+    const { status = {} } = await waitForCompletion(cluster, ref, 10 * 60_000)
+    await cluster.kubectl([
+      'delete',
+      'federatedround',
+      ref.name,
+      `--namespace=${ref.namespace}`,
+      '--timeout=60s',
+    ])
+    return status
+  }
+  return { cpu: await run('CPU', {}), gpu: await run('GPU', { runtimeClassName: handler }) }
+}
