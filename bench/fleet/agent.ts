@@ -10,8 +10,8 @@ import type { HubEndpoint } from '#federation/wire/endpoint.ts'
 import type { ServedDetails, ServedModel } from '#federation/wire/generated/tributary.ts'
 import { HubHttp } from '#federation/wire/http.ts'
 import { blobPath } from '#federation/wire/names.ts'
-import { keepStreamOpen } from '#federation/wire/stream.ts'
 import type { Said } from './said.ts'
+import { keepOpenInTurns, TURNS } from './turns.ts'
 
 const LOG = pino({ level: 'silent' })
 
@@ -51,7 +51,7 @@ export class Agent {
     const follower = new Follower({
       ...{ hub, node: models, softwareVersion: 'fleet', log: LOG, random: Math.random, signal },
       keepOpen: (stream) =>
-        keepStreamOpen({
+        keepOpenInTurns({
           ...stream,
           onMessage: (message) => {
             say({ kind: 'heard', node, number: 0, detail: '' })
@@ -88,7 +88,7 @@ export class Agent {
         served.push(before)
         continue
       }
-      const digest = await this.#load(manifest.digest, signal)
+      const digest = await TURNS.run(async () => this.#load(manifest.digest, signal))
       const well = { failureReason: '', failureMessage: '', failedVersion: 0 }
       served.push({ namespace, name, version, digest, ...well, details: goodAnswers(version) })
       this.#options.say({ kind: 'serves', node: this.#options.node, number: version, detail: '' })
@@ -99,6 +99,7 @@ export class Agent {
 
   /** @returns digest of the model that the manifest names */
   async #load(manifest: string, signal: AbortSignal): Promise<string> {
+    signal.throwIfAborted()
     const envelope = JSON.parse((await this.#fetch(manifest, signal)).toString()) as { payload: string }
     const payload = Buffer.from(envelope.payload, 'base64').toString()
     const { digest } = (JSON.parse(payload) as ModelVersionManifest).model

@@ -1,5 +1,6 @@
 // A process that holds many light participants and agents, so that their work delays nobody who measures. Its parent
 // says who begins and who ends; they say what happens to them.
+import tls from 'node:tls'
 import { Agent } from './agent.ts'
 import { Participant } from './participant.ts'
 import type { Task } from './participant.ts'
@@ -31,6 +32,7 @@ function obey(order: Order): void {
   switch (order.kind) {
     case 'place':
       place = order.place
+      shareTlsContext(place.hub.authority)
       return
     case 'participate': {
       const { node, campaign, token } = order
@@ -51,6 +53,12 @@ function obey(order: Order): void {
       return
     }
   }
+}
+
+/** All trust the same authority, and a context for each connection would take a third of this process's time. */
+function shareTlsContext(ca: string): void {
+  const context = tls.createSecureContext({ ca })
+  tls.createSecureContext = () => context
 }
 
 function say(said: Omit<Said, 'atMs'>): void {

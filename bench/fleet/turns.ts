@@ -1,0 +1,34 @@
+// Real agents have a processor each. Thousands in one process that connect at once starve each other, miss the hub's
+// pings and connect again, for ever. So only some of a crowd connect or fetch at a time.
+import { Limiter } from '#federation/coordinator/server/limiter.ts'
+import { Backoff, sleep } from '#federation/wire/backoff.ts'
+import { keepStreamOpen, type StreamOptions } from '#federation/wire/stream.ts'
+
+export const TURNS = new Limiter({ running: 100, waiting: Infinity, waitMs: 3_600_000 })
+
+/** As keepStreamOpen, but each try holds a turn until the hub has answered or the try has failed. */
+export async function keepOpenInTurns<Request, Response>(
+  stream: StreamOptions<Request, Response>,
+): Promise<never> {
+  const backoff = new Backoff(stream.random)
+  for (;;) {
+    const [heard, failed] = [Promise.withResolvers<undefined>(), Promise.withResolvers<Error>()]
+    const over = new AbortController()
+    await TURNS.run(async () => {
+      const onMessage = (message: Response): void => {
+        heard.resolve(undefined)
+        backoff.reset()
+        stream.onMessage(message)
+      }
+      keepStreamOpen({ ...stream, onMessage, onRetry: failed.resolve, signal: over.signal }).catch(
+        failed.resolve,
+      )
+      await Promise.race([heard.promise, failed.promise])
+    })
+    const error = await failed.promise
+    over.abort()
+    const waitMs = backoff.next(error)
+    stream.onRetry(error, waitMs)
+    await sleep(waitMs, stream.signal)
+  }
+}
