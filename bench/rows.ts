@@ -8,6 +8,9 @@ import { parseArgs } from 'node:util'
 
 import { z } from 'zod'
 
+/** The goal where the machine sets a limit that no code can pass. */
+export const SHARE_OF_LIMIT = 0.8
+
 export const Row = z.strictObject({
   /** What was measured, against whom, on which inputs: a short phrase. */
   name: z.string().min(1),

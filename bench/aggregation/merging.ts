@@ -3,7 +3,7 @@
 import { execFile } from 'node:child_process'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
-import { row, type Row } from '../rows.ts'
+import { row, type Row, SHARE_OF_LIMIT } from '../rows.ts'
 import { bestOf, Driver } from './driver.ts'
 import { spoolUpdates } from './inputs.ts'
 import { ourProgram } from './program.ts'
@@ -56,7 +56,8 @@ function averageRows(best: Readonly<Record<string, number>>, gigabytes: number):
       row({
         name: `FedAvg of 25 × 40 MB, ${where}, against ${peer}`,
         value: perGigabyte(name) / own,
-        goal,
+        // No code is faster than the bare sum, so no goal asks for more than a share of it.
+        goal: Math.min(goal, (SHARE_OF_LIMIT * perGigabyte(name)) / perGigabyte('fused')),
         note: `${figure(own)} against ${figure(perGigabyte(name))} processor seconds a GB`,
       }),
     )
@@ -64,7 +65,7 @@ function averageRows(best: Readonly<Record<string, number>>, gigabytes: number):
     ...against('flowerFit', 'Flower FedAvg.aggregate_fit (in place)', 15),
     ...against('flowerMessages', 'Flower aggregate_arrayrecords', 5),
     ...against('nvflare', 'NVFlare WeightedAggregationHelper', 3),
-    ...against('fused', 'a sum in C of 8 float32 updates a pass, built for this processor', 0.8),
+    ...against('fused', 'a sum in C of 8 float32 updates a pass, built for this processor', SHARE_OF_LIMIT),
   ]
 }
 

@@ -20,7 +20,7 @@ import { ScriptedDistribution } from '#edge-agent/testing/scripted-distribution.
 import { lastingPort } from '#federation/wire/testing/lasting-port.ts'
 import { describedModel } from '#training/data/described-model.ts'
 
-import { cpuSeconds } from '../processes.ts'
+import { cpuSeconds, heldMegabytes } from '../processes.ts'
 import { report, row } from '../rows.ts'
 
 const MODEL = new URL('../../examples/traffic/model.onnx', import.meta.url)
@@ -43,6 +43,8 @@ const processes: EdgeProcess[] = []
 try {
   const address = `mqtt://127.0.0.1:${broker.port}`
   await startPrograms(address)
+  await delay(WARM_UP_SECONDS * 1000)
+  const idle = heldMegabytes([processes.at(-1)?.pid ?? NaN]).resident
   const client = await connectAsync(address)
   // As if each device had a connection of its own.
   if (client.stream instanceof Socket) client.stream.setNoDelay(true)
@@ -61,6 +63,7 @@ try {
         direction: 'atMost',
         note: `median, 90th percentile and maximum: ${shown}; ${latencies.length} of ${A_SECOND * SECONDS} answered, each for ${processorMs.toFixed(1)} ms of a processor`,
       }),
+      row({ name: 'memory of an idle collector', value: idle, unit: 'MB', goal: 110, direction: 'atMost' }),
     ],
   })
 } finally {

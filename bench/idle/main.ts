@@ -9,11 +9,12 @@
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
 
 import { Flower } from '../round/flower.ts'
 import { Tributary } from '../round/tributary.ts'
-import type { Memory } from '../processes.ts'
-import { report, row, type Row } from '../rows.ts'
+import { end, heldMegabytes, type Memory, start } from '../processes.ts'
+import { report, row, type Row, SHARE_OF_LIMIT } from '../rows.ts'
 
 const SETTLE_MS = 10_000
 
@@ -26,10 +27,11 @@ try {
     const agent = await tributary.agentMemory(SETTLE_MS)
     const pod = tributary.podMemory()
     const node = flower.nodeMemory()
+    const bare = await bareMegabytes()
     report({
       rows: [
-        comparison('memory of a waiting training pod', pod, node),
-        comparison('memory of an idle agent', agent, node),
+        comparison('memory of a waiting training pod', pod, node, bare),
+        comparison('memory of an idle agent', agent, node, bare),
       ],
       versions: { flwr: '1.42.0' },
     })
@@ -41,14 +43,25 @@ try {
   rmSync(folder, { recursive: true, force: true })
 }
 
-function comparison(what: string, ours: Memory, theirs: Memory): Row {
+/** The least that a program in Node.js holds if it speaks to the hub. */
+async function bareMegabytes(): Promise<number> {
+  const program =
+    "require('tls').createSecureContext(); require('https'); require('http2'); setInterval(() => {}, 1000)"
+  const child = start(process.execPath, ['--eval', program], { env: {} })
+  await sleep(SETTLE_MS)
+  const { resident } = heldMegabytes([child.pid ?? NaN])
+  await end(child)
+  return resident
+}
+
+function comparison(what: string, ours: Memory, theirs: Memory, bare: number): Row {
   const [own, peer] = [ours, theirs].map(
     ({ resident, proportional }) => `${resident.toFixed(0)} MB (${proportional.toFixed(0)} MB proportional)`,
   )
   return row({
     name: `${what}, against a Flower SuperNode with its SuperExec`,
     value: theirs.resident / ours.resident,
-    goal: 5,
-    note: `${own} against ${peer}; a Node.js process that has loaded TLS, HTTP and HTTP/2 and does nothing holds 56 MB`,
+    goal: (SHARE_OF_LIMIT * theirs.resident) / bare,
+    note: `${own} against ${peer}; a Node.js process that has loaded TLS, HTTP and HTTP/2 and does nothing holds ${bare.toFixed(0)} MB`,
   })
 }
