@@ -14,6 +14,7 @@ const INSTALL_MS = 30 * 60_000
 /** Peers and what they load send nothing to their makers while they are measured. */
 export const NO_TELEMETRY = {
   ORT_DISABLE_TELEMETRY: '1',
+  HF_HUB_DISABLE_TELEMETRY: '1',
   FLWR_TELEMETRY_ENABLED: '0',
   FLWR_DISABLE_UPDATE_CHECK: '1',
 }

@@ -34,6 +34,12 @@ export function heldMegabytes(roots: readonly number[]): Memory {
   return { resident: total('Rss'), proportional: total('Pss') }
 }
 
+/** The most megabytes that any process below this one has held, of those with this word in their command. */
+export function peakMegabytesOf(root: number, word: string): number {
+  const found = treeOf([root]).filter(({ pid }) => read(`/proc/${pid}/cmdline`).split('\0').includes(word))
+  return Math.max(0, ...found.map(({ pid }) => megabytes(read(`/proc/${pid}/status`), 'VmHWM')))
+}
+
 /** Ends a program that this benchmark has started, with all that it started in turn. */
 export async function end(child: ChildProcess): Promise<void> {
   if (child.pid === undefined || child.exitCode !== null || child.signalCode !== null) return

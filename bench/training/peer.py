@@ -77,6 +77,26 @@ class Encoder(nn.Module):
         return self.head(h.mean(1))
 
 
+class Text(nn.Module):
+    """A model of MiniLM's size with random weights, which makes tokens of any numbers."""
+
+    def __init__(self):
+        super().__init__()
+        from transformers import BertConfig, BertForSequenceClassification
+        self.net = BertForSequenceClassification(BertConfig(
+            hidden_size=384, num_hidden_layers=6, intermediate_size=1536, num_labels=4, hidden_dropout_prob=0.0,
+            attention_probs_dropout_prob=0.0, attn_implementation="eager"))
+
+    def forward(self, x):
+        return self.net((x.abs() * 1000).long()).logits
+
+
+def with_adapters(net):
+    from peft import LoraConfig, get_peft_model
+    return get_peft_model(net, LoraConfig(
+        r=8, lora_alpha=16, target_modules=["query", "value"], modules_to_save=["classifier"]))
+
+
 # name: (how to make it, a sample's shape, classes)
 MODELS = {
     "2nn": (lambda: nn.Sequential(nn.Linear(784, 200), nn.ReLU(), nn.Linear(200, 200), nn.ReLU(), nn.Linear(200, 10)),
@@ -98,7 +118,9 @@ MODELS = {
         Causal(8, 32, 1), Causal(32, 32, 2), Causal(32, 32, 4), Causal(32, 32, 8), nn.AdaptiveAvgPool1d(1),
         nn.Flatten(), nn.Linear(32, 6)), (8, 48), 6),
     "transformer": (Encoder, (16, 8), 6),
+    "adapters": (Text, (32,), 4),
 }
+DEVICE = "cuda" if sys.argv[2:] == ["gpu"] else "cpu"
 
 
 def export(model, file):
@@ -117,11 +139,12 @@ def prepare(model, optimizer, batch, way, size):
     """A function that takes steps over a data set of `size` batches in memory, as local epochs do."""
     torch.manual_seed(1)
     make, shape, classes = MODELS[model]
-    net, loss = make(), nn.CrossEntropyLoss()
+    net, loss = (with_adapters(make()) if model == "adapters" else make()).to(DEVICE), nn.CrossEntropyLoss()
     fused = way.endswith("fused")
     update = {"SGD": lambda p: torch.optim.SGD(p, 0.01, fused=fused),
               "Adam": lambda p: torch.optim.Adam(p, 0.001, fused=fused)}[optimizer](net.parameters())
     x, y = torch.randn(size * batch, *shape), torch.randint(0, classes, (size * batch,))
+    x, y = x.to(DEVICE), y.to(DEVICE)
     forward = lambda rows: loss(net(x[rows]), y[rows])
     if way.startswith("compiled"):
         forward = torch.compile(forward, dynamic=False)
@@ -129,7 +152,7 @@ def prepare(model, optimizer, batch, way, size):
     def steps(count):
         for step in range(count):
             if step % size == 0:
-                order = torch.randperm(size * batch)
+                order = torch.randperm(size * batch, device=DEVICE)
             rows = order[(step % size) * batch:(step % size + 1) * batch]
             update.zero_grad()
             value = forward(rows)

@@ -68,12 +68,12 @@ type Question = Pick<Rules, 'file' | 'steps' | 'limitSeconds'> & Case & { name: 
 
 async function measured(pair: Pair, question: Question, before: Best | undefined): Promise<Best | Error> {
   const { name, model, optimizer, batch, steps, file, limitSeconds } = question
-  const common = { optimizer, batch, steps }
+  const common = { model, optimizer, batch, steps }
   try {
     const now =
       name === OURS
         ? await pair.ours.measure({ ...common, file }, limitSeconds)
-        : await pair.peer.measure({ ...common, model, way: name }, limitSeconds)
+        : await pair.peer.measure({ ...common, way: name }, limitSeconds)
     return {
       cpu: Math.min(before?.cpu ?? Infinity, now.cpu),
       wall: Math.min(before?.wall ?? Infinity, now.wall),

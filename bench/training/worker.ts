@@ -1,13 +1,17 @@
 // Our side of bench/training, in a process of its own, which speaks as peer.py does: one line of JSON for each line
 // on standard input. A step is a step of LocalTrainer.trainEpochs, everything that it does around the graph included.
-//   node bench/training/worker.ts THREADS
+//   node bench/training/worker.ts THREADS [gpu]
 import { readFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
 import { createInterface } from 'node:readline/promises'
 
 import { loadKernels } from '#kernels/native-kernels.ts'
-import { compileTraining, LocalTrainer, readModel, type Samples } from '#training/index.ts'
+import { compileTraining, LocalTrainer, readModel, type Samples, TrainingMemory } from '#training/index.ts'
+
+import { LORA } from '../adapters/settings.ts'
 
 interface Order {
+  model: string
   file: string
   optimizer: 'SGD' | 'Adam'
   batch: number
@@ -18,22 +22,29 @@ interface Order {
 type Epoch = () => Promise<void>
 
 const threads = Number(process.argv[2])
+const onGpu = process.argv[3] === 'gpu'
 const { kernels } = loadKernels()
 const prepared = new Map<string, Epoch>()
 
-async function prepare({ file, optimizer, batch, steps }: Order): Promise<Epoch> {
+async function prepare({ model, file, optimizer, batch, steps }: Order): Promise<Epoch> {
   const compiled = await compileTraining(readModel(await readFile(file)), {
     loss: { type: 'SoftmaxCrossEntropy' },
     optimizer: { type: optimizer },
     batchSize: batch,
     threads,
+    device: onGpu ? 'GPU' : 'CPU',
+    ...(model === 'adapters' && { adapters: LORA }),
   })
   const { manifest } = compiled
-  const trainer = await LocalTrainer.load(compiled, { kernels })
+  const trainer = await (onGpu
+    ? LocalTrainer.loadOnGpu(compiled, tmpdir())
+    : LocalTrainer.load(compiled, { kernels }))
   const parameters = new Float32Array(compiled.initialParameters.buffer)
   const samples = someSamples(steps * batch, manifest.input.shape.slice(1), manifest.label.classes ?? 1)
+  // As in a training pod.
+  const memory = new TrainingMemory()
   return async () => {
-    await trainer.trainEpochs({ parameters, samples, epochs: 1, learningRate: 0.001, seed: 1 })
+    await trainer.trainEpochs({ parameters, samples, memory, epochs: 1, learningRate: 0.001, seed: 1 })
   }
 }
 
@@ -47,7 +58,7 @@ function someSamples(count: number, shape: readonly number[], classes: number): 
 }
 
 async function measure(order: Order): Promise<object> {
-  const key = JSON.stringify([order.file, order.optimizer, order.batch])
+  const key = JSON.stringify([order.file, order.optimizer, order.batch, order.steps])
   const epoch = prepared.get(key) ?? (await prepare(order))
   if (!prepared.has(key)) await epoch()
   prepared.set(key, epoch)

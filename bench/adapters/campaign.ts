@@ -1,0 +1,64 @@
+// One campaign of `tributary run` on the benchmark's folder: real hub, training pods and agents.
+import { once } from 'node:events'
+import { globSync } from 'node:fs'
+import { mkdir, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+
+import { API_VERSION } from '#crds/names.ts'
+
+import { peakMegabytesOf, start } from '../processes.ts'
+import { TRAINING } from './settings.ts'
+
+const TOOL = join(import.meta.dirname, '../../cli/main.ts')
+export const ROUNDS = 4
+
+export interface Outcome {
+  /** Path of the version that the agents serve. */
+  readonly published: string
+  readonly podMegabytes: number
+}
+
+export async function runCampaign(
+  folder: string,
+  { name, learningRate, adapters }: { name: string; learningRate: number; adapters?: object },
+): Promise<Outcome> {
+  await writeManifests(folder, { ...TRAINING, optimizer: { ...TRAINING.optimizer, learningRate }, adapters })
+  const out = join(folder, name)
+  const tool = start(process.execPath, [TOOL, 'run', folder, `--out=${out}`], { env: {} })
+  let podMegabytes = 0
+  const looks = setInterval(() => {
+    podMegabytes = Math.max(podMegabytes, peakMegabytesOf(tool.pid ?? NaN, 'train'))
+  }, 1000)
+  await once(tool, 'exit')
+  clearInterval(looks)
+  const [published] = globSync(join(out, '**/*.onnx'))
+  if (tool.exitCode !== 0 || published === undefined)
+    throw new Error(`campaign ${name} failed: ${tool.output()}`)
+  return { published, podMegabytes }
+}
+
+async function writeManifests(folder: string, training: object): Promise<void> {
+  const name = 'texts'
+  const nodeSelector = { matchLabels: { 'node-role.kubernetes.io/edge': '' } }
+  const specs = {
+    DeviceProfile: {
+      nodeSelector,
+      datasets: [{ name, hostPath: '/srv/texts/samples.csv', labelColumns: ['label'] }],
+    },
+    EdgeModel: { source: { storageUri: 'https://models.example/model.onnx' }, serving: { nodeSelector } },
+    FederatedRound: {
+      modelRef: { name },
+      dataset: name,
+      rounds: ROUNDS,
+      participants: { profiles: [name] },
+      completion: { minUpdates: 2 },
+      evaluation: { holdoutFraction: 0.031 },
+      training,
+    },
+  }
+  await mkdir(join(folder, 'manifests'), { recursive: true })
+  for (const [kind, spec] of Object.entries(specs)) {
+    const manifest = { apiVersion: API_VERSION, kind, metadata: { name }, spec }
+    await writeFile(join(folder, 'manifests', `${kind}.yaml`), JSON.stringify(manifest))
+  }
+}

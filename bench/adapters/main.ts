@@ -1,0 +1,154 @@
+// Fine-tunes MiniLM by adapters to tell four topics of short texts apart: step by step beside PyTorch's PEFT, and as
+// campaigns of two devices beside one that trains the whole model. It fetches the model from huggingface.co.
+//   node bench/adapters/main.ts [--out FILE]
+import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+
+import { unpackedProgram } from '#e2e/broker/package.ts'
+import { run } from '#e2e/cluster/run.ts'
+import {
+  type CompiledModel,
+  compileTraining,
+  LocalTrainer,
+  readModel,
+  type Samples,
+} from '#training/index.ts'
+import { elementCount } from '#training/manifest.ts'
+import { Random } from '#training/runtime/random.ts'
+import { ascending } from '#training/runtime/samples.ts'
+
+import { peerPython, readRequirements } from '../peers.ts'
+import { type Plot, report, type Row, row } from '../rows.ts'
+import { ROUNDS, runCampaign } from './campaign.ts'
+import { LEARNING_RATES, LORA, TRAINING } from './settings.ts'
+
+const STEPS = 30
+
+const requirements = await readRequirements(new URL('requirements.txt', import.meta.url))
+const python = await peerPython(requirements)
+const folder = await mkdtemp(join(tmpdir(), 'tributary-bench-adapters-'))
+
+async function peer(...words: string[]): Promise<string> {
+  return await run(python, [join(import.meta.dirname, 'peer.py'), ...words], { timeoutMs: 15 * 60_000 })
+}
+
+async function rowsIn(file: string): Promise<number[][]> {
+  const lines = (await readFile(join(folder, file), 'utf8')).trim().split('\n')
+  return lines.slice(1).map((line) => line.split(',').map(Number))
+}
+
+function samplesOf(rows: readonly number[][]): Samples {
+  const x = Float32Array.from(rows.flatMap((each) => each.slice(0, -1)))
+  return { x, y: Int32Array.from(rows, (each) => each.at(-1) ?? 0), count: rows.length }
+}
+
+/** From the same start, on the same batches. */
+async function lossCurves(compiled: CompiledModel): Promise<Record<'Tributary' | 'PEFT', number[]>> {
+  const { batchSize } = TRAINING
+  const rows = (await rowsIn('data/a/samples.csv')).slice(0, STEPS * batchSize)
+  const parameters = new Float32Array(compiled.initialParameters.buffer)
+  const [learningRate, seed] = [LEARNING_RATES.adapters, 1]
+  const ours: number[] = []
+  const trainer = await LocalTrainer.load(compiled)
+  await trainer.trainEpochs({
+    parameters,
+    samples: samplesOf(rows),
+    epochs: 1,
+    learningRate,
+    seed,
+    onProgress: ({ loss }) => ours.push(loss),
+  })
+  await trainer.close()
+  const order = ascending(rows.length)
+  new Random(seed).shuffle(order)
+  const adapters = compiled.manifest.parameters
+    .filter(({ name }) => name.includes('.lora_'))
+    .map(
+      ({ name, offset, shape }) =>
+        [name, [...parameters.subarray(offset, offset + elementCount(shape))]] as const,
+    )
+  const start = {
+    adapters: Object.fromEntries(adapters),
+    rows: Array.from(order, (at) => rows[at]),
+    learningRate,
+    batchSize,
+  }
+  await writeFile(join(folder, 'start.json'), JSON.stringify(start))
+  return { Tributary: ours, PEFT: JSON.parse(await peer('train', folder)) as number[] }
+}
+
+interface Judged {
+  readonly percent: number
+  readonly podMegabytes: number
+  /** Of all parameters of the model. */
+  readonly bytes: number
+}
+
+/** By the published file, on texts that no device has. */
+async function judged(campaign: Parameters<typeof runCampaign>[1]): Promise<Judged> {
+  const { published, podMegabytes } = await runCampaign(folder, campaign)
+  await peer('check', published)
+  const compiled = await compileTraining(readModel(await readFile(published)), { ...TRAINING, threads: 2 })
+  const trainer = await LocalTrainer.load(compiled)
+  const parameters = new Float32Array(compiled.initialParameters.buffer)
+  const { metrics } = await trainer.evaluate({ parameters, samples: samplesOf(await rowsIn('unseen.csv')) })
+  await trainer.close()
+  return { percent: 100 * (metrics.accuracy ?? NaN), podMegabytes, bytes: parameters.byteLength }
+}
+
+function compared(name: string, own: Judged, whole: Judged): Row[] {
+  return [
+    row({
+      name: `accuracy of ${name} minus that of training the whole model`,
+      value: own.percent - whole.percent,
+      unit: 'points',
+      goal: -2,
+      note: `${own.percent.toFixed(1)} against ${whole.percent.toFixed(1)} % after ${ROUNDS} rounds, one seed`,
+    }),
+    row({
+      name: `peak memory of a training pod, the whole model's by that of ${name}`,
+      value: whole.podMegabytes / own.podMegabytes,
+      goal: 1,
+      note: `${own.podMegabytes.toFixed(0)} against ${whole.podMegabytes.toFixed(0)} MB`,
+    }),
+  ]
+}
+
+try {
+  await peer('prepare', folder, join(await unpackedProgram('fortunes'), 'usr/share/games/fortunes'))
+  const model = readModel(await readFile(join(folder, 'model.onnx')))
+  const compiled = await compileTraining(model, { ...TRAINING, adapters: LORA })
+  const curves = await lossCurves(compiled)
+  const learningRate = LEARNING_RATES.adapters
+  const exact = await judged({ name: 'exact', learningRate, adapters: LORA })
+  const rounded = await judged({ name: 'rounded', learningRate, adapters: { ...LORA, baseWeights: 'Int8' } })
+  const whole = await judged({ name: 'whole', learningRate: LEARNING_RATES.whole })
+  const bytes = compiled.initialParameters.length
+  const rows = [
+    row({
+      name: `largest distance from the loss of PEFT in ${STEPS} steps`,
+      value:
+        1e6 * Math.max(...curves.PEFT.map((loss, step) => Math.abs(loss - (curves.Tributary[step] ?? NaN)))),
+      unit: 'millionths',
+      goal: 100,
+      direction: 'atMost',
+    }),
+    row({
+      name: "bytes of a round's parameters, the whole model's by the adapters'",
+      value: whole.bytes / bytes,
+      goal: 100,
+      note: `${bytes} against ${whole.bytes} bytes each way, without a codec`,
+    }),
+    ...compared('adapters', exact, whole),
+    ...compared('adapters on a base of 8 bits', rounded, whole),
+  ]
+  const lines: Plot['lines'] = Object.entries(curves).map(([name, losses]) => ({
+    name,
+    points: losses.map((loss, step) => [step + 1, loss]),
+  }))
+  const versions = Object.fromEntries(requirements.map((line) => line.split('==') as [string, string]))
+  report({ rows, plots: [{ title: 'Loss of each step', x: 'step', y: 'loss', lines }], versions })
+} finally {
+  await rm(folder, { recursive: true, force: true })
+}

@@ -1,0 +1,16 @@
+// What both sides train with. The peers' Python has the same numbers.
+export const LORA = {
+  type: 'LoRA' as const,
+  rank: 8,
+  alpha: 16,
+  targets: ['*.query.*', '*.value.*'],
+  alsoTrain: ['*classifier.*'],
+}
+
+export const TRAINING = {
+  loss: { type: 'SoftmaxCrossEntropy' },
+  optimizer: { type: 'Adam' },
+  batchSize: 16,
+} as const
+
+export const LEARNING_RATES = { adapters: 0.002, whole: 0.0001 }

@@ -1,0 +1,71 @@
+// Training on a GPU beside PyTorch eager on CUDA, in turns and by the clock. A short epoch shows what it costs to move
+// parameters there and back, a long one what a step costs. Without a GPU nothing is measured.
+//   node bench/gpu/main.ts [--out FILE]
+import { mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+
+import { tryRun } from '#e2e/cluster/run.ts'
+import { whyNoGpu } from '#training/gpu/provider.ts'
+
+import { peerPython, readRequirements } from '../peers.ts'
+import { report, type Row, row } from '../rows.ts'
+import { Contender } from '../training/contender.ts'
+import { race } from '../training/race.ts'
+
+const LIMIT_SECONDS = 300
+/** With more than one, races go by the clock. */
+const THREADS = 2
+const CASES = ['cnn', 'resnet', 'transformer', 'adapters'].flatMap((model) => [
+  { name: `${model}, a step, against PyTorch on CUDA`, model, steps: 200 },
+  { name: `${model}, a local epoch of 10 steps, against PyTorch on CUDA`, model, steps: 10 },
+])
+
+async function whyNotMeasured(): Promise<string | undefined> {
+  if ((await tryRun('nvidia-smi', ['--list-gpus'])) === undefined) return 'this machine has no GPU with CUDA'
+  // It could name a driver in software.
+  if (process.env['VK_ICD_FILENAMES'] !== undefined) return 'VK_ICD_FILENAMES is set'
+  return await whyNoGpu()
+}
+
+async function raceAll(): Promise<Row[]> {
+  const python = await peerPython(
+    await readRequirements(new URL('../adapters/requirements.txt', import.meta.url)),
+  )
+  const side = (program: string, file: string): Contender =>
+    new Contender(program, [join(import.meta.dirname, '../training', file), String(THREADS), 'gpu'])
+  const pair = { ours: side(process.execPath, 'worker.ts'), peer: side(python, 'peer.py') }
+  const folder = await mkdtemp(join(tmpdir(), 'tributary-bench-gpu-'))
+  const rows: Row[] = []
+  try {
+    for (const { name, model, steps } of CASES) {
+      const file = join(folder, `${model}.onnx`)
+      await pair.peer.ask({ do: 'export', model, file }, LIMIT_SECONDS)
+      const rules = {
+        file,
+        steps,
+        ways: ['eager', 'eager fused'],
+        peer: 'PyTorch',
+        rounds: 5,
+        seconds: 30,
+        limitSeconds: LIMIT_SECONDS,
+        goal: 1,
+      }
+      rows.push({
+        ...(await race(pair, { model, optimizer: 'Adam', batch: 50, threads: THREADS }, rules)),
+        name,
+      })
+    }
+    return rows
+  } finally {
+    pair.ours.close()
+    pair.peer.close()
+    await rm(folder, { recursive: true })
+  }
+}
+
+const note = await whyNotMeasured()
+report({
+  rows:
+    note === undefined ? await raceAll() : CASES.map(({ name }) => row({ name, value: null, goal: 1, note })),
+})
