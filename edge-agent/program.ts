@@ -4,7 +4,7 @@ import { mkdir } from 'node:fs/promises'
 import { isIP } from 'node:net'
 import { join } from 'node:path'
 
-import { type Logger, pino } from 'pino'
+import { destination, type Logger, pino } from 'pino'
 
 import { LOG_FORMAT } from '#federation/log.ts'
 import { type HubEndpoint, formatHubAddress } from '#federation/wire/endpoint.ts'
@@ -60,7 +60,8 @@ const softwareVersion = packageDescription.version
 
 /** @param args as on a command line, without the program's name */
 export async function runEdgeProgram(args: readonly string[], surroundings: Surroundings): Promise<void> {
-  const log = pino({ ...LOG_FORMAT, name: 'tributary-edge' })
+  // Each line is written at once: a process that is killed, also by itself, would lose its last ones.
+  const log = pino({ ...LOG_FORMAT, name: 'tributary-edge' }, destination({ sync: true }))
   const ends =
     <Flags extends CommonFlags>(command: (flags: Flags, context: Context) => Promise<unknown>) =>
     async (flags: Flags): Promise<void> => {
