@@ -7,7 +7,8 @@ afterEach(() => void vi.useRealTimers())
 
 function stored(sizes: Map<string, number>) {
   const read = vi.fn((digest: string) => Promise.resolve(Buffer.alloc(sizes.get(digest) ?? 0)))
-  return { read, blobs: new SmallBlobs({ size: (digest) => Promise.resolve(sizes.get(digest)), read }) }
+  const store = { size: (digest: string) => Promise.resolve(sizes.get(digest)), read, sweeps: 0 }
+  return { read, store, blobs: new SmallBlobs(store) }
 }
 
 it('a small blob is read once for all who ask, and a large one not at all', async () => {
@@ -31,6 +32,15 @@ it('a blob is found as soon as it exists, and missed a second after it has gone'
   expect(await blobs.find('a')).toMatchObject({ size: 1 })
   sizes.clear()
   vi.advanceTimersByTime(1_000)
+  expect(await blobs.find('a')).toBeUndefined()
+})
+
+it('a blob is missed as soon as it was swept', async () => {
+  const sizes = new Map([['a', 1]])
+  const { store, blobs } = stored(sizes)
+  expect(await blobs.find('a')).toMatchObject({ size: 1 })
+  sizes.clear()
+  store.sweeps += 1
   expect(await blobs.find('a')).toBeUndefined()
 })
 

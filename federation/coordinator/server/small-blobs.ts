@@ -4,8 +4,9 @@ import type { BlobStore } from '../store/blobs.ts'
 
 const LARGEST_BYTES = 64 * 1024
 const MOST_KEPT = 64
-/** The store stays the truth: a blob that was swept or repaired is seen as such after this time. */
 const KEPT_MS = 1_000
+
+type Store = Pick<BlobStore, 'size' | 'read' | 'sweeps'>
 
 export interface FoundBlob {
   readonly size: number
@@ -14,14 +15,18 @@ export interface FoundBlob {
 }
 
 export class SmallBlobs {
-  readonly #store: Pick<BlobStore, 'size' | 'read'>
+  readonly #store: Store
   readonly #kept = new Map<string, Promise<FoundBlob | undefined>>()
+  #sweeps = 0
 
-  constructor(store: Pick<BlobStore, 'size' | 'read'>) {
+  constructor(store: Store) {
     this.#store = store
   }
 
   async find(digest: string): Promise<FoundBlob | undefined> {
+    // The store stays the truth: what it has swept is gone here, too.
+    if (this.#sweeps !== this.#store.sweeps) this.#kept.clear()
+    this.#sweeps = this.#store.sweeps
     const kept = this.#kept.get(digest)
     if (kept) return await kept
     const reading = this.#read(digest)

@@ -23,9 +23,15 @@ export class BlobStore {
   readonly #kept = new Set<{ readonly digest: string }>()
   #holders = 0
   #sweepWaiting: (() => void) | undefined
+  #sweeps = 0
 
   constructor(root: string) {
     this.#directory = join(root, 'blobs', 'sha256')
+  }
+
+  /** Counts them: whoever keeps copies of blobs drops these when it changes. */
+  get sweeps(): number {
+    return this.#sweeps
   }
 
   async open(): Promise<void> {
@@ -103,6 +109,7 @@ export class BlobStore {
   sweep(referenced: () => ReadonlySet<string>): void {
     this.#sweepWaiting = () => {
       this.#sweepWaiting = undefined
+      this.#sweeps += 1
       const keep = new Set([...referenced(), ...[...this.#kept].map(({ digest }) => digest)])
       // In one go, without awaiting: nobody can begin to hold the store half-way.
       for (const name of readdirSync(this.#directory)) {
