@@ -1,4 +1,5 @@
 // What a storm is told, and what it counts.
+import type { Behaviour } from './behaviour.ts'
 import type { Tolls } from './disturbance.ts'
 import type { Ledger } from './ledger.ts'
 import type { Finding } from './oracle.ts'
@@ -16,6 +17,8 @@ export interface StormSettings {
    * belongs to the hub from then on.
    */
   readonly hubClockSpeed?: number
+  /** Weights of behaviours, in place of the usual ones. */
+  readonly behaviours?: Record<Behaviour, number>
   /** Modules that processes load first. */
   readonly preloads?: { readonly hub?: readonly URL[]; readonly controller?: readonly URL[] }
 }

@@ -1,6 +1,7 @@
 // Short storms over a right hub and a right tree, in which everything has to hold, and shorter ones over wrong ones, in each of which
 // the oracle has to notice. `make faults T=e2e/faults/ledger` rages longer.
 import { describe, expect, it } from 'vitest'
+import { BEHAVIOURS } from './behaviour.ts'
 import type { StormResult } from './counts.ts'
 import { storm } from './storm.ts'
 import { mutant, type CONTROLLER_MUTANTS, type HUB_MUTANTS } from './testing/mutants.ts'
@@ -60,8 +61,9 @@ describe('a storm over a hub and edge controllers', () => {
   it.each<[keyof typeof CONTROLLER_MUTANTS, string]>([['careless', 'twice']])(
     'shows that a %s edge controller is wrong (%s)',
     async (name, kind) => {
-      // Whose update counts by two ways is a matter of moments: a few rounds have one.
-      const settings = { participants: 30, controllers: 1, rounds: 6, killsPerRound: 0 }
+      // Only an update that reaches both controller and hub can count twice, so most nodes send to both.
+      const behaviours = { ...BEHAVIOURS, straying: 200 }
+      const settings = { participants: 30, controllers: 1, rounds: 6, killsPerRound: 0, behaviours }
       const result = await storm({ seed: name, ...settings, preloads: { controller: [mutant(name)] } })
       expect(kindsOf(result)).toContain(kind)
     },

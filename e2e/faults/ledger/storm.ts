@@ -134,8 +134,7 @@ class Storm {
 
   async #plan(round: number): Promise<void> {
     const { settings, operator, tree } = this.#scene
-    const minimumUpdates = Math.ceil(settings.participants / 2)
-    const { rounds } = settings
+    const [rounds, minimumUpdates] = [settings.rounds, Math.ceil(settings.participants / 2)]
     await operator.plan({ round, rounds, nodes: this.#nodes, minimumUpdates, zones: tree.zones })
   }
 
@@ -200,11 +199,12 @@ class Storm {
 
   #enter(round: number): OpenRound {
     const { settings, shape, folder } = this.#scene
+    const { behaviours = BEHAVIOURS } = settings
     const open: OpenRound = {
       ...{ seed: settings.seed, campaign: CAMPAIGN, round, shape, folder, nameOf: nodeName },
       parameters: digestOf(bytesOf(this.#before)),
       ledger: new Ledger(shape.participants),
-      behaviours: this.#nodes.map((_, participant) => this.#dice(round, participant).pick(BEHAVIOURS)),
+      behaviours: this.#nodes.map((_, node) => this.#dice(round, node).pick(behaviours)),
       ...{ asked: this.#nodes.map(() => 0), aside: [], over: new AbortController() },
     }
     this.#open = open
