@@ -7,23 +7,22 @@ import { toRequestError } from '#federation/coordinator/errors.ts'
 import { sleep } from '#federation/coordinator/sleep.ts'
 import type { VersionRecord } from '#federation/coordinator/store/records.ts'
 import type { Model } from '../model.ts'
+import { decidedBy, nodesConcerned, type Decided } from './decided.ts'
 import { FleetView } from './fleet-view.ts'
 import { judge } from './gates.ts'
+import { goBack, type Retreat } from './going-back.ts'
 import { planRollout, type Plan } from './planner.ts'
 import { newestWanted, type Progress } from './progress.ts'
 import { RolloutFile, type Back } from './rollout-file.ts'
-import { rulesOf, type Rules } from './rules.ts'
-import { NOT_LOOKED_YET, rolloutState } from './state.ts'
+import { rulesOf } from './rules.ts'
+import { NOT_LOOKED_YET } from './state.ts'
 import type { FleetNode } from './step-nodes.ts'
-import { toldNodes } from './told.ts'
-import { windowAt, type SwitchTime } from './windows.ts'
 import type { Handling, RolloutOfModel, Wish } from './wish.ts'
 
 export interface RolloutContext {
   readonly clock: Clock
   readonly logger: Logger
-  /** Signs a version anew for nodes that have one that was signed at `floorMs`. */
-  readonly renew: (version: VersionRecord, floorMs: number) => Promise<unknown>
+  readonly renew: Retreat['renew']
   /** These nodes may have to be told something else, and the operator of the state. */
   readonly onChange: (model: Model, nodes: readonly string[]) => void
 }
@@ -37,15 +36,6 @@ interface Trouble {
   /** For people. */
   readonly reason: string
   readonly message: string
-}
-
-/** What was decided last. */
-interface Decided {
-  readonly rules: Rules
-  readonly plan: Plan
-  readonly told: ReadonlySet<string>
-  readonly switchTime: SwitchTime | undefined
-  readonly state: RolloutState
 }
 
 export class Rollout implements RolloutOfModel {
@@ -202,7 +192,7 @@ export class Rollout implements RolloutOfModel {
         judge(gate, ...this.#fleet.counts(gate.metric, { version, before }, judged)),
     })
     if (!plan) return Number.POSITIVE_INFINITY
-    const next = this.#outlook(rules, plan, nodes)
+    const next = decidedBy(rules, plan, { nodes, fleet: this.#fleet, nowMs })
     const known = this.#file.back
     const back = await this.#nodesBack(plan, next.told, nodes)
     await this.#file.write({ progress: plan.progress, back })
@@ -216,21 +206,6 @@ export class Rollout implements RolloutOfModel {
     return Math.min(plan.wakeAtMs ?? Number.POSITIVE_INFINITY, windowOpensMs)
   }
 
-  #outlook(rules: Rules, plan: Plan, nodes: readonly FleetNode[]): Decided {
-    const nowMs = this.#context.clock.now()
-    const { candidate } = plan.progress
-    const switchTime = rules.windowProblem === undefined ? windowAt(rules.windows, nowMs) : undefined
-    const isWindowOpen =
-      rules.windows.length === 0 || (switchTime !== undefined && switchTime.opensMs <= nowMs)
-    const isPrepared = (node: string): boolean => this.#fleet.preparedOn(node) === candidate?.version
-    const canWait = (node: string): boolean => this.#fleet.canWait(node)
-    const { chosen } = plan
-    const telling = { version: candidate?.version ?? 0, chosen, concurrency: rules.concurrency }
-    const told = toldNodes(nodes, { ...telling, isWindowOpen, canWait, isPrepared })
-    const state = rolloutState({ rules, plan, nodes, switchTime, isWindowOpen, isPrepared })
-    return { rules, plan, told, switchTime, state }
-  }
-
   /** Nodes that have a higher version than they should, or were told of one that was refused. */
   async #nodesBack(
     { progress, chosen }: Plan,
@@ -238,40 +213,18 @@ export class Rollout implements RolloutOfModel {
     nodes: readonly FleetNode[],
   ): Promise<Back | undefined> {
     const { stable, candidate } = progress
-    const known = this.#file.back?.version === stable ? this.#file.back : undefined
     const before = this.#file.progress?.candidate?.version ?? 0
     const wereTold = candidate || before <= stable ? undefined : this.#decided?.told
     const isBack = ({ name, version }: FleetNode): boolean =>
       (version > stable && !chosen.has(name) && !told.has(name)) || wereTold?.has(name) === true
-    const wasKnown = new Set(known?.nodes)
-    const added = nodes.filter((node) => !wasKnown.has(node.name) && isBack(node))
-    const version = this.#model.versions.find((each) => each.version === stable)
-    if (added.length === 0 || !version) return known
-    const signedMs = this.#model.versions.map((each) => (each.version > stable ? each.createdMs : 0))
-    const floorsMs = added.map(({ name }) => this.#fleet.floorOn(name))
-    await this.#context.renew(version, Math.max(...signedMs, ...floorsMs))
-    return { version: stable, nodes: [...wasKnown, ...added.map(({ name }) => name)].sort() }
+    return await goBack(this.#file.back, {
+      stable,
+      versions: this.#model.versions,
+      nodes: nodes.filter(isBack),
+      floorOn: (node) => this.#fleet.floorOn(node),
+      renew: this.#context.renew,
+    })
   }
 }
 
 const numbersOf = (versions: readonly VersionRecord[]): number[] => versions.map(({ version }) => version)
-
-/** Nodes that may have to be told something else than after the last look. */
-function nodesConcerned(
-  before: Decided | undefined,
-  now: Decided,
-  all: readonly string[],
-): readonly string[] {
-  const forAll = ({ rules, plan, switchTime }: Decided): string =>
-    JSON.stringify([
-      plan.progress.stable,
-      plan.progress.candidate,
-      switchTime,
-      rules.slowerThanSeconds,
-      rules.confirm,
-      rules.wanted.gates.length,
-    ])
-  if (!before || forAll(before) !== forAll(now)) return all
-  const sets = ({ told, rules }: Decided): ReadonlySet<string>[] => [told, rules.heldNodes]
-  return all.filter((node) => sets(before).some((set, i) => set.has(node) !== sets(now)[i]?.has(node)))
-}
