@@ -18,12 +18,14 @@ export interface Retreat {
 export async function goBack(before: Back | undefined, retreat: Retreat): Promise<Back | undefined> {
   const { stable, versions, nodes, floorOn, renew } = retreat
   const known = before?.version === stable ? before : undefined
+  const version = versions.find((each) => each.version === stable)
+  if (nodes.length === 0 || !version) return known
+  // Also for nodes that went back before: the version that they leave now was signed since.
+  const higher = versions.filter((each) => each.version > stable)
+  const signedMs = higher.map(({ createdMs, renewed }) => renewed?.createdMs ?? createdMs)
+  await renew(version, Math.max(0, ...signedMs, ...nodes.map(({ name }) => floorOn(name))))
   const wasKnown = new Set(known?.nodes)
   const added = nodes.filter((node) => !wasKnown.has(node.name))
-  const version = versions.find((each) => each.version === stable)
-  if (added.length === 0 || !version) return known
-  const signedMs = versions.map((each) => (each.version > stable ? each.createdMs : 0))
-  const floorsMs = added.map(({ name }) => floorOn(name))
-  await renew(version, Math.max(...signedMs, ...floorsMs))
+  if (added.length === 0) return known
   return { version: stable, nodes: [...wasKnown, ...added.map(({ name }) => name)].sort() }
 }

@@ -13,7 +13,7 @@ import { judge } from './gates.ts'
 import { goBack, type Retreat } from './going-back.ts'
 import { planRollout, type Plan } from './planner.ts'
 import { newestWanted, type Progress } from './progress.ts'
-import { RolloutFile, type Back } from './rollout-file.ts'
+import { RolloutFile } from './rollout-file.ts'
 import { rulesOf } from './rules.ts'
 import { NOT_LOOKED_YET } from './state.ts'
 import type { FleetNode } from './step-nodes.ts'
@@ -193,13 +193,19 @@ export class Rollout implements RolloutOfModel {
     })
     if (!plan) return Number.POSITIVE_INFINITY
     const next = decidedBy(rules, plan, { nodes, fleet: this.#fleet, nowMs })
-    const known = this.#file.back
-    const back = await this.#nodesBack(plan, next.told, nodes)
+    const leaving = this.#nodesLeaving(plan, next.told, nodes)
+    const back = await goBack(this.#file.back, {
+      stable: plan.progress.stable,
+      versions,
+      nodes: leaving,
+      floorOn: (node) => this.#fleet.floorOn(node),
+      renew: this.#context.renew,
+    })
     await this.#file.write({ progress: plan.progress, back })
     this.#trouble = undefined
     const concerned = nodesConcerned(this.#decided, next, modelPlan.servingNodes)
     this.#decided = next
-    onChange(this.#model, [...concerned, ...(back === known ? [] : (back?.nodes ?? []))])
+    onChange(this.#model, [...leaving.map(({ name }) => name), ...concerned])
     const windowEndsMs = next.switchTime?.closesMs ?? Number.POSITIVE_INFINITY
     const windowOpensMs =
       next.switchTime && next.switchTime.opensMs > nowMs ? next.switchTime.opensMs : windowEndsMs
@@ -207,23 +213,17 @@ export class Rollout implements RolloutOfModel {
   }
 
   /** Nodes that have a higher version than they should, or were told of one that was refused. */
-  async #nodesBack(
+  #nodesLeaving(
     { progress, chosen }: Plan,
     told: ReadonlySet<string>,
     nodes: readonly FleetNode[],
-  ): Promise<Back | undefined> {
+  ): FleetNode[] {
     const { stable, candidate } = progress
     const before = this.#file.progress?.candidate?.version ?? 0
     const wereTold = candidate || before <= stable ? undefined : this.#decided?.told
     const isBack = ({ name, version }: FleetNode): boolean =>
       (version > stable && !chosen.has(name) && !told.has(name)) || wereTold?.has(name) === true
-    return await goBack(this.#file.back, {
-      stable,
-      versions: this.#model.versions,
-      nodes: nodes.filter(isBack),
-      floorOn: (node) => this.#fleet.floorOn(node),
-      renew: this.#context.renew,
-    })
+    return nodes.filter(isBack)
   }
 }
 
