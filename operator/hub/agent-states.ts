@@ -18,6 +18,8 @@ const MAXIMUM_FILE_BYTES = 15 * 1024 * 1024
 export interface AgentView {
   readonly record: AgentRecord | undefined
   readonly isConnected: boolean
+  /** Of one that is not connected; absent: it was never heard. */
+  readonly silentSinceMs?: number | undefined
   /** Absent: it said nothing to this process yet, or is of an older release. */
   readonly details: ServedDetails | undefined
 }
@@ -66,7 +68,12 @@ export class AgentStates {
 
   of(node: string): AgentView {
     const [record, details] = [this.#records.get(node), this.#details.get(node)]
-    return { record, isConnected: this.#connected.has(node), details }
+    return {
+      record,
+      isConnected: this.#connected.has(node),
+      silentSinceMs: this.#silentSince.get(node),
+      details,
+    }
   }
 
   /** Returns what is new in a report: agents repeat themselves, and counts alone matter to a rollout only. */

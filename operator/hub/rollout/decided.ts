@@ -29,9 +29,12 @@ export function decidedBy(rules: Rules, plan: Plan, { nodes, fleet, nowMs }: See
   const isWindowOpen = rules.windows.length === 0 || (switchTime !== undefined && switchTime.opensMs <= nowMs)
   const isPrepared = (node: string): boolean => fleet.preparedOn(node) === candidate?.version
   const canWait = (node: string): boolean => fleet.canWait(node)
+  // A silent node hears of it when it is back and still has its place: the hub writes down whom it tells first.
+  const mayHear = (node: FleetNode): boolean =>
+    node.isConnected || node.wasTold || node.version === candidate?.version
   const { chosen } = plan
   const telling = { version: candidate?.version ?? 0, chosen, concurrency: rules.concurrency }
-  const told = toldNodes(nodes, { ...telling, isWindowOpen, canWait, isPrepared })
+  const told = toldNodes(nodes.filter(mayHear), { ...telling, isWindowOpen, canWait, isPrepared })
   const state = rolloutState({ rules, plan, nodes, switchTime, isWindowOpen, isPrepared })
   return { rules, plan, told, switchTime, state }
 }

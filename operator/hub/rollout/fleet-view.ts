@@ -6,6 +6,17 @@ import { DrawingOrder } from './order.ts'
 import type { Count } from './share.ts'
 import type { FleetNode } from './step-nodes.ts'
 
+/** So long may all agents take to come back to a hub that started anew. */
+const RETURN_MS = 180_000
+
+export interface Knowledge {
+  /** Nodes that somebody holds from the cluster. */
+  readonly held: ReadonlySet<string>
+  /** Nodes that were told of the version on its way. */
+  readonly told: ReadonlySet<string>
+  readonly nowMs: number
+}
+
 export class FleetView {
   readonly #model: Model
   readonly #order: DrawingOrder
@@ -35,18 +46,17 @@ export class FleetView {
     return this.#model.agents.of(node).details !== undefined
   }
 
-  /**
-   * All serving nodes, in the order in which this version draws them.
-   * @param held nodes that somebody holds from the cluster
-   */
-  nodes(version: number, held: ReadonlySet<string>): FleetNode[] {
+  /** All serving nodes, in the order in which this version draws them. */
+  nodes(version: number, { held, told, nowMs }: Knowledge): FleetNode[] {
     const digests = this.#digests()
     return this.#order.of(version, this.#model.plan.servingNodes).map((name) => {
       const view = this.#model.agents.of(name)
-      const { record, details, isConnected } = view
+      const { record, details, isConnected, silentSinceMs = -Infinity } = view
       return {
         name,
         isConnected,
+        isExpected: !isConnected && nowMs - silentSinceMs < RETURN_MS,
+        wasTold: told.has(name),
         isHeld: held.has(name) || (details?.heldSinceUnixMs ?? 0) > 0,
         version: this.#versionOf(view, digests),
         sinceMs: record?.sinceMs ?? record?.lastReportMs ?? 0,

@@ -39,7 +39,8 @@ it('stands still, says why, and goes on when there is room', async () => {
   await until(async () => (await rollout())?.reason === 'DiskFull')
   const message = 'the rollout stands still: the disk of the hub is full'
   expect(await rollout()).toMatchObject({ stable: 1, candidate: 2, step: 1, message })
-  expect(versions().replaceAll('1', '')).toBe('22')
+  // The hub tells no node that it could not write down.
+  expect(versions()).not.toContain('2')
   await disk.makeRoom()
   await until(async () => (await rollout())?.reason === 'AllAgentsUpdated')
   expect(versions()).toBe('222222')

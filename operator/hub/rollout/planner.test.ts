@@ -21,6 +21,8 @@ const ON_STEP_1: Progress = { stable: 1, candidate: { version: 2, step: 0, stepS
 const node = (name: string, changes: Partial<FleetNode> = {}): FleetNode => ({
   name,
   isConnected: true,
+  isExpected: false,
+  wasTold: false,
   isHeld: false,
   version: 1,
   sinceMs: 0,
@@ -53,6 +55,16 @@ describe('a further version', () => {
       want: ['RollingOut', 'c'],
     },
     {
+      what: 'goes to no other node when the first falls silent before it has answered',
+      nodes: [node('a', { isConnected: false, wasTold: true }), node('b')],
+      want: ['RollingOut', 'a'],
+    },
+    {
+      what: 'goes to another node when the owner of the first holds it',
+      nodes: [node('a', { isHeld: true, wasTold: true }), node('b')],
+      want: ['RollingOut', 'b'],
+    },
+    {
       what: 'has to answer for a while',
       nodes: [node('a', { version: 2, sinceMs: 900 }), node('b')],
       want: ['Soaking', 'a'],
@@ -70,6 +82,15 @@ describe('a further version', () => {
   ])('$what', ({ nodes, want }) => {
     const planned = plan({ nodes, progress: ON_STEP_1 })
     expect([planned.reason, chosen(planned)]).toEqual(want)
+  })
+
+  it('ends no step while most of its nodes are on their way back to the hub', () => {
+    const stableWhen = (isExpected: boolean) => {
+      const away = ['b', 'c', 'd'].map((name) => node(name, { isConnected: false, isExpected }))
+      const progress = { ...ON_STEP_1, candidate: { version: 2, step: 1, stepSinceMs: 0 } }
+      return plan({ nodes: [node('a', { version: 2 }), ...away], progress }).progress.stable
+    }
+    expect([true, false].map(stableWhen)).toEqual([1, 2])
   })
 
   it('becomes the version of the fleet after the last step', () => {
@@ -141,6 +162,11 @@ describe('going back', () => {
     expect(planned.chosen.size).toBe(0)
   })
 
+  it('follows while the rollout is paused, too', () => {
+    const nodes = [node('a', { failedVersion: 2, wasTold: true }), node('b', { version: 2 })]
+    expect(plan({ nodes, progress: ON_STEP_1 }, { paused: true }).reason).toBe('RollingBack')
+  })
+
   it('does not follow from as many as may fail', () => {
     const nodes = [node('a', { failedVersion: 2 }), node('b', { version: 2 }), node('c')]
     const steps = [
@@ -188,6 +214,11 @@ it('says which versions there are when a pin names none', () => {
   const planned = plan({}, { pin: 7 })
   expect(planned.reason).toBe('VersionNotFound')
   expect(planned.message).toBe('spec.rollout.version is 7; the model has versions 1, 2')
+})
+
+it('moves no node for a pin that names no version', () => {
+  const planned = plan({ nodes: [node('a', { version: 2 }), node('b')], progress: ON_STEP_1 }, { pin: 7 })
+  expect([planned.reason, chosen(planned), planned.progress]).toEqual(['VersionNotFound', 'a', ON_STEP_1])
 })
 
 describe('two hundred agents', () => {

@@ -88,7 +88,9 @@ export function planRollout(sight: Sight): Plan | undefined {
 function pinned(sight: Sight, progress: Progress, pin: number): Plan {
   if (!sight.versions.includes(pin)) {
     const message = `spec.rollout.version is ${pin}; the model has versions ${sight.versions.join(', ')}`
-    return { ...settled(sight, progress), reason: 'VersionNotFound', message }
+    // A slip of the hand moves no node.
+    const paused = { ...sight, progress, wanted: { ...sight.wanted, pin: undefined, paused: true } }
+    return { ...(planRollout(paused) ?? neverEmpty()), reason: 'VersionNotFound', message }
   }
   // Whoever pins a version that was refused wants it all the same.
   const refused = progress.refused.filter(({ version }) => version !== pin)
@@ -129,7 +131,7 @@ function onStep(sight: Sight, progress: Progress, candidate: Candidate): Plan {
   // Steps may have been taken out of the manifest meanwhile.
   const index = Math.min(candidate.step, wanted.steps.length - 1)
   const drawn = stepNodes(nodes, wanted.steps.slice(0, index + 1), version)
-  const has = (node: FleetNode): boolean => node.version === version
+  const has = (node: FleetNode): boolean => node.version === version || node.failedVersion === version
   const chosen = wanted.paused ? drawn.filter(has) : drawn
   const connected = chosen.filter((node) => node.isConnected && !node.isHeld)
   // Also nodes where the version answers unseen so far: one that fails there never meets a client.
@@ -148,7 +150,8 @@ function onStep(sight: Sight, progress: Progress, candidate: Candidate): Plan {
   }
   if (chosen.length === nodes.length) {
     const ended = { stable: version, refused: progress.refused, gates: gates.map(recordOf) }
-    return planRollout({ ...sight, progress: ended }) ?? neverEmpty()
+    // The next version draws its own nodes, at the next look.
+    return { ...settled(sight, ended), wakeAtMs: nowMs }
   }
   const message = `the last step has ended with ${chosen.length} of ${nodes.length} nodes: set spec.rollout.version to ${version} for all`
   return waitingPlan(look, { reason: 'AwaitingPin', message })
@@ -195,7 +198,7 @@ function stateOf(look: Look): State {
   return { ...state, reason: 'ProgressDeadlineExceeded', message }
 }
 
-function progressOf({ sight, candidate, connected, gates }: Look): State {
+function progressOf({ sight, candidate, chosen, connected, gates }: Look): State {
   const { wanted, nowMs } = sight
   const { version, step } = candidate
   const { minReadyMs } = wanted.steps[step] ?? neverEmpty()
@@ -204,6 +207,12 @@ function progressOf({ sight, candidate, connected, gates }: Look): State {
   const there = awaited.filter((node) => node.version === version)
   const count = `${there.length} of ${connected.length} connected nodes of step ${step + 1} answer with version ${version}`
   if (there.length === 0 || there.length < awaited.length) return { reason: 'RollingOut', message: count }
+  // After a restart of the hub, the first node that is back does not speak for all.
+  if (chosen.filter(({ isExpected }) => isExpected).length > connected.length)
+    return {
+      reason: 'RollingOut',
+      message: `${count}; most nodes of the step have just lost their connection`,
+    }
   const readyMs = Math.max(...there.map(({ sinceMs }) => sinceMs)) + minReadyMs
   if (nowMs < readyMs) {
     const message = `${count}, which must last until ${new Date(readyMs).toISOString()}`

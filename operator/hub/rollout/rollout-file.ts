@@ -1,4 +1,4 @@
-// What the disk has of a rollout: how far it has come, and which nodes went back. It is written before any node is told.
+// What the disk has of a rollout: how far it has come, which nodes were told, and which went back. It is written before any node is told.
 import { join } from 'node:path'
 import { z } from 'zod'
 import { readRecord, removeTree, writeRecord } from '#federation/coordinator/store/files.ts'
@@ -9,6 +9,8 @@ export type Back = z.infer<typeof Back>
 
 const RolloutRecord = z.object({
   progress: Progress,
+  /** Nodes that were told of the candidate. */
+  told: z.array(z.string()).optional(),
   /** Nodes that have had a higher version than this: they take it only if it was signed later. */
   back: Back.optional(),
 })
@@ -33,6 +35,10 @@ export class RolloutFile {
 
   get progress(): Progress | undefined {
     return this.#record?.progress
+  }
+
+  get told(): readonly string[] {
+    return this.#record?.told ?? []
   }
 
   get back(): Back | undefined {

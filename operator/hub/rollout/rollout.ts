@@ -17,6 +17,7 @@ import { RolloutFile } from './rollout-file.ts'
 import { rulesOf } from './rules.ts'
 import { NOT_LOOKED_YET } from './state.ts'
 import type { FleetNode } from './step-nodes.ts'
+import { nodesEverTold } from './told.ts'
 import type { Handling, RolloutOfModel, Wish } from './wish.ts'
 
 export interface RolloutContext {
@@ -180,7 +181,7 @@ export class Rollout implements RolloutOfModel {
     }
     const rules = rulesOf(modelPlan.rollout)
     const drawn = this.#file.progress?.candidate?.version ?? versions.at(-1)?.version ?? 0
-    const nodes = this.#fleet.nodes(drawn, rules.heldNodes)
+    const nodes = this.#fleet.nodes(drawn, { held: rules.heldNodes, told: new Set(this.#file.told), nowMs })
     const before = this.#file.progress?.stable ?? 0
     const plan = planRollout({
       wanted: rules.wanted,
@@ -201,7 +202,8 @@ export class Rollout implements RolloutOfModel {
       floorOn: (node) => this.#fleet.floorOn(node),
       renew: this.#context.renew,
     })
-    await this.#file.write({ progress: plan.progress, back })
+    const told = plan.progress.candidate && nodesEverTold(nodes, next.told)
+    await this.#file.write({ progress: plan.progress, told, back })
     this.#trouble = undefined
     const concerned = nodesConcerned(this.#decided, next, modelPlan.servingNodes)
     this.#decided = next
@@ -220,9 +222,9 @@ export class Rollout implements RolloutOfModel {
   ): FleetNode[] {
     const { stable, candidate } = progress
     const before = this.#file.progress?.candidate?.version ?? 0
-    const wereTold = candidate || before <= stable ? undefined : this.#decided?.told
-    const isBack = ({ name, version }: FleetNode): boolean =>
-      (version > stable && !chosen.has(name) && !told.has(name)) || wereTold?.has(name) === true
+    const isGivenUp = !candidate && before > stable
+    const isBack = ({ name, version, wasTold }: FleetNode): boolean =>
+      (version > stable && !chosen.has(name) && !told.has(name)) || (isGivenUp && wasTold)
     return nodes.filter(isBack)
   }
 }

@@ -3,6 +3,10 @@
 export interface FleetNode {
   readonly name: string
   readonly isConnected: boolean
+  /** It was connected a moment ago, or the hub has just started. */
+  readonly isExpected: boolean
+  /** It was told of the version on its way, so it may have it without saying so. */
+  readonly wasTold: boolean
   /** Its owner, or a label, keeps the version that it has. */
   readonly isHeld: boolean
   /** The version that answers there; 0: none. */
@@ -30,12 +34,12 @@ export function portionOf(portion: Portion, all: number, round: (count: number) 
 }
 
 /**
- * The nodes of the last of these steps. Those that have the version keep it. The others are drawn from connected nodes first, as a silent
- * or held one tells nothing.
+ * The nodes of the last of these steps. Those that have the version, or were told of it, keep their place: otherwise a version that takes
+ * nodes down would walk through the fleet. The others are drawn from connected nodes first, as a silent or held one tells nothing.
  * @param nodes in the order in which they are drawn
  */
 export function stepNodes(nodes: readonly FleetNode[], steps: readonly Step[], version: number): FleetNode[] {
-  const drawn = new Set(nodes.filter((node) => node.version === version))
+  const drawn = new Set(nodes.filter((node) => node.version === version || (node.wasTold && !node.isHeld)))
   const canTell = (node: FleetNode): boolean => node.isConnected && !node.isHeld
   const inOrder = [...nodes.filter(canTell), ...nodes.filter((node) => !canTell(node))]
   for (const { nodes: portion, selected } of steps) {

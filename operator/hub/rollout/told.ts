@@ -27,3 +27,10 @@ export function toldNodes(nodes: readonly FleetNode[], telling: Telling): Readon
   }
   return told
 }
+
+/** Nodes that may have the candidate without saying so. One that is held and connected says what it has. */
+export function nodesEverTold(nodes: readonly FleetNode[], told: ReadonlySet<string>): string[] {
+  const mayHave = (node: FleetNode): boolean =>
+    (told.has(node.name) || node.wasTold) && !(node.isHeld && node.isConnected)
+  return nodes.filter(mayHave).map(({ name }) => name)
+}
