@@ -5,14 +5,19 @@ import type { Plan } from './planner.ts'
 import type { Rules } from './rules.ts'
 import { rolloutState } from './state.ts'
 import type { FleetNode } from './step-nodes.ts'
-import { toldNodes } from './told.ts'
+import { placesOf, toldNodes, type Telling } from './told.ts'
 import { windowAt, type SwitchTime } from './windows.ts'
+import type { Handling } from './wish.ts'
 
 export interface Decided {
   readonly rules: Rules
   readonly plan: Plan
   /** Of the candidate. */
   readonly told: ReadonlySet<string>
+  /** Nodes below the stable version, as after a pin or a time offline. They wait for windows and owners like all others. */
+  readonly behind: ReadonlySet<string>
+  /** Those of them that are told of it. The others keep what they have. */
+  readonly catchingUp: ReadonlySet<string>
   readonly switchTime: SwitchTime | undefined
   readonly state: RolloutState
 }
@@ -24,19 +29,52 @@ export interface Seen {
 }
 
 export function decidedBy(rules: Rules, plan: Plan, { nodes, fleet, nowMs }: Seen): Decided {
-  const { candidate } = plan.progress
+  const { candidate, stable } = plan.progress
   const switchTime = rules.windowProblem === undefined ? windowAt(rules.windows, nowMs) : undefined
-  const isWindowOpen = rules.windows.length === 0 || (switchTime !== undefined && switchTime.opensMs <= nowMs)
-  const isPrepared = (node: string): boolean => fleet.preparedOn(node) === candidate?.version
-  const canWait = (node: string): boolean => fleet.canWait(node)
-  // A silent node hears of it when it is back and still has its place: the hub writes down whom it tells first.
-  const mayHear = (node: FleetNode): boolean =>
-    node.isConnected || node.wasTold || node.version === candidate?.version
-  const { chosen } = plan
-  const telling = { version: candidate?.version ?? 0, chosen, concurrency: rules.concurrency }
-  const told = toldNodes(nodes.filter(mayHear), { ...telling, isWindowOpen, canWait, isPrepared })
-  const state = rolloutState({ rules, plan, nodes, switchTime, isWindowOpen, isPrepared })
-  return { rules, plan, told, switchTime, state }
+  // An agent that is told of no window switches at once.
+  const neverOpens = rules.windows.length > 0 && switchTime === undefined
+  const isWindowOpen = !neverOpens && (switchTime?.opensMs ?? nowMs) <= nowMs
+  const telling = (version: number, count: number): Telling => ({
+    version,
+    places: placesOf(rules.concurrency, count),
+    mayHear: (node) => !neverOpens && (fleet.canWait(node) || (isWindowOpen && !rules.confirm)),
+    isPrepared: (node) => fleet.preparedOn(node) === version,
+  })
+  const told = toldNodes(inReach(plan, nodes), telling(candidate?.version ?? 0, plan.chosen.size))
+  const behind = nodes.filter((node) => isBehind(node, plan) && !told.has(node.name))
+  const moving = rules.wanted.paused ? [] : behind.filter(({ name }) => !plan.chosen.has(name))
+  const catchingUp = toldNodes(moving, telling(stable, nodes.length))
+  const state = rolloutState({ rules, plan, nodes, behind, switchTime, isWindowOpen, fleet })
+  return { rules, plan, told, behind: new Set(behind.map(({ name }) => name)), catchingUp, switchTime, state }
+}
+
+/** A silent node hears of the candidate when it is back and still has its place: the hub writes down first whom it tells. */
+function inReach({ chosen, progress }: Plan, nodes: readonly FleetNode[]): FleetNode[] {
+  const isKnown = (node: FleetNode): boolean => node.wasTold || node.version === progress.candidate?.version
+  return nodes.filter((node) => chosen.has(node.name) && (node.isConnected || isKnown(node)))
+}
+
+/** A node without a version takes one at once, and so does a node with one that the fleet gave back. */
+function isBehind({ version }: FleetNode, { progress: { stable, refused } }: Plan): boolean {
+  return version > 0 && version < stable && !refused.some((refusal) => refusal.version === version)
+}
+
+/** Whether the node keeps the version that it has: a label holds it, or its turn has not come. */
+export function isKept({ rules, behind, catchingUp }: Decided, node: string): boolean {
+  return rules.heldNodes.has(node) || (behind.has(node) && !catchingUp.has(node))
+}
+
+export function handlingOf(decided: Decided, node: string): Handling | undefined {
+  const { rules, plan, switchTime } = decided
+  const { slowerThanSeconds, comparedPercent, confirm } = rules
+  if (decided.told.has(node)) {
+    const shadowPercent = rules.shadowPercents[plan.progress.candidate?.step ?? 0] ?? 0
+    return { slowerThanSeconds, comparedPercent, shadowPercent, switchTime, confirm }
+  }
+  const counting = { slowerThanSeconds, comparedPercent: 0, shadowPercent: 0 }
+  if (decided.catchingUp.has(node)) return { ...counting, switchTime, confirm }
+  // The others count for the comparison with the version before.
+  return rules.wanted.gates.length > 0 ? { ...counting, switchTime: undefined, confirm: false } : undefined
 }
 
 /** Nodes that may have to be told something else than after the last look. */
@@ -55,6 +93,12 @@ export function nodesConcerned(
       rules.wanted.gates.length,
     ])
   if (!before || forAll(before) !== forAll(now)) return all
-  const sets = ({ told, rules }: Decided): ReadonlySet<string>[] => [told, rules.heldNodes]
-  return all.filter((node) => sets(before).some((set, i) => set.has(node) !== sets(now)[i]?.has(node)))
+  const sets = ({ told, behind, catchingUp, rules }: Decided): ReadonlySet<string>[] => [
+    told,
+    behind,
+    catchingUp,
+    rules.heldNodes,
+  ]
+  const [old, fresh] = [sets(before), sets(now)]
+  return all.filter((node) => old.some((set, i) => set.has(node) !== fresh[i]?.has(node)))
 }

@@ -7,7 +7,7 @@ import { toRequestError } from '#federation/coordinator/errors.ts'
 import { sleep } from '#federation/coordinator/sleep.ts'
 import type { VersionRecord } from '#federation/coordinator/store/records.ts'
 import type { Model } from '../model.ts'
-import { decidedBy, nodesConcerned, type Decided } from './decided.ts'
+import { decidedBy, handlingOf, isKept, nodesConcerned, type Decided } from './decided.ts'
 import { FleetView } from './fleet-view.ts'
 import { judge } from './gates.ts'
 import { goBack, type Retreat } from './going-back.ts'
@@ -18,7 +18,7 @@ import { rulesOf } from './rules.ts'
 import { NOT_LOOKED_YET } from './state.ts'
 import type { FleetNode } from './step-nodes.ts'
 import { nodesEverTold } from './told.ts'
-import type { Handling, RolloutOfModel, Wish } from './wish.ts'
+import type { RolloutOfModel, Wish } from './wish.ts'
 
 export interface RolloutContext {
   readonly clock: Clock
@@ -106,7 +106,7 @@ export class Rollout implements RolloutOfModel {
     const manifest = this.#file.wentBack(node, version.version)
       ? (version.renewed ?? version).manifest
       : version.manifest
-    return { version, manifest, handling: this.#handling(isTold) }
+    return { version, manifest, handling: this.#decided && handlingOf(this.#decided, node) }
   }
 
   /** The first version that a node was told of in steps is that of the fleet: further ones may come before this is written down. */
@@ -116,24 +116,10 @@ export class Rollout implements RolloutOfModel {
     return this.#first === undefined ? undefined : { stable: this.#first, refused: [] }
   }
 
-  /** A node that somebody holds from the cluster keeps what it has; so do all until this process has looked at the fleet. */
+  /** All nodes keep what they have until this process has looked at the fleet. */
   #keptVersion(node: string): number | undefined {
-    const isKept = this.#decided === undefined || this.#decided.rules.heldNodes.has(node)
-    const version = isKept ? this.#fleet.versionOn(node) : 0
+    const version = !this.#decided || isKept(this.#decided, node) ? this.#fleet.versionOn(node) : 0
     return version === 0 ? undefined : version
-  }
-
-  #handling(isTold: boolean): Handling | undefined {
-    if (!this.#decided) return undefined
-    const { rules, plan, switchTime } = this.#decided
-    const { slowerThanSeconds, comparedPercent, confirm } = rules
-    if (!isTold) {
-      // They count for the comparison with the version before.
-      const nothing = { comparedPercent: 0, shadowPercent: 0, switchTime: undefined, confirm: false }
-      return rules.wanted.gates.length > 0 ? { slowerThanSeconds, ...nothing } : undefined
-    }
-    const shadowPercent = rules.shadowPercents[plan.progress.candidate?.step ?? 0] ?? 0
-    return { slowerThanSeconds, comparedPercent, shadowPercent, switchTime, confirm }
   }
 
   async #look(): Promise<void> {

@@ -1,5 +1,6 @@
 // What the operator hears of a rollout.
 import { RolloutState } from '#federation/wire/generated/tributary.ts'
+import type { FleetView } from './fleet-view.ts'
 import type { Plan } from './planner.ts'
 import type { Rules } from './rules.ts'
 import type { FleetNode } from './step-nodes.ts'
@@ -12,10 +13,11 @@ export interface Outlook {
   readonly rules: Rules
   readonly plan: Plan
   readonly nodes: readonly FleetNode[]
+  /** Nodes below the stable version. */
+  readonly behind: readonly FleetNode[]
   readonly switchTime: SwitchTime | undefined
   readonly isWindowOpen: boolean
-  /** Whether a node has fetched the version and waits. */
-  readonly isPrepared: (node: string) => boolean
+  readonly fleet: Pick<FleetView, 'preparedOn' | 'canWait'>
 }
 
 export function rolloutState(outlook: Outlook): RolloutState {
@@ -36,21 +38,46 @@ export function rolloutState(outlook: Outlook): RolloutState {
   }
 }
 
-/** What the planner does not know: for what the nodes wait that have fetched the version. */
-function whyNow(outlook: Outlook): { reason: string; message: string } {
-  const { rules, plan, nodes, switchTime, isWindowOpen, isPrepared } = outlook
-  const { reason, message, progress, chosen } = plan
-  if (reason !== 'RollingOut' || !progress.candidate) return { reason, message }
+type Why = Pick<RolloutState, 'reason' | 'message'>
+
+/** What the planner does not know: for what the nodes wait that lack their version. */
+function whyNow(outlook: Outlook): Why {
+  const { rules, plan } = outlook
+  const { reason, message } = plan
+  if (reason !== 'RollingOut') return { reason, message }
+  const waiting = waitingNodes(outlook)
+  if (waiting.length === 0) return { reason, message }
+  if (rules.wanted.paused) return { reason: 'Paused', message: `spec.rollout.paused is true; ${message}` }
+  return forWindow(outlook) ?? forOwners(outlook, waiting) ?? { reason, message }
+}
+
+function waitingNodes({ plan: { chosen, progress }, nodes, behind }: Outlook): FleetNode[] {
+  const { candidate } = progress
+  const lacking = candidate
+    ? nodes.filter((node) => chosen.has(node.name) && node.version !== candidate.version)
+    : behind
+  return lacking.filter(({ isConnected, isHeld }) => isConnected && !isHeld)
+}
+
+function forWindow({ rules, plan, switchTime, isWindowOpen }: Outlook): Why | undefined {
+  if (isWindowOpen) return undefined
   if (rules.windowProblem !== undefined)
     return { reason: 'WaitingForWindow', message: `spec.rollout.windows: ${rules.windowProblem}` }
-  if (!isWindowOpen) {
-    const opens = switchTime ? `opens at ${new Date(switchTime.opensMs).toISOString()}` : 'never opens'
-    return { reason: 'WaitingForWindow', message: `${message}; the next window ${opens}` }
-  }
-  const open = nodes.filter(
-    (node) => chosen.has(node.name) && node.isConnected && node.version !== progress.candidate?.version,
-  )
-  if (!rules.confirm || !open.every(({ name }) => isPrepared(name))) return { reason, message }
-  const names = open.slice(0, 5).map(({ name }) => name)
-  return { reason: 'AwaitingConfirmation', message: `${message}; to be confirmed on ${names.join(', ')}` }
+  const opens = switchTime ? `opens at ${new Date(switchTime.opensMs).toISOString()}` : 'never opens'
+  return { reason: 'WaitingForWindow', message: `${plan.message}; the next window ${opens}` }
+}
+
+function forOwners({ rules, plan, fleet }: Outlook, waiting: readonly FleetNode[]): Why | undefined {
+  const { candidate, stable } = plan.progress
+  const names = waiting.map(({ name }) => name)
+  const older = names.filter((name) => !fleet.canWait(name))
+  const fetched = names.filter((name) => fleet.preparedOn(name) === (candidate?.version ?? stable))
+  if (!rules.confirm || older.length + fetched.length < names.length) return undefined
+  const listed = (nodes: readonly string[]): string => nodes.slice(0, 5).join(', ')
+  const parts = [
+    plan.message,
+    ...(fetched.length > 0 ? [`to be confirmed on ${listed(fetched)}`] : []),
+    ...(older.length > 0 ? [`upgrade the agents of ${listed(older)}: theirs take no confirmation`] : []),
+  ]
+  return { reason: 'AwaitingConfirmation', message: parts.join('; ') }
 }

@@ -1,27 +1,30 @@
-// Which of the chosen nodes hear of the version now. Only some fetch it at the same time. An agent of an older release switches at once: it
-// hears of the version when the window is open. Pure.
+// Which nodes hear of a higher version now. Only some fetch it at the same time. An agent of an older release switches at once: it
+// hears of the version when the window is open, and never where its owner has to confirm it. Pure.
 import { portionOf, type FleetNode, type Portion } from './step-nodes.ts'
 
 export interface Telling {
   readonly version: number
-  readonly chosen: ReadonlySet<string>
-  readonly concurrency: Portion
-  readonly isWindowOpen: boolean
-  /** Whether the agent waits for its window by itself. */
-  readonly canWait: (node: string) => boolean
+  /** Of all nodes that should have the version. */
+  readonly places: number
+  /** Whether the node would switch no sooner than it may. */
+  readonly mayHear: (node: string) => boolean
   /** Whether the agent has fetched the version, and waits. */
   readonly isPrepared: (node: string) => boolean
 }
 
+export function placesOf(concurrency: Portion, nodes: number): number {
+  return Math.max(1, portionOf(concurrency, nodes, Math.ceil))
+}
+
+/** @param nodes that should have the version */
 export function toldNodes(nodes: readonly FleetNode[], telling: Telling): ReadonlySet<string> {
-  const { version, chosen, isWindowOpen, canWait, isPrepared } = telling
-  const places = Math.max(1, portionOf(telling.concurrency, chosen.size, Math.ceil))
+  const { version, places, mayHear, isPrepared } = telling
   const told = new Set<string>()
   let fetching = 0
   for (const { name, isConnected, version: loaded, failedVersion } of nodes) {
-    if (!chosen.has(name)) continue
+    if (loaded !== version && !mayHear(name)) continue
     const isDone = loaded === version || failedVersion === version || isPrepared(name)
-    if (!isDone && (fetching >= places || !(isWindowOpen || canWait(name)))) continue
+    if (!isDone && fetching >= places) continue
     told.add(name)
     if (!isDone && isConnected) fetching += 1
   }
