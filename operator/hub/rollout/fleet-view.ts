@@ -14,6 +14,7 @@ export interface Knowledge {
   readonly held: ReadonlySet<string>
   /** Nodes that were told of the version on its way. */
   readonly told: ReadonlySet<string>
+  readonly stable: number
   readonly nowMs: number
 }
 
@@ -47,7 +48,7 @@ export class FleetView {
   }
 
   /** All serving nodes, in the order in which this version draws them. */
-  nodes(version: number, { held, told, nowMs }: Knowledge): FleetNode[] {
+  nodes(version: number, { held, told, stable, nowMs }: Knowledge): FleetNode[] {
     const digests = this.#digests()
     return this.#order.of(version, this.#model.plan.servingNodes).map((name) => {
       const view = this.#model.agents.of(name)
@@ -60,7 +61,7 @@ export class FleetView {
         isHeld: held.has(name) || (details?.heldSinceUnixMs ?? 0) > 0,
         version: this.#versionOf(view, digests),
         sinceMs: record?.sinceMs ?? record?.lastReportMs ?? 0,
-        failedVersion: record?.failureReason ? record.failedVersion : 0,
+        failedVersion: failedVersionOf(view, stable),
       }
     })
   }
@@ -95,4 +96,10 @@ export class FleetView {
   #versionOf({ record }: AgentView, digests: ReadonlyMap<number, string>): number {
     return record && digests.get(record.version) === record.digest ? record.version : 0
   }
+}
+
+/** A link that breaks says nothing of a new version: its agent tries again, and the step waits. */
+function failedVersionOf({ record }: AgentView, stable: number): number {
+  if (!record?.failureReason) return 0
+  return record.failureReason === 'DownloadFailed' && record.failedVersion > stable ? 0 : record.failedVersion
 }

@@ -85,3 +85,19 @@ describe('steps that come into the manifest', () => {
     }
   })
 })
+
+it.each([
+  { failureReason: 'DownloadFailed', refused: [] },
+  { failureReason: 'ModelUnusable', refused: [2] },
+])('a canary that says $failureReason has the fleet refuse $refused', async ({ failureReason, refused }) => {
+  model.plan = IN_STEPS
+  await publish(1)
+  const hub = await begin()
+  await hub.look()
+  const { record } = model.agents.of('a')
+  await publish(2)
+  model.agents.report({ ...record!, failureReason, failedVersion: 2 })
+  await hub.look()
+  expect(hub.rollout.state?.refused).toEqual(refused)
+  await hub.rollout.stop()
+})

@@ -167,8 +167,13 @@ export class Rollout implements RolloutOfModel {
     }
     const rules = rulesOf(modelPlan.rollout)
     const drawn = this.#file.progress?.candidate?.version ?? versions.at(-1)?.version ?? 0
-    const nodes = this.#fleet.nodes(drawn, { held: rules.heldNodes, told: new Set(this.#file.told), nowMs })
     const before = this.#file.progress?.stable ?? 0
+    const nodes = this.#fleet.nodes(drawn, {
+      held: rules.heldNodes,
+      told: new Set(this.#file.told),
+      stable: before,
+      nowMs,
+    })
     const plan = planRollout({
       wanted: rules.wanted,
       versions: numbersOf(versions),
