@@ -8,11 +8,11 @@ afterEach(() => {
   vi.useRealTimers()
 })
 
-it('a change looks at the streams that it concerns, once, and at 100 of them in a second', () => {
+it('a change looks at the streams that it concerns, once, and tells 100 of them in a second', () => {
   const agents = new Agents()
   const looked: string[] = []
   const nodes = Array.from({ length: 500 }, (_, index) => `edge-${index}`)
-  for (const node of nodes) agents.add(node, { update: () => looked.push(node) })
+  for (const node of nodes) agents.add(node, { update: () => looked.push(node) > 0 })
   agents.update(['edge-0', 'not-connected'])
   agents.update(['edge-1'])
   expect(looked).toEqual(['edge-0', 'edge-1'])
@@ -24,5 +24,17 @@ it('a change looks at the streams that it concerns, once, and at 100 of them in 
   expect(looked).toHaveLength(200)
   vi.advanceTimersByTime(5_000)
   expect(looked).toEqual(nodes.slice(0, 250))
+  agents.stop()
+})
+
+it('the last of ten thousand does not wait for all who have nothing to hear', () => {
+  const agents = new Agents()
+  const nodes = Array.from({ length: 10_000 }, (_, index) => `edge-${index}`)
+  for (const node of nodes) agents.add(node, { update: () => false })
+  const update = vi.fn(() => true)
+  agents.add('canary', { update })
+  agents.update([...nodes, 'canary'])
+  vi.advanceTimersByTime(5_000)
+  expect(update).toHaveBeenCalledOnce()
   agents.stop()
 })

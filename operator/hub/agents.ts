@@ -1,11 +1,13 @@
-// The streams of agents, by node. After a change the hub looks at those that it concerns, 100 a second: what ten thousand
-// agents fetch then holds up nobody else.
+// The streams of agents, by node. After a change the hub looks at those that it concerns, and tells 100 a second: what ten thousand
+// agents fetch then holds up nobody else. A look that finds nothing new costs little, so a canary does not wait behind the fleet.
 export interface AgentStream {
-  /** Tells the agent what its node should serve, where that has changed. */
-  update(): void
+  /** Tells the agent what its node should serve, where that has changed. Returns whether it has. */
+  update(): boolean
 }
 
-const IN_A_SECOND = 100
+/** Looks. */
+const IN_A_SECOND = 2_000
+const LOOKS_A_MESSAGE = 20
 
 export class Agents {
   readonly #streams = new Map<string, AgentStream>()
@@ -42,10 +44,9 @@ export class Agents {
 
   #updateSome(): void {
     for (const node of this.#concerned) {
-      if (this.#left === 0) break
-      this.#left -= 1
+      if (this.#left <= 0) break
       this.#concerned.delete(node)
-      this.#streams.get(node)?.update()
+      this.#left -= this.#streams.get(node)?.update() ? LOOKS_A_MESSAGE : 1
     }
     if (this.#left === IN_A_SECOND) return
     this.#second ??= setTimeout(() => {

@@ -67,18 +67,18 @@ class Conversation implements Listener<AgentReport>, AgentStream {
   }
 
   /** Sends what the node should serve unless it is what was sent last. */
-  update(): void {
-    if (this.#closed || isCancelled(this.#call)) return
+  update(): boolean {
+    if (this.#closed || isCancelled(this.#call)) return false
     const { fleet, hold } = this.#context
     // The node may have begun to serve a model after its agent said that it has it.
     fleet.setConnected(this.#node, true)
     if (this.#loaded) fleet.report(this.#node, this.#loaded)
     const models = fleet.desired(this.#node)
-    if (hold.held && !this.#keepsAll(models)) return
+    if (hold.held && !this.#keepsAll(models)) return false
     const text = JSON.stringify(models, (key, value: unknown) => (key === 'deltas' ? undefined : value))
     const offered = models.flatMap(({ deltas }) => deltas.map(({ blob }) => blob?.digest))
     // An offer that has gone is no news: the node has what it was for.
-    if (text === this.#sent && offered.every((digest) => this.#offered.includes(digest))) return
+    if (text === this.#sent && offered.every((digest) => this.#offered.includes(digest))) return false
     this.#sent = text
     this.#offered = offered
     const nowMs = this.#context.clock.now()
@@ -88,6 +88,7 @@ class Conversation implements Listener<AgentReport>, AgentStream {
         rules: handling && switchRules(handling, nowMs),
       })),
     })
+    return true
   }
 
   /** Whether the agent would keep every model that it has. */
