@@ -25,6 +25,12 @@ describe('what the operator is told of many nodes', () => {
     expect(second.gone).toEqual(gone)
   })
 
+  it('is a node whose state has lost a field, as when a hold ends', () => {
+    const told = new Told('hub')
+    const first = told.since(MODEL, '', { states: [{ ...state('a'), heldSinceUnixMs: 1 }] })
+    expect(told.since(MODEL, first.version, { states: [state('a')] }).changed).toEqual([state('a')])
+  })
+
   it.each([
     { name: 'an answer was lost', known: (first: string) => first },
     { name: 'the operator has started anew', known: () => '' },

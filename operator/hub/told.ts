@@ -63,7 +63,8 @@ export class Told {
 
 /** A node's state holds texts, numbers and truth values alone. */
 function isSame(before: NodeState | undefined, state: NodeState): boolean {
-  if (!before) return false
+  // A field that has gone is a change, too.
+  if (!before || Object.keys(before).length !== Object.keys(state).length) return false
   for (const name in state) {
     const field = name as keyof NodeState
     if (before[field] !== state[field]) return false
