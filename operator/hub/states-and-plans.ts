@@ -65,6 +65,9 @@ export class StatesAndPlans {
     if (!kind)
       throw new RequestError('invalid', 'PlanMissing', 'the plan is for neither a model nor a campaign')
     const { models, campaigns } = this.#context
+    // Should this fail half-way, the hub has neither plan for sure.
+    const known = (kind.$case === 'model' ? models : campaigns).get(kind.value.uid)
+    if (known) this.forgetPlan(known)
     const planned =
       kind.$case === 'model'
         ? await models.apply(checkModelPlan(kind.value))
@@ -72,7 +75,7 @@ export class StatesAndPlans {
     this.#plans.set(planned, digestOf(bytes))
   }
 
-  /** An operator of an older release has applied another plan. */
+  /** Another plan is applied, as by an operator of an older release. */
   forgetPlan(planned: Model | Campaign): void {
     this.#plans.delete(planned)
   }
