@@ -32,6 +32,8 @@ export interface WantedModel extends ModelIdentity {
   readonly rules?: SwitchRules | undefined
   /** Ways to make its file from one that the node may have. */
   readonly deltas?: OfferedDelta[] | undefined
+  /** To be fetched for a version whose turn has not come. */
+  readonly upcoming?: { blobs: BlobReference[] } | undefined
 }
 
 /** The blob is not here yet: another process fetches it, and asks for another pass. */

@@ -1,7 +1,4 @@
 // Brings the models on this node to what is wanted. Whatever fails, the version that is loaded goes on answering.
-import { readdir, rm } from 'node:fs/promises'
-import { basename, join } from 'node:path'
-
 import {
   type InstallerContext,
   NotFetched,
@@ -11,6 +8,7 @@ import {
 } from './installation.ts'
 import { readOwnersWord } from './owners-word.ts'
 import { asModelRefused } from './refusals.ts'
+import { keepUpcoming } from './upcoming.ts'
 import type { Serving } from './catalogue.ts'
 import type { ModelName } from './verify.ts'
 
@@ -31,8 +29,7 @@ export async function installModels(
   for (const model of wanted) catalogue.counts.follow(model, model.rules)
   let complete = true
   for (const model of wanted) complete = (await ensure(context, model, signal)) && complete
-  if (complete) await removeDownloads(context.downloadFolder)
-  return complete
+  return complete && (await keepUpcoming(context, wanted, signal))
 }
 
 async function remove(context: InstallerContext, model: ModelName): Promise<void> {
@@ -72,9 +69,4 @@ async function ensure(context: InstallerContext, model: WantedModel, signal: Abo
 
 function isSame(serving: Serving, model: WantedModel): boolean {
   return serving.manifest.version === model.version && serving.manifestDigest === model.manifest.digest
-}
-
-/** What was downloaded and is installed now, or is wanted no more. */
-async function removeDownloads(folder: string): Promise<void> {
-  for (const name of await readdir(folder)) await rm(join(folder, basename(name)), { force: true })
 }

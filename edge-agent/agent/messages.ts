@@ -46,6 +46,7 @@ export const Wish = z.object({
       rules: Rules.optional(),
       /** ModelDelta of the wire. */
       deltas: z.array(z.object({ baseDigest: z.string(), blob: Blob.optional() })).optional(),
+      upcoming: z.object({ blobs: z.array(Blob) }).optional(),
     }),
   ),
   failures: z.array(z.object({ digest: z.string(), reason: z.string(), message: z.string() })),

@@ -41,6 +41,24 @@ describe('the fleet', () => {
     ])
   })
 
+  it('has nodes fetch the next version while their edge controller is there, and keep it', async () => {
+    let mirrored = ['a']
+    const controller = { tier: 'zone', epoch: 1, address: '', certificate: '' }
+    const fleet = fleetOf({ mirrorOf: (_model, node) => (mirrored.includes(node) ? controller : undefined) })
+    const model = await modelFor('a', 'b')
+    const version = model.latest!
+    const upcoming = { ...version, version: 2, digest: `sha256:${'2'.repeat(64)}` }
+    model.wishFor = () => ({ version, manifest: blob, upcoming })
+    fleet.plan(model, [], ['a', 'b'])
+    for (const node of ['a', 'b']) fleet.report(node, [{ ...report, digest: blob.digest }])
+    const early = () => ['a', 'b'].map((node) => fleet.desired(node)[0]?.upcoming?.blobs)
+    const expected = [[blob, { digest: upcoming.digest, size: 1 }], undefined]
+    expect(early()).toEqual(expected)
+    mirrored = []
+    expect(early()).toEqual(expected)
+    await fleet.stop()
+  })
+
   it('tells of an agent that says something new of a model that its node should serve, once', async () => {
     let news = 0
     const fleet = fleetOf({ onAgentNews: () => (news += 1) })

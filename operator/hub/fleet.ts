@@ -4,6 +4,7 @@ import type { Logger } from 'pino'
 import { SerialQueue } from '#federation/serial-queue.ts'
 import type { Clock } from '#federation/coordinator/clock.ts'
 import type { DesiredModel, Parent, ServedModel } from '#federation/wire/generated/tributary.ts'
+import { EarlyFetches } from './early-fetches.ts'
 import type { Model } from './model.ts'
 import type { Handling } from './rollout/wish.ts'
 
@@ -31,6 +32,7 @@ export class Fleet {
   readonly #context: FleetContext
   readonly #modelsOf = new Map<string, Set<Model>>()
   readonly #unsaved = new Set<Model>()
+  readonly #early = new EarlyFetches()
   readonly #writes = new SerialQueue()
   #soon: NodeJS.Timeout | undefined
 
@@ -72,7 +74,10 @@ export class Fleet {
       const { version, manifest, handling } = wish
       const mirror = this.#context.mirrorOf(uid, node)
       const deltas = model.deltas?.offersTo(node) ?? []
-      return [{ namespace, name, version: version.version, manifest, mirror, deltas, handling }]
+      const desired = { namespace, name, version: version.version, manifest, mirror, deltas, handling }
+      if (!wish.upcoming || model.agents.of(node).record?.digest !== version.digest) return [desired]
+      const upcoming = this.#early.of(node, wish.upcoming, { hasMirror: mirror !== undefined, deltas })
+      return [{ ...desired, deltas: [], upcoming }]
     })
   }
 

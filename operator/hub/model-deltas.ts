@@ -51,7 +51,7 @@ export class ModelDeltas {
     this.#context = context
   }
 
-  /** What makes the version that a node should have from the one that it has. */
+  /** What makes the version that a node should have next from the one that it has. */
   offersTo(node: string): ModelDelta[] {
     const difference = this.#neededOn(node)
     if (difference !== this.#neededBy.get(node)) {
@@ -89,7 +89,8 @@ export class ModelDeltas {
   #neededOn(node: string): Difference | undefined {
     const { agents, versions } = this.#model
     const loaded = agents.of(node).record?.digest
-    const next = this.#model.wishFor(node)?.version
+    const wish = this.#model.wishFor(node)
+    const next = wish?.version.digest === loaded ? wish?.upcoming : wish?.version
     if (loaded === undefined || !next || loaded === next.digest) return undefined
     const base = versions.find(({ digest }) => digest === loaded)
     return base && base.version < next.version ? this.#difference(base, next) : undefined

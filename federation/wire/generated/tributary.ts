@@ -648,6 +648,13 @@ export interface DesiredModel {
     | undefined;
   /** ways to make the .onnx from one that the node has */
   deltas: ModelDelta[];
+  upcoming?: UpcomingVersion | undefined;
+}
+
+/** A version whose turn has not come on this node. The agent only fetches these blobs, while its edge controller is there, and keeps them. */
+export interface UpcomingVersion {
+  /** its manifest, and the .onnx or what makes it */
+  blobs: Blob[];
 }
 
 /** How a version takes over from the one before. */
@@ -5941,7 +5948,16 @@ export const DesiredModels: MessageFns<DesiredModels> = {
 };
 
 function createBaseDesiredModel(): DesiredModel {
-  return { namespace: "", name: "", version: 0, manifest: undefined, mirror: undefined, rules: undefined, deltas: [] };
+  return {
+    namespace: "",
+    name: "",
+    version: 0,
+    manifest: undefined,
+    mirror: undefined,
+    rules: undefined,
+    deltas: [],
+    upcoming: undefined,
+  };
 }
 
 export const DesiredModel: MessageFns<DesiredModel> = {
@@ -5966,6 +5982,9 @@ export const DesiredModel: MessageFns<DesiredModel> = {
     }
     for (const v of message.deltas) {
       ModelDelta.encode(v!, writer.uint32(58).fork()).join();
+    }
+    if (message.upcoming !== undefined) {
+      UpcomingVersion.encode(message.upcoming, writer.uint32(66).fork()).join();
     }
     return writer;
   },
@@ -6039,6 +6058,14 @@ export const DesiredModel: MessageFns<DesiredModel> = {
             message.deltas.push(ModelDelta.decode(reader, reader.uint32()));
             continue;
           }
+          case 8: {
+            if (tag !== 66) {
+              break;
+            }
+
+            message.upcoming = UpcomingVersion.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -6069,6 +6096,64 @@ export const DesiredModel: MessageFns<DesiredModel> = {
       ? SwitchRules.fromPartial(object.rules)
       : undefined;
     message.deltas = object.deltas?.map((e) => ModelDelta.fromPartial(e)) || [];
+    message.upcoming = (object.upcoming !== undefined && object.upcoming !== null)
+      ? UpcomingVersion.fromPartial(object.upcoming)
+      : undefined;
+    return message;
+  },
+};
+
+function createBaseUpcomingVersion(): UpcomingVersion {
+  return { blobs: [] };
+}
+
+export const UpcomingVersion: MessageFns<UpcomingVersion> = {
+  encode(message: UpcomingVersion, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.blobs) {
+      Blob.encode(v!, writer.uint32(10).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): UpcomingVersion {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseUpcomingVersion();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.blobs.push(Blob.decode(reader, reader.uint32()));
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<UpcomingVersion>): UpcomingVersion {
+    return UpcomingVersion.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<UpcomingVersion>): UpcomingVersion {
+    const message = createBaseUpcomingVersion();
+    message.blobs = object.blobs?.map((e) => Blob.fromPartial(e)) || [];
     return message;
   },
 };

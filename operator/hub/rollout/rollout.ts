@@ -106,7 +106,9 @@ export class Rollout implements RolloutOfModel {
     const manifest = this.#file.wentBack(node, version.version)
       ? (version.renewed ?? version).manifest
       : version.manifest
-    return { version, manifest, handling: this.#decided && handlingOf(this.#decided, node) }
+    const handling = this.#decided && handlingOf(this.#decided, node)
+    const upcoming = versions.find((each) => each.version === candidate?.version && each !== version)
+    return { version, manifest, handling, upcoming }
   }
 
   /** The first version that a node was told of in steps is that of the fleet: further ones may come before this is written down. */

@@ -9,6 +9,8 @@ export interface Wish {
   readonly manifest: BlobReference
   /** Absent: it takes over at once, and nothing is counted. */
   readonly handling?: Handling | undefined
+  /** The version that is on its way to other nodes. */
+  readonly upcoming?: VersionRecord | undefined
 }
 
 export interface Handling {
