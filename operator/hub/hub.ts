@@ -118,7 +118,9 @@ class Hub {
       onAgentNews: (model) => this.#changes.notify(changeOfModel(model), stageOfModel(model), model.restMs),
       onRefusal: (model, node) => this.#models.renewFor(model, node),
     })
-    options.memory?.expect(() => this.#fleet.size + this.#collectors.size)
+    options.memory?.expect(
+      () => this.#fleet.size + this.#collectors.size + connectionsOf(this.#campaigns.all()),
+    )
     this.#models = new Models(directory, {
       blobs: this.#blobs,
       source: options.modelSource,
@@ -250,6 +252,11 @@ class Hub {
         ]),
     )
   }
+}
+
+/** A training pod that is asked has a stream, and a connection for bytes. */
+function connectionsOf(campaigns: readonly Campaign[]): number {
+  return 2 * campaigns.reduce((sum, { plan }) => sum + (plan.round?.participants.length ?? 0), 0)
 }
 
 function countPhases(campaigns: readonly Campaign[]): Map<string, number> {

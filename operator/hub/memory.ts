@@ -1,4 +1,4 @@
-// How the hub divides the memory of its container. Connections get what the nodes need that serve models. Processes that
+// How the hub divides the memory of its container. Connections get what agents, collectors and training pods need. Processes that
 // read and compile models get what is left, and always a quarter.
 import { memoryLimit } from '#federation/process/memory.ts'
 
