@@ -44,6 +44,8 @@ function versionBefore(
   { start, rounds }: Campaign,
   published: Published,
 ): { readonly digest: string; readonly parameters: BlobReference } | undefined {
+  // Adapters are no tensors of a version: rounding all that they learnt at once would cost accuracy, and save no byte.
+  if (start?.graphs.base) return undefined
   const digest = published?.digest ?? start?.baseDigest
   const parameters = published ? rounds.get(published.round)?.result?.parameters : start?.parameters
   return digest !== undefined && parameters ? { digest, parameters } : undefined

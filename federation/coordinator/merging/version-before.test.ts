@@ -1,0 +1,20 @@
+import { expect, it } from 'vitest'
+import type { Campaign } from '../campaign/campaign.ts'
+import type { Round } from '../campaign/round.ts'
+import { originOf } from './version-before.ts'
+
+const blob = (digest: string) => ({ digest, size: 1 })
+
+it.each([
+  { learns: 'the model', graphs: {}, against: 'version' },
+  { learns: 'adapters', graphs: { base: blob('weights') }, against: 'round before' },
+])('the last round of $learns is rounded against the $against', ({ graphs, against }) => {
+  const campaign = {
+    plan: { round: { round: 3, rounds: 3 } },
+    download: 'Int8',
+    rounds: new Map(),
+    start: { baseDigest: 'file', parameters: blob('version'), graphs },
+  } as unknown as Campaign
+  const round = { number: 3, attempt: { base: blob('round before') } } as unknown as Round
+  expect(originOf(campaign, round, undefined).attempt.base.digest).toBe(against)
+})
