@@ -80,7 +80,7 @@ export function chooseDevice(wish: Wish, { cpu, gpu }: Record<'cpu' | 'gpu', Tri
 }
 
 /** With Auto the CPU takes over. With GPU the node fails. */
-function withoutGpu({ gpu }: Wish, reason: 'NoGpu' | 'GpuFailed', message: string): DeviceUse {
+export function withoutGpu({ gpu }: Wish, reason: 'NoGpu' | 'GpuFailed', message: string): DeviceUse {
   if (gpu?.device === 'Auto') return { device: 'CPU', reason, message }
   throw new TrainingFailure(
     'GpuUnusable',

@@ -32,6 +32,8 @@ export interface DataJob {
 
 export interface GraphJob extends DataJob {
   readonly graphs: GraphFiles
+  /** Why the GPU is not tried again. */
+  readonly gpuFailure?: string | undefined
   /** Flat float32 vector, little-endian. */
   readonly parameters: string
   /** Vectors that the node kept from earlier rounds, by name. */

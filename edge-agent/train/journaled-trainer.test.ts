@@ -6,6 +6,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 
 import { Journal } from '#federation/process/journal.ts'
 
+import { TrainingFailure } from './failures.ts'
 import type { EvaluateAnswer, EvaluateJob, TrainAnswer, TrainJob, Trainer } from './jobs.ts'
 import { type Circumstances, JournaledTrainer } from './journaled-trainer.ts'
 
@@ -37,7 +38,7 @@ afterEach(async () => {
 
 /** As a process that starts. */
 async function start(
-  work: () => Promise<typeof answer>,
+  work: (job: TrainJob | EvaluateJob) => Promise<typeof answer>,
   changes: Partial<Circumstances> = {},
 ): Promise<JournaledTrainer> {
   const trainer: Trainer = {
@@ -51,13 +52,13 @@ async function start(
 }
 
 /** The process is gone once the training has begun. */
-async function dieInRound(round: number): Promise<void> {
+async function dieInRound(round: number, job = jobOf(round)): Promise<void> {
   const begun = Promise.withResolvers<undefined>()
   const trainer = await start(async () => {
     begun.resolve(undefined)
     return await new Promise(() => undefined)
   })
-  trainer.train(jobOf(round), () => undefined, SIGNAL).catch(begun.reject)
+  trainer.train(job, () => undefined, SIGNAL).catch(begun.reject)
   await begun.promise
 }
 
@@ -95,5 +96,37 @@ describe('training that ends the process', () => {
     await dieInRound(2)
     const trainer = await start(works, changes)
     expect(await trainer.train(jobOf(3), () => undefined, SIGNAL)).toBe(answer)
+  })
+})
+
+describe('work that may use a GPU', () => {
+  const job = { ...jobOf(1), graphs: { ...jobOf(1).graphs, gpuStep: '/work/blobs/g' } }
+
+  /** What the trainer is told of the GPU in two rounds. @param failure of each job that may use it */
+  async function told(failure?: Error): Promise<(string | undefined)[]> {
+    const failures: (string | undefined)[] = []
+    const trainer = await start(async ({ gpuFailure }) => {
+      failures.push(gpuFailure)
+      return failure && gpuFailure === undefined ? Promise.reject(failure) : answer
+    })
+    for (const round of [1, 2]) await trainer.train({ ...job, round }, () => undefined, SIGNAL)
+    return failures
+  }
+
+  it('goes on without it when it fails in a round', async () => {
+    const why = 'the GPU failed in a round: device lost'
+    expect(await told(new TrainingFailure('GraphsUnusable', 'device lost'))).toEqual([undefined, why, why])
+  })
+
+  it('goes on without it when the process has ended twice', async () => {
+    await dieInRound(1, job)
+    await dieInRound(2, job)
+    const why: unknown = expect.stringContaining("has ended the pod's process twice")
+    expect(await told()).toEqual([why, why])
+  })
+
+  it('does not blame it for the data', async () => {
+    const failure = new TrainingFailure('DatasetMismatch', 'no rows')
+    await expect(told(failure)).rejects.toBe(failure)
   })
 })

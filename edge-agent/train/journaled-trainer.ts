@@ -1,5 +1,6 @@
 // The trainer, but for work that ends the whole process, as a training step does that needs more memory than the container may take.
-// What has done so twice is not begun again: the hub hears of it instead, and what to change.
+// What has done so twice is not begun again: the hub hears of it instead, and what to change. Where a GPU may be to blame, the
+// work is begun once more without it.
 import { basename } from 'node:path'
 
 import { type Journal, SetAside } from '#federation/process/journal.ts'
@@ -34,6 +35,7 @@ export class JournaledTrainer implements Trainer {
   readonly #trainer: Trainer
   readonly #journal: Pick<Journal, 'run'>
   readonly #circumstances: Circumstances
+  #gpuFailure: string | undefined
 
   constructor(trainer: Trainer, journal: Pick<Journal, 'run'>, circumstances: Circumstances) {
     this.#trainer = trainer
@@ -46,11 +48,11 @@ export class JournaledTrainer implements Trainer {
     onProgress: (progress: TrainerProgress) => void,
     signal: AbortSignal,
   ): Promise<TrainAnswer> {
-    return await this.#run(job, async () => await this.#trainer.train(job, onProgress, signal))
+    return await this.#run(job, async (each) => await this.#trainer.train(each, onProgress, signal))
   }
 
   async evaluate(job: EvaluateJob, signal: AbortSignal): Promise<EvaluateAnswer> {
-    return await this.#run(job, async () => await this.#trainer.evaluate(job, signal))
+    return await this.#run(job, async (each) => await this.#trainer.evaluate(each, signal))
   }
 
   /** Reads the data set alone. */
@@ -62,10 +64,39 @@ export class JournaledTrainer implements Trainer {
     await this.#trainer.close()
   }
 
-  async #run<Answer>({ kind, graphs }: TrainJob | EvaluateJob, work: () => Promise<Answer>): Promise<Answer> {
+  async #run<Job extends TrainJob | EvaluateJob, Answer>(
+    job: Job,
+    work: (job: Job) => Promise<Answer>,
+  ): Promise<Answer> {
+    if (job.graphs.gpuStep === undefined) return await this.#journaled(job, async () => await work(job))
+    if (this.#gpuFailure === undefined) {
+      try {
+        return await this.#journaled(job, async () => await work(job))
+      } catch (error) {
+        this.#gpuFailure = asGpuFailure(error)
+        if (this.#gpuFailure === undefined) throw error
+      }
+    }
+    const withoutGpu = { ...job, gpuFailure: this.#gpuFailure }
+    return await this.#journaled(withoutGpu, async () => await work(withoutGpu))
+  }
+
+  async #journaled<Answer>(
+    { kind, graphs, gpuFailure }: TrainJob | EvaluateJob,
+    work: () => Promise<Answer>,
+  ): Promise<Answer> {
     const { memoryBytes, dataset, softwareVersion, pod } = this.#circumstances
     // Each round has other parameters and takes the same memory.
-    const key = JSON.stringify([kind, digestsOf(graphs), memoryBytes, dataset, softwareVersion, pod])
+    const again = gpuFailure === undefined ? [] : ['CPU']
+    const key = JSON.stringify([
+      kind,
+      digestsOf(graphs),
+      memoryBytes,
+      dataset,
+      softwareVersion,
+      pod,
+      ...again,
+    ])
     try {
       return await this.#journal.run(key, work)
     } catch (error) {
@@ -79,6 +110,16 @@ export class JournaledTrainer implements Trainer {
       )
     }
   }
+}
+
+/** Undefined for what a GPU does not cause. */
+function asGpuFailure(error: unknown): string | undefined {
+  if (!(error instanceof TrainingFailure)) return undefined
+  if (error.reason === 'TrainerKilled')
+    return "the GPU's driver, or too little memory, has ended the pod's process twice"
+  return error.reason === 'GraphsUnusable'
+    ? `the GPU failed in a round: ${error.message.slice(0, 300)}`
+    : undefined
 }
 
 /** Files are named by their digests. */

@@ -7,9 +7,9 @@ import { LocalTrainer, readManifest, type TrainingArtifacts, type TrainingManife
 import type { DeviceUse } from '#federation/wire/devices.ts'
 
 import { causeWithoutData } from './causes.ts'
-import { deviceFor, type TrialStart, tryOut } from './device-choice.ts'
+import { deviceFor, type TrialStart, tryOut, withoutGpu } from './device-choice.ts'
 import { TrainingFailure } from './failures.ts'
-import type { GraphFiles, StepFiles, ThreadSettings } from './jobs.ts'
+import type { GraphFiles, GraphJob, StepFiles, ThreadSettings } from './jobs.ts'
 import type { Trainers } from './local-training.ts'
 
 export interface LoadSettings extends Pick<ThreadSettings, 'shardEntry'> {
@@ -24,20 +24,21 @@ export interface Loaded extends Trainers {
 type Load = (step: StepFiles) => Promise<LocalTrainer>
 
 export async function loadTrainers(
-  graphs: GraphFiles,
+  { graphs, gpuFailure }: Pick<GraphJob, 'graphs' | 'gpuFailure'>,
   start: TrialStart,
   settings: LoadSettings,
 ): Promise<Loaded> {
   const { onCpu, onGpu } = await loadersOf(graphs, settings).catch(refuseGraphs)
   const manifest = await readManifestFile(graphs.manifest)
-  const device =
-    manifest.gpu && onGpu
-      ? await deviceFor(manifest, start.signal, async (where) => {
-          const trainer = await (where === 'GPU' ? onGpu : onCpu)(graphs)
-          // One at a time, so that the pod never needs the memory of both.
-          return await tryOut(trainer, start).finally(async () => await trainer.close())
-        })
-      : undefined
+  const choose = async (gpu: Load): Promise<DeviceUse> => {
+    if (gpuFailure !== undefined) return withoutGpu(manifest, 'GpuFailed', gpuFailure)
+    return await deviceFor(manifest, start.signal, async (where) => {
+      const trainer = await (where === 'GPU' ? gpu : onCpu)(graphs)
+      // One at a time, so that the pod never needs the memory of both.
+      return await tryOut(trainer, start).finally(async () => await trainer.close())
+    })
+  }
+  const device = manifest.gpu && onGpu ? await choose(onGpu) : undefined
   const load = onGpu && device?.device === 'GPU' ? onGpu : onCpu
   return { device, shared: await load(graphs), personal: graphs.personal && (await load(graphs.personal)) }
 }

@@ -100,7 +100,7 @@ export class Workbench {
   }
 
   async #load(job: TrainJob | EvaluateJob, signal: AbortSignal): Promise<Work> {
-    const graphs = JSON.stringify(job.graphs)
+    const graphs = JSON.stringify([job.graphs, job.gpuFailure])
     if (this.#trainers?.graphs !== graphs) await this.#dropTrainers()
     const manifest = this.#trainers?.loaded.shared.manifest ?? (await readManifestFile(job.graphs.manifest))
     const samples = await this.#samples.of(job, manifest)
@@ -112,7 +112,7 @@ export class Workbench {
         learningRate: job.learningRate ?? Number.EPSILON,
         signal,
       }
-      const loaded = await guarded(signal, async () => loadTrainers(job.graphs, start, this.#settings))
+      const loaded = await guarded(signal, async () => loadTrainers(job, start, this.#settings))
       this.#trainers = { graphs, loaded }
     }
     return { trainers: this.#trainers.loaded, samples }
