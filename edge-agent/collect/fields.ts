@@ -1,7 +1,7 @@
 // Reads the payload of a message, from whatever device: JSON, or a single value as text. An error says what is wrong with which field and
 // never quotes what the message holds, as it goes into logs and reports.
 const MAXIMUM_BYTES = 64 * 1024
-const NUMBER = /^\s*[+-]?(?:\d+\.?\d*|\.\d+)(?:[eE][+-]?\d+)?\s*$/
+const NUMBER = /^\s*[+-]?(?:\d+(?:\.\d*)?|\.\d+)(?:[eE][+-]?\d+)?\s*$/
 
 /** The message is no reading. */
 export class Refused extends Error {
