@@ -87,6 +87,7 @@ describe('the values of a message', () => {
 describe('the device of a message', () => {
   it.each([
     { name: 'a level of the topic', topic: 'traffic/a1/minute', fields: {}, want: 'a1' },
+    { name: 'without blanks around it', topic: 'traffic/ a1 /minute', fields: {}, want: 'a1' },
     { name: 'the node', fields: mqtt('traffic/+/minute'), want: 'edge-a' },
     { name: 'a field', fields: { ...mqtt('traffic'), device: 'id.name' }, want: 'b 2' },
     { name: 'a field with a number', fields: { ...mqtt('traffic'), device: 'id.number' }, want: '17' },
@@ -171,6 +172,12 @@ describe('a message that is no reading', () => {
       fields: { ...mqtt('traffic'), device: 'id' },
       want: 'its field id is no name of a device: 1 to 128 characters without /, + and #',
     },
+    ...[' ', '\\uffff', '\\ud800'].map((id) => ({
+      name: `a device "${id}"`,
+      payload: `{"speed":1,"id":"${id}"}`,
+      fields: { ...mqtt('traffic'), device: 'id' },
+      want: 'its field id is no name of a device: 1 to 128 characters without /, + and #',
+    })),
     {
       name: 'a device with a control character',
       topic: 'traffic/secret\u0007/minute',

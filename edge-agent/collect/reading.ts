@@ -19,8 +19,8 @@ export interface Message {
   readonly arrivedMs: number
 }
 
-/** Device names become levels of topics. */
-const DEVICE = /^[^/+#\p{Cc}]{1,128}$/u
+/** Device names become levels of topics. A broker ends the connection for a topic that is no proper text. */
+const DEVICE = /^[^/+#\p{Cc}\p{Cs}\p{Noncharacter_Code_Point}]{1,128}$/u
 /** From here on a number counts the next smaller unit: the year 5138 in seconds, 1973 in milliseconds. */
 const LARGEST_SECONDS = 1e11
 const UNITS_MS = [1000, 1, 1e-3, 1e-6]
@@ -56,7 +56,8 @@ export class MessageReader {
     if (opcua) return field ?? this.#node
     const device = field === undefined ? (named ?? this.#node) : fieldIn(content, field)
     const text = typeof device === 'number' ? String(device) : device
-    if (typeof text === 'string' && DEVICE.test(text)) return text
+    // Training reads names without the blanks around them.
+    if (typeof text === 'string' && DEVICE.test(text.trim())) return text.trim()
     const place = field === undefined ? '{device} in its topic' : `its field ${field}`
     throw new Refused(`${place} is no name of a device: 1 to 128 characters without /, + and #`)
   }
@@ -82,6 +83,12 @@ export class MessageReader {
         : 'it is a single value, and the sensor has several properties',
     )
   }
+}
+
+/** The device of a sensor that hears only one; undefined where messages name theirs. */
+export function onlyDeviceOf({ device, mqtt, opcua }: Sensor, node: string): string | undefined {
+  if (opcua) return device ?? node
+  return device === undefined && topicOf(mqtt?.topic ?? '', node).device === undefined ? node : undefined
 }
 
 function isNamed({ name, field }: Property, wanted: string): boolean {
