@@ -129,6 +129,33 @@ it('makes devices safe after a restart, counting from their last row', async () 
   expect(sent).toEqual(['b safe', 'a safe'])
 })
 
+it('makes a device safe that was never heard', async () => {
+  const loop = loopOf()
+  loop.expect('press')
+  await look(loop, 59)
+  expect(sent).toEqual([])
+  await look(loop, 60)
+  expect(sent).toEqual(['press safe'])
+})
+
+it('holds a device after a restart, as it may just have been switched', async () => {
+  const loop = loopOf({ ...SWITCH, holdSeconds: 20 })
+  loop.recall(rowOf(55), 0)
+  await take(loop, 35)
+  await look(loop, 19)
+  expect(sent).toEqual([])
+  await look(loop, 20)
+  expect(sent).toEqual(['a off'])
+})
+
+it('answers the devices whose windows fit, and says that others do not', async () => {
+  const loop = loopOf({ ...SWITCH, input: { columns: ['speed'], rows: 10_000 } })
+  for (let device = 0; device < 72; device++) await take(loop, 55, `d${device}`)
+  expect(loop.report().problemReason).toBe('')
+  await take(loop, 55, 'one more')
+  expect(loop.report().problemMessage).toContain('fit for 72 devices')
+})
+
 it('does not act on readings that are older than the time for the fail-safe message', async () => {
   const loop = loopOf()
   loop.take(rowOf(55), 60_000)

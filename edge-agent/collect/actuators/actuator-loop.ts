@@ -74,9 +74,16 @@ export class ActuatorLoop {
     this.#line = new Line(async (device, sample) => await this.#ask(device, sample), MOST_QUESTIONS)
   }
 
+  /** A device that is made safe even if it is never heard. */
+  expect(device: string): void {
+    this.#heard(device)
+  }
+
   /** A row from before the start, which is so old. Oldest first. */
   recall(row: Row, ageMs: number): void {
-    this.#heard(row.device).state = awaitingAnswer(this.#options.clock() - Math.max(0, ageMs))
+    const nowMs = this.#options.clock()
+    // The process before may have switched the device at its last moment.
+    this.#heard(row.device).state = { ...awaitingAnswer(nowMs - Math.max(0, ageMs)), changedMs: nowMs }
     this.#samples?.add(row)
   }
 
@@ -115,6 +122,11 @@ export class ActuatorLoop {
     if (this.#missing !== undefined) {
       const message = `the sensor ${sensor.name} has no property ${this.#missing}, which the model takes`
       return { reason: 'ModelMismatch', message }
+    }
+    const most = this.#samples?.crowdedAt
+    if (most !== undefined) {
+      const message = `windows of this size fit for ${most} devices, and others get no answers: use fewer rows or columns, or more nodes`
+      return { reason: 'MessagesRefused', message }
     }
     const failure = this.#failure
     const isPast = failure?.isOver && clock() - failure.atMs >= TROUBLED_MS

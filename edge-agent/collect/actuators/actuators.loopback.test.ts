@@ -93,7 +93,8 @@ it('tells a device what the model says, and makes it safe when the agent is kill
   await tells(1, 'close')
   await tells(9, 'open')
   await agent.kill('SIGKILL')
-  await expect.poll(() => told.at(-1)).toBe('press/a/valve safe')
+  // Readings go on: only the answers are missing.
+  await tells(9, 'safe')
   const before = told.length
   await collector.kill('SIGKILL')
   await start()

@@ -2,6 +2,7 @@
 import type { ActuatorReport } from '#federation/wire/generated/tributary.ts'
 
 import type { Actuator, CollectionConfiguration, Sensor } from '../configuration.ts'
+import { onlyDeviceOf } from '../reading.ts'
 import type { Row } from '../row.ts'
 import { ActuatorLoop } from './actuator-loop.ts'
 import { Agent } from './agent.ts'
@@ -10,6 +11,8 @@ import type { Target } from './target.ts'
 
 export interface ActuatorsOptions {
   readonly configuration: CollectionConfiguration
+  /** Its name. */
+  readonly node: string
   /** Of the node's agent, such as http://192.0.2.7:8000 */
   readonly agent: string
   readonly targetOf: (actuator: Actuator) => Target
@@ -37,6 +40,8 @@ export class Actuators {
       if (!sensor) return []
       const clock = () => performance.now()
       const loop = new ActuatorLoop({ actuator, sensor, agent, target: targetOf(actuator), clock })
+      const device = onlyDeviceOf(sensor, options.node)
+      if (device !== undefined) loop.expect(device)
       recall(loop, actuator, sensor, options)
       return [{ sensor: sensor.name, loop }]
     })
