@@ -73,11 +73,19 @@ export const Actuators = z
   .describe('Devices that the nodes tell what a model says of the newest readings.')
 export type Actuator = z.output<typeof Actuator>
 
-/** Of the spec: names that refer to nothing. */
+const TELLS_EACH = "(has(a.mqtt) && a.mqtt.topic.contains('{device}'))"
+const HEARS_SEVERAL = "has(s.mqtt) && (has(s.device) || s.mqtt.topic.contains('{device}'))"
+
+/** Of the spec: what actuators and sensors must have in common. */
 export const actuatorRules = [
   rule(
     '!has(self.actuators) || self.actuators.all(a, self.datasets.exists(d, d.name == a.dataset && has(d.sensor)))',
     'dataset must name one of datasets that has a sensor',
+    { fieldPath: '.actuators' },
+  ),
+  rule(
+    `!has(self.actuators) || !has(self.sensors) || self.actuators.all(a, !has(a.switchOn) || ${TELLS_EACH} || !self.datasets.exists(d, d.name == a.dataset && has(d.sensor) && self.sensors.exists(s, s.name == d.sensor && ${HEARS_SEVERAL})))`,
+    'several devices would switch one target: put {device} into the topic of the actuator, or let its sensor hear one device',
     { fieldPath: '.actuators' },
   ),
 ]

@@ -9,7 +9,7 @@ const HOST = String.raw`([A-Za-z0-9]([-A-Za-z0-9.]*[A-Za-z0-9])?|\[[0-9a-fA-F:.]
 const SecretRef = z
   .object({ name: ObjectName.describe('Name of the Secret.') })
   .describe(
-    "A Secret in the DeviceProfile's namespace with username and password, ca.crt, or tls.crt and tls.key, whichever are needed. Only the collectors get it.",
+    "A Secret in the DeviceProfile's namespace with username and password, ca.crt, or for MQTT tls.crt and tls.key, whichever are needed. Only the collectors get it.",
   )
   .optional()
 
@@ -68,7 +68,19 @@ export const MqttTarget = z
       .describe('Where messages go. {device} becomes the name of the device, {node} that of the node.'),
     secretRef: SecretRef,
   })
-  .meta(validations(...placeholderRules('device', 'node')))
+  .meta(
+    validations(
+      ...placeholderRules('device', 'node'),
+      rule(
+        "!self.topic.contains('{property}')",
+        '{property} is for sensors: a message to a device is about no property',
+        {
+          fieldPath: '.topic',
+          value: 'self.topic',
+        },
+      ),
+    ),
+  )
   .describe('A topic of an MQTT broker.')
 
 const opcUa = {

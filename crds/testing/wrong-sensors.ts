@@ -188,6 +188,16 @@ const actuators: WrongManifest[] = [
     says: ['spec.actuators[0].holdSeconds', 'goes with switchOn and switchOff'],
   },
   {
+    name: 'one switch for several devices',
+    manifest: acting({ ...switches, mqtt: { ...mqtt, topic: 'valve' } }),
+    says: ['spec.actuators', 'several devices would switch one target'],
+  },
+  {
+    name: 'a message to the topic of a property',
+    manifest: acting({ mqtt: { ...mqtt, topic: 'valve/{property}' } }),
+    says: ['spec.actuators[0].mqtt.topic', '{property} is for sensors'],
+  },
+  {
     name: 'an actuator that sees no sensor',
     manifest: acting({ dataset: 'digits' }),
     says: ['spec.actuators', 'dataset must name one of datasets that has a sensor'],

@@ -434,8 +434,8 @@ spec:
                                 description: Name of the Secret.
                             required:
                               - name
-                            description: A Secret in the DeviceProfile's namespace with username and password, ca.crt, or tls.crt and
-                              tls.key, whichever are needed. Only the collectors get it.
+                            description: A Secret in the DeviceProfile's namespace with username and password, ca.crt, or for MQTT tls.crt
+                              and tls.key, whichever are needed. Only the collectors get it.
                         required:
                           - address
                           - topic
@@ -503,8 +503,8 @@ spec:
                                 description: Name of the Secret.
                             required:
                               - name
-                            description: A Secret in the DeviceProfile's namespace with username and password, ca.crt, or tls.crt and
-                              tls.key, whichever are needed. Only the collectors get it.
+                            description: A Secret in the DeviceProfile's namespace with username and password, ca.crt, or for MQTT tls.crt
+                              and tls.key, whichever are needed. Only the collectors get it.
                         required:
                           - address
                         description: A PLC or another OPC UA server; the field of each property is the id of a node there, such as
@@ -686,8 +686,8 @@ spec:
                                 description: Name of the Secret.
                             required:
                               - name
-                            description: A Secret in the DeviceProfile's namespace with username and password, ca.crt, or tls.crt and
-                              tls.key, whichever are needed. Only the collectors get it.
+                            description: A Secret in the DeviceProfile's namespace with username and password, ca.crt, or for MQTT tls.crt
+                              and tls.key, whichever are needed. Only the collectors get it.
                         required:
                           - address
                           - topic
@@ -704,6 +704,11 @@ spec:
                             message: "{node} must be one whole level of the topic, such as plant/{node}/values"
                             messageExpression: "'\"' + self.topic + '\": {node} must be one whole level of the topic, such as
                               plant/{node}/values'"
+                            fieldPath: .topic
+                          - rule: "!self.topic.contains('{property}')"
+                            message: "{property} is for sensors: a message to a device is about no property"
+                            messageExpression: "'\"' + self.topic + '\": {property} is for sensors: a message to a device is about no
+                              property'"
                             fieldPath: .topic
                         description: A topic of an MQTT broker.
                       opcua:
@@ -739,8 +744,8 @@ spec:
                                 description: Name of the Secret.
                             required:
                               - name
-                            description: A Secret in the DeviceProfile's namespace with username and password, ca.crt, or tls.crt and
-                              tls.key, whichever are needed. Only the collectors get it.
+                            description: A Secret in the DeviceProfile's namespace with username and password, ca.crt, or for MQTT tls.crt
+                              and tls.key, whichever are needed. Only the collectors get it.
                           nodeId:
                             type: string
                             maxLength: 256
@@ -866,6 +871,13 @@ spec:
                 - rule: "!has(self.actuators) || self.actuators.all(a, self.datasets.exists(d, d.name == a.dataset &&
                     has(d.sensor)))"
                   message: dataset must name one of datasets that has a sensor
+                  fieldPath: .actuators
+                - rule: "!has(self.actuators) || !has(self.sensors) || self.actuators.all(a, !has(a.switchOn) || (has(a.mqtt) &&
+                    a.mqtt.topic.contains('{device}')) || !self.datasets.exists(d, d.name == a.dataset &&
+                    has(d.sensor) && self.sensors.exists(s, s.name == d.sensor && has(s.mqtt) &&
+                    (has(s.device) || s.mqtt.topic.contains('{device}')))))"
+                  message: "several devices would switch one target: put {device} into the topic of the actuator, or let its
+                    sensor hear one device"
                   fieldPath: .actuators
               description: What is wanted.
             status:
