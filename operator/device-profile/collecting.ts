@@ -5,7 +5,7 @@ import { hubUnreachable } from '#operator/conditions.ts'
 import type { Verdict } from '#operator/conditions.ts'
 import type { DeviceProfile, NodeView } from '#operator/objects.ts'
 import { tolerates } from '#operator/taints.ts'
-import { lengthTrouble, sensorOf, textOfCollection } from './collection.ts'
+import { sensorOf, startTrouble, textOfCollection } from './collection.ts'
 import type { Models } from './collection.ts'
 import { nameOfDaemonSet } from './daemon-set.ts'
 import type { Collection } from './observe.ts'
@@ -30,8 +30,8 @@ export function collecting(
 ): Verdict {
   if (nodes.length === 0)
     return no('NoNodesMatched', 'no node has the labels that spec.nodeSelector asks for')
-  const tooLong = lengthTrouble(textOfCollection(profile, collection.models))
-  if (tooLong !== undefined) return no('CollectorsFailing', tooLong)
+  const unfit = startTrouble(profile, textOfCollection(profile, collection.models))
+  if (unfit !== undefined) return no('CollectorsFailing', unfit)
   return (
     actuatorTrouble(profile, collection.models) ??
     podTrouble(nodes, collection) ??

@@ -1,7 +1,7 @@
 // What the operator writes is what collectors read.
 import { describe, expect, it } from 'vitest'
 import { CollectionConfiguration } from '#edge-agent/collect/configuration.ts'
-import { textOfCollection } from './collection.ts'
+import { startTrouble, textOfCollection } from './collection.ts'
 import { listeningProfile } from '#crds/testing/manifests.ts'
 import { aListeningProfile, modelOf } from './testing/listening.ts'
 
@@ -54,4 +54,18 @@ describe('collectors are told', () => {
     expect(heard[0]?.opcua).toEqual({ ...opcua, security: 'SignAndEncrypt' })
     expect(actuators[0]?.opcua).toEqual({ ...opcua, security: 'SignAndEncrypt', nodeId: 'ns=2;s=Valve' })
   })
+})
+
+it.each([
+  { names: ['speed', 'service'], trouble: undefined },
+  {
+    names: ['speed', 'Speed'],
+    trouble: expect.stringContaining('speed and Speed differ in capitals alone') as unknown,
+  },
+])('collectors that run are not replaced by ones that cannot start: $names', ({ names, trouble }) => {
+  const mqtt = { address: 'mqtt://127.0.0.1', topic: 'traffic/{device}' }
+  const profile = aListeningProfile({
+    sensors: [{ name: 'segments', mqtt, properties: names.map((name) => ({ name })) }],
+  })
+  expect(startTrouble(profile, textOfCollection(profile, models))).toEqual(trouble)
 })

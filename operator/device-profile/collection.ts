@@ -11,11 +11,24 @@ export type Models = ReadonlyMap<string, Pick<EdgeModelSpec, 'inputs'>>
 /** Linux starts no program with a longer variable. */
 const MOST_BYTES = 130_000
 
-/** Why collectors could not be told; undefined when they can. */
-export function lengthTrouble(text: string): string | undefined {
+/** Why collectors would not start with this text; undefined when they would. */
+export function startTrouble({ spec }: DeviceProfile, text: string): string | undefined {
   const bytes = Buffer.byteLength(text)
-  if (bytes <= MOST_BYTES) return undefined
+  if (bytes <= MOST_BYTES) return spec.sensors?.map(columnTrouble).find((trouble) => trouble !== undefined)
   return `sensors and actuators take ${bytes} bytes, and a pod is told at most ${MOST_BYTES}: divide them among several DeviceProfiles`
+}
+
+/** To SQLite, names that differ in capitals alone are one column. Comparing all pairs is more than the API server allows a rule. */
+function columnTrouble({ name, properties }: Sensor): string | undefined {
+  const columns = Map.groupBy(
+    properties.map((property) => property.name),
+    (column) => column.toLowerCase(),
+  )
+  const alike = [...columns.values()].find(({ length }) => length > 1)
+  return (
+    alike &&
+    `sensor ${name}: the properties ${alike.join(' and ')} differ in capitals alone: rename one, and give the message's name in field`
+  )
 }
 
 /** The same profile and models give the same text: another one starts all collectors anew. */

@@ -9,7 +9,7 @@ import { selectedNodes } from '#operator/nodes.ts'
 import { isReady } from '#operator/objects.ts'
 import type { DeviceProfile, NodeView } from '#operator/objects.ts'
 import { collecting } from './collecting.ts'
-import { lengthTrouble, textOfCollection } from './collection.ts'
+import { startTrouble, textOfCollection } from './collection.ts'
 import { daemonSet } from './daemon-set.ts'
 import type { Collection, Observation } from './observe.ts'
 
@@ -75,7 +75,7 @@ function actionsFor(seen: Observation): Action[] {
   if (!wanted) return []
   const collected = textOfCollection(profile, wanted.models)
   // What runs goes on.
-  if (lengthTrouble(collected) !== undefined) return []
+  if (startTrouble(profile, collected) !== undefined) return []
   return [{ kind: 'apply', desired: daemonSet(profile, collected, wanted.settings) }]
 }
 
