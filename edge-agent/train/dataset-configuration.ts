@@ -71,6 +71,8 @@ export const DatasetConfiguration = z.strictObject({
   rename: z.record(z.string().max(256), ColumnName).optional(),
   /** Whether they are rows that a collector keeps of a sensor. */
   collected: z.literal(true).optional(),
+  /** Of such rows: each stands for so long from its time on. */
+  stepSeconds: z.int().min(1).optional(),
   /** The labels come later, in a file beside this one: the first row counts that has the same groupBy and comes in time. */
   labelsFrom: z
     .strictObject({

@@ -89,6 +89,11 @@ describe('the rows of a sensor', () => {
     expect((await read({ window })).features).toEqual([10, 20, 40, 50])
   })
 
+  it('take no label from beyond a missing step', async () => {
+    keep('presses', ['heat', 'fault'], [1, 'a', 10, 0], [2, 'a', 20, 1], [9, 'a', 30, 2])
+    expect(await read({ ahead: 1, stepSeconds: 3600 })).toMatchObject({ features: [10], labels: [1] })
+  })
+
   it('are left out one by one when their label is none of the classes', async () => {
     keep('presses', ['heat', 'fault'], [1, 'a', 10, 0], [2, 'a', 20, 7], [3, 'a', 30, 1])
     expect((await read({ labelClasses: ['0', '1'] })).labels).toEqual([0, 1])
@@ -167,6 +172,19 @@ describe('labels that come later', () => {
     expect((await read({ ...otherwise, labelLimits: [20, 10] })).labels).toEqual([2, 1, 1, 2, 1])
     const labelClasses = ['12', '0']
     expect((await read({ ...otherwise, labelClasses })).labels).toEqual([1, 0, 0, 1, 0])
+  })
+
+  it('come after the last step of a sample, not in it', async () => {
+    keep('findings', ['fault'], [4.5, 'a', 1])
+    expect((await read({ ...later, stepSeconds: 3600 })).features).toEqual([2, 3])
+  })
+
+  it('that are six hours late count at the next reading', async () => {
+    const shift = { labelsFrom: { ...later.labelsFrom, withinSeconds: 8 * 3600 } }
+    keep('findings', ['fault'], [1, 'a', 0])
+    expect(await read(shift)).toMatchObject({ features: [1], labels: [0] })
+    keep('findings', ['fault'], [10, 'b', 1])
+    expect(await read(shift)).toMatchObject({ features: [1, 3, 4], labels: [0, 1, 1] })
   })
 
   it('follow the last row of a window', async () => {

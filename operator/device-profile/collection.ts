@@ -76,7 +76,7 @@ function actuatorPart(actuator: Actuator, { namespace, sensor, model }: Surround
   }
 }
 
-/** As training pods cut samples: federated-round/model-part.ts. */
+/** As training pods cut samples: edge-agent/train/windows/samples.ts. */
 function inputPart(
   { columns, window }: NonNullable<EdgeModelSpec['inputs']>[number],
   stepSeconds: number | undefined,

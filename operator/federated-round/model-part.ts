@@ -46,7 +46,7 @@ export const modelPart = once(({ inputs, outputs }: Pick<EdgeModelSpec, 'inputs'
 })
 
 /** What a node is told of its data set: as its DeviceProfile describes it, and what the EdgeModel takes of it. */
-export type DatasetPart = Omit<FileDataset, 'name' | 'labelColumns' | 'stepSeconds'> &
+export type DatasetPart = Omit<FileDataset, 'name' | 'labelColumns'> &
   Omit<ModelPart, 'later'> & { labelColumns: string[]; labelsFrom?: LabelsFrom }
 
 /** A file beside the data set, with the labels that came later. */
@@ -58,16 +58,13 @@ interface LabelsFrom {
 
 /** Where neither names the label the node says so. */
 export function datasetPart(
-  { name: _name, labelColumns = [], stepSeconds, ...described }: FileDataset,
+  { name: _name, labelColumns = [], ...described }: FileDataset,
   { later, ...model }: ModelPart,
   datasets: readonly FileDataset[] = [],
 ): DatasetPart {
-  const { window } = model
   return {
     // Keep the order: see textOfDataset.
     ...{ ...described, labelColumns, ...model },
-    // A step without a row is a gap, which no window spans.
-    ...(window && stepSeconds !== undefined && { window: { maximumGapSeconds: stepSeconds, ...window } }),
     ...(later && labelsFrom(later, datasets)),
   }
 }

@@ -25,6 +25,8 @@ export interface SampleSettings {
   readonly labelLimits?: readonly number[] | undefined
   /** Whether they are rows of a sensor, which may lack values. */
   readonly collected?: boolean | undefined
+  /** A row stands for so long from its time on. */
+  readonly stepSeconds?: number | undefined
   readonly optionalColumns?: readonly string[] | undefined
 }
 
@@ -46,7 +48,7 @@ export function samplesOf(table: Rows, settings: SampleSettings, later?: LaterLa
   if (!isOrdered || table.rows === 0) return { ...content, labels: classesOf(table.labels, labelLimits) }
   const all = cutTable(orderOf(table.rows, table), formOf(settings))
   const whole = settings.collected ? withAllValues(all, table, settings.optionalColumns) : all
-  const { cut, labels } = withLabels(whole, labelsOf(whole, table, later))
+  const { cut, labels } = withLabels(whole, labelsOf(whole, table, later, settings))
   const leftOut = {
     ...countOf('incomplete', all, whole),
     ...countOf('unlabelled', whole, cut),
@@ -65,8 +67,9 @@ function countOf(reason: keyof LeftOut, { begins: all }: Cut, { begins: kept }: 
   return kept.length < all.length ? { [reason]: all.length - kept.length } : {}
 }
 
-function formOf({ window, ahead = 0 }: SampleSettings): WindowForm {
-  const { rows = 1, everySeconds, maximumGapSeconds } = window ?? {}
+function formOf({ window, ahead = 0, stepSeconds }: SampleSettings): WindowForm {
+  // A step without a row is a gap, which no sample spans.
+  const { rows = 1, everySeconds, maximumGapSeconds = stepSeconds } = window ?? {}
   return {
     rows,
     ahead,
@@ -144,11 +147,19 @@ function windowsOf(
 }
 
 /** Of each sample; NaN where one has none. */
-function labelsOf(cut: Cut, table: Rows, later: LaterLabels | undefined): Float32Array {
+function labelsOf(
+  cut: Cut,
+  table: Rows,
+  later: LaterLabels | undefined,
+  { stepSeconds = 0 }: SampleSettings,
+): Float32Array {
   if (!later) return rowsAt(table.labels, table.rows, labelRows(cut))
   const { order, begins, form } = cut
   const groups = begins.map((begin) => table.groups?.[order.rows[begin] as number] ?? 0)
-  const ends = Float64Array.from(begins, (begin) => order.times[begin + form.rows - 1] as number)
+  const ends = Float64Array.from(
+    begins,
+    (begin) => (order.times[begin + form.rows - 1] as number) + stepSeconds * SECOND_MS,
+  )
   return later.of(groups, ends, latest(order.times))
 }
 
