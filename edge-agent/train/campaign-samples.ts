@@ -7,7 +7,7 @@ import type { TrainingManifest } from '#training/index.ts'
 import { columnOfValue } from '#training/data/windows.ts'
 
 import type { Table } from './csv.ts'
-import { type Dataset, toSamples } from './dataset.ts'
+import { type Dataset, toSamples, withKnownLabels } from './dataset.ts'
 import { TrainingFailure } from './failures.ts'
 import type { DataJob, GraphJob, SurveyJob } from './jobs.ts'
 import { type Extent, SampleRecords } from './sample-record.ts'
@@ -54,7 +54,7 @@ export class CampaignSamples {
     if (this.#held?.key === key && (isSameRound || !this.#held.grows)) return this.#held.samples
     // Before others take their place in memory.
     this.#held = undefined
-    const data = await this.#read(device, isSameRound ? record.extent : undefined)
+    const data = withKnownLabels(await this.#read(device, isSameRound ? record.extent : undefined), manifest)
     const { grows = false, spans, path, extent } = data
     if (grows && split.kind === HoldoutSplit.RANDOM) throw trainedBefore(data)
     const border = record.extent?.source === extent?.source ? record.border : undefined

@@ -12,6 +12,8 @@ export interface Dataset extends Table {
   /** Whether more rows may be there in the next round. */
   readonly grows?: boolean
   readonly extent?: Extent
+  /** Whether they are rows of a sensor. */
+  readonly collected?: boolean | undefined
 }
 
 /** @param again gives the same rows as the reading that had this extent, whatever came since */
@@ -21,7 +23,28 @@ export async function readDataset(configuration: DatasetConfiguration, again?: E
   const source = JSON.stringify([path, options.time])
   const known = again?.source === source ? again.ends : undefined
   const { ends, ...table } = await readTable(path, labelColumns, { ...options, ends: known })
-  return { ...table, grows, extent: { source, ends: grows ? ends : undefined } }
+  return { ...table, grows, collected: options.collected, extent: { source, ends: grows ? ends : undefined } }
+}
+
+/** Nobody can mend what a device has sent: a sample with a label that the model cannot have is left out, unless all are. */
+export function withKnownLabels(data: Dataset, manifest: TrainingManifest): Dataset {
+  const { collected, rows, labels, features, spans } = data
+  if (!collected) return data
+  const width = labels.length / rows
+  const isKnown = (sample: number): boolean =>
+    labels.subarray(sample * width, (sample + 1) * width).every((label) => isLabel(label, manifest))
+  const kept = new Uint8Array(rows).map((_, sample) => Number(isKnown(sample)))
+  const count = kept.reduce((sum, one) => sum + one, 0)
+  if (count === rows || count === 0) return data
+  const isKept = (_value: number, place: number, all: ArrayLike<number>): boolean =>
+    kept[Math.floor(place / (all.length / rows))] === 1
+  return {
+    ...data,
+    rows: count,
+    features: features.filter(isKept),
+    labels: labels.filter(isKept),
+    ...(spans && { spans: spans.filter(isKept) }),
+  }
 }
 
 /** Refuses a table whose shape or labels the model cannot learn from. */

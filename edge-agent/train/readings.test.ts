@@ -5,8 +5,10 @@ import { join } from 'node:path'
 
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 
+import type { TrainingManifest } from '#training/index.ts'
+
 import { type Reading, Readings } from '../testing/readings.ts'
-import { readDataset } from './dataset.ts'
+import { readDataset, withKnownLabels } from './dataset.ts'
 import { DatasetConfiguration } from './dataset-configuration.ts'
 import type { Extent } from './sample-record.ts'
 
@@ -39,7 +41,7 @@ async function read(changes: Changes = {}, again?: Extent) {
     again,
   )
   const { features, labels, leftOut, extent } = table
-  return { features: [...features], labels: [...labels], leftOut, extent }
+  return { features: [...features], labels: [...labels], leftOut, extent, table }
 }
 
 const refusal = async (changes?: Changes): Promise<string> =>
@@ -92,6 +94,14 @@ describe('the rows of a sensor', () => {
   it('take no label from beyond a missing step', async () => {
     keep('presses', ['heat', 'fault'], [1, 'a', 10, 0], [2, 'a', 20, 1], [9, 'a', 30, 2])
     expect(await read({ ahead: 1, stepSeconds: 3600 })).toMatchObject({ features: [10], labels: [1] })
+  })
+
+  it('are left out when their label is a class that the model has not', async () => {
+    keep('presses', ['heat', 'fault'], [1, 'a', 10, 0], [2, 'a', 20, -1], [3, 'a', 30, 1])
+    const manifest = { loss: {}, label: { type: 'int32', classes: 2 } } as TrainingManifest
+    const { rows, features, labels, spans = [] } = withKnownLabels((await read()).table, manifest)
+    expect([rows, [...features], [...labels]]).toEqual([2, [10, 30], [0, 1]])
+    expect([...spans]).toEqual([HOUR, HOUR, 3 * HOUR, 3 * HOUR])
   })
 
   it('are left out one by one when their label is none of the classes', async () => {
