@@ -95,6 +95,7 @@ export class Collector {
         refused: intake?.counts.refused ?? 0,
         late: (intake?.counts.late ?? 0) + stored.late,
         dropped: (intake?.counts.dropped ?? 0) + stored.dropped,
+        ...intake?.breaks,
         lastReadingUnixMs: intake?.lastReadingMs ?? 0,
         problemReason: trouble?.reason ?? '',
         problemMessage: trouble?.message ?? '',

@@ -44,12 +44,18 @@ export class Devices {
   readonly #presentMs: number
   /** The one that was heard last is the last. */
   readonly #devices = new Map<string, Device>()
+  #gaps = 0
 
   constructor(sensor: Sensor, onRow: (row: Row) => void) {
     this.#sensor = sensor
     this.#onRow = onRow
     this.#stepMs = sensor.stepSeconds === undefined ? undefined : sensor.stepSeconds * 1000
     this.#presentMs = Math.max(HOUR_MS, 3 * (this.#stepMs ?? 0))
+  }
+
+  /** How often a device went on after steps without a row. */
+  get gaps(): number {
+    return this.#gaps
   }
 
   /** @param nowMs by the clock of the node */
@@ -144,6 +150,7 @@ export class Devices {
     if (device.step?.beginMs === beginMs) return device.step
     if (beginMs <= (device.step?.beginMs ?? device.overMs)) return undefined
     this.#end(name, device)
+    if (Number.isFinite(device.overMs) && beginMs > device.overMs + stepMs) this.#gaps += 1
     device.step = { beginMs, aggregates: this.#sensor.properties.map(() => new Aggregate()) }
     return device.step
   }

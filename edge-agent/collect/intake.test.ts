@@ -57,3 +57,9 @@ it('counts readings with a time that cannot be, and has a problem when there are
   expect(intake.lastReadingMs).toBe(NOON)
   expect(intake.problem(NOON)).toBeUndefined()
 })
+
+it('counts gaps between the steps of a device, and steps back of the clock', () => {
+  intake = new Intake(sensorOf({ stepSeconds: 60 }), 'edge-a', () => undefined)
+  for (const minute of [0, 1, 4, 5, 9, 2]) take('{"speed":1}', NOON + minute * 60_000)
+  expect(intake.breaks).toEqual({ gaps: 2, clockSteps: 1 })
+})

@@ -13,6 +13,8 @@ export interface IntakeCounts {
 
 /** For so long a refusal is a problem, unless a reading comes. */
 const TROUBLED_MS = 300_000
+/** Time servers correct a clock by less without a jump. */
+const CLOCK_STEP_MS = 1_000
 /** Of a device whose clock is wrong, all are. */
 const LATE =
   'its time is more than a minute ahead, older than retentionSeconds, or in a step that is over: compare the clocks of device and node'
@@ -24,6 +26,8 @@ export class Intake {
   #heardMs = -Infinity
   #crowdedMs = -Infinity
   #refusal = ''
+  #arrivedMs = -Infinity
+  #clockSteps = 0
 
   constructor(sensor: Sensor, node: string, onRow: (row: Row) => void) {
     this.#reader = new MessageReader(sensor, node)
@@ -35,7 +39,14 @@ export class Intake {
     return this.#heardMs === -Infinity ? undefined : this.#heardMs
   }
 
+  /** How often the time of rows broke off. */
+  get breaks(): { gaps: number; clockSteps: number } {
+    return { gaps: this.#devices.gaps, clockSteps: this.#clockSteps }
+  }
+
   take(message: Message): void {
+    if (message.arrivedMs < this.#arrivedMs - CLOCK_STEP_MS) this.#clockSteps += 1
+    this.#arrivedMs = message.arrivedMs
     const reading = this.#read(message)
     if (!reading) return
     const nowMs = message.arrivedMs

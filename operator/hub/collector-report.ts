@@ -22,7 +22,18 @@ const part = {
 const Report = z.object({
   profile: z.string().regex(/^[A-Za-z0-9-]{1,64}$/, 'is no UID of a DeviceProfile'),
   sensors: z
-    .array(z.object({ ...part, devices: count, rows: count, refused: count, late: count, dropped: count }))
+    .array(
+      z.object({
+        ...part,
+        devices: count,
+        rows: count,
+        refused: count,
+        late: count,
+        dropped: count,
+        gaps: count.default(0),
+        clockSteps: count.default(0),
+      }),
+    )
     .max(MOST_PARTS),
   actuators: z.array(z.object({ ...part, sent: count, failSafe: count })).max(MOST_PARTS),
 })

@@ -34,7 +34,14 @@ describe('what collectors say', () => {
         },
       ],
     })
-    expect(Object.fromEntries(collectors.counts())).toEqual({ rows: 50, refused: 0, late: 1, dropped: 0 })
+    expect(Object.fromEntries(collectors.counts())).toEqual({
+      rows: 50,
+      refused: 0,
+      late: 1,
+      dropped: 0,
+      gaps: 0,
+      clockSteps: 0,
+    })
     expect(collectors.state({ ...profile, namespace: 'village' }).collectors).toBe(0)
   })
 

@@ -8,7 +8,7 @@ export interface ProfileKey {
   readonly uid: string
 }
 
-const OUTCOMES = ['rows', 'refused', 'late', 'dropped'] as const
+const OUTCOMES = ['rows', 'refused', 'late', 'dropped', 'gaps', 'clockSteps'] as const
 type Outcome = (typeof OUTCOMES)[number]
 
 interface Said {
@@ -96,7 +96,14 @@ function summaryOf({ sensors, actuators }: CheckedCollectorReport): Omit<Said, '
       .map(({ name, problemReason, problemMessage }) => ({
         ...{ source: name, reason: problemReason, message: problemMessage },
       })),
-    counts: { rows: sum('rows'), refused: sum('refused'), late: sum('late'), dropped: sum('dropped') },
+    counts: {
+      rows: sum('rows'),
+      refused: sum('refused'),
+      late: sum('late'),
+      dropped: sum('dropped'),
+      gaps: sum('gaps'),
+      clockSteps: sum('clockSteps'),
+    },
   }
 }
 

@@ -717,6 +717,12 @@ export interface SensorReport {
   /** CamelCase, such as SourceUnreachable; empty when all is well */
   problemReason: string;
   problemMessage: string;
+  /** times that a device went on after steps without a row */
+  gaps?:
+    | number
+    | undefined;
+  /** times that the clock of the node went back */
+  clockSteps?: number | undefined;
 }
 
 export interface ActuatorReport {
@@ -6542,6 +6548,8 @@ function createBaseSensorReport(): SensorReport {
     lastReadingUnixMs: 0,
     problemReason: "",
     problemMessage: "",
+    gaps: undefined,
+    clockSteps: undefined,
   };
 }
 
@@ -6573,6 +6581,12 @@ export const SensorReport: MessageFns<SensorReport> = {
     }
     if (message.problemMessage !== "") {
       writer.uint32(74).string(message.problemMessage);
+    }
+    if (message.gaps !== undefined) {
+      writer.uint32(80).uint64(message.gaps);
+    }
+    if (message.clockSteps !== undefined) {
+      writer.uint32(88).uint64(message.clockSteps);
     }
     return writer;
   },
@@ -6662,6 +6676,22 @@ export const SensorReport: MessageFns<SensorReport> = {
             message.problemMessage = reader.string();
             continue;
           }
+          case 10: {
+            if (tag !== 80) {
+              break;
+            }
+
+            message.gaps = longToNumber(reader.uint64());
+            continue;
+          }
+          case 11: {
+            if (tag !== 88) {
+              break;
+            }
+
+            message.clockSteps = longToNumber(reader.uint64());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -6688,6 +6718,8 @@ export const SensorReport: MessageFns<SensorReport> = {
     message.lastReadingUnixMs = object.lastReadingUnixMs ?? 0;
     message.problemReason = object.problemReason ?? "";
     message.problemMessage = object.problemMessage ?? "";
+    message.gaps = object.gaps ?? undefined;
+    message.clockSteps = object.clockSteps ?? undefined;
     return message;
   },
 };
