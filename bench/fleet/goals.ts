@@ -28,6 +28,14 @@ const ROUND: readonly Goal[] = [
   { name: 'calls between operator and hub that failed in these rounds', goal: 0, unit: 'calls' },
   { name: 'processor time of that round, by that of 1,000 of 1,000 nodes', goal: 1.5, unit: 'x' },
 ]
+const fewOf = (nodes: string): Goal[] => [
+  {
+    name: `hub, processor time of a round that draws 100 of ${nodes} nodes and makes their pods`,
+    goal: 5,
+    unit: 's',
+  },
+  { name: `operator, processor time of that round of ${nodes} nodes`, goal: 5, unit: 's' },
+]
 const REST: Goal = { name: 'hub, 10,000 agents at rest, share of a processor', goal: 15, unit: '%' }
 const VERSION: Goal = {
   name: 'hub, processor time of one new version to 10,000 agents, in steps with gates',
@@ -45,11 +53,17 @@ const FAILURE: Goal = {
 const LITTLE: Goal = { name: 'hub killed with a quarter of its memory', goal: 0, unit: 'times' }
 
 export async function measureGoals(): Promise<Row[]> {
-  const small = await withFleet(ASKED, steadyRounds)
+  const small = await withFleet(ASKED, async (lab) => {
+    const rounds = await steadyRounds(lab)
+    const steps = new Steps(lab.install)
+    await steps.take(fewOf('1,000'), () => drawnRounds(lab))
+    return { rounds, rows: steps.rows }
+  })
   return withFleet(NODES, async (lab) => {
     const steps = new Steps(lab.install)
     const agents = new Agents(lab, NODES)
-    await steps.take(ROUND, async () => roundFigures(await steadyRounds(lab), small))
+    await steps.take(ROUND, async () => roundFigures(await steadyRounds(lab), small.rounds))
+    await steps.take(fewOf('10,000'), () => drawnRounds(lab))
     await steps.take([REST], async () => {
       await costOfEnd(lab)
       await agents.begin()
@@ -72,7 +86,7 @@ export async function measureGoals(): Promise<Row[]> {
       return [{ value: cost.largestMessage.bytes / 1024, note: briefly(cost) }]
     })
     await steps.take([LITTLE], () => littleMemory(lab))
-    return steps.rows
+    return [...small.rows, ...steps.rows]
   })
 }
 
@@ -94,9 +108,22 @@ async function steadyRounds(lab: Laboratory): Promise<RoundCost[]> {
   return rounds.slice(1)
 }
 
+/** All nodes may train, so most of those that are drawn have no pod yet. */
+async function drawnRounds(lab: Laboratory): Promise<Found> {
+  await costOfEnd(lab)
+  await lab.apply([profileObject('everyone')])
+  const rounds = await runCampaign(lab, { name: 'hundred', profile: 'everyone', asked: 100, rounds: ROUNDS })
+  return (['hub', 'operator'] as const).map((part) => ({
+    value: mean(rounds, part),
+    note: `mean of ${ROUNDS} rounds`,
+  }))
+}
+
+function mean(rounds: readonly RoundCost[], part: 'operator' | 'hub'): number {
+  return rounds.reduce((sum, { cost }) => sum + cost.cpu[part], 0) / rounds.length
+}
+
 function roundFigures(rounds: readonly RoundCost[], small: readonly RoundCost[]): Found {
-  const mean = (of: readonly RoundCost[], part: 'operator' | 'hub'): number =>
-    of.reduce((sum, { cost }) => sum + cost.cpu[part], 0) / of.length
   const gaps = rounds.map(({ gapSeconds }) => gapSeconds ?? Infinity)
   const failures = rounds.flatMap(({ cost }) => Object.entries(cost.failures))
   const whole = (of: readonly RoundCost[]): number => mean(of, 'operator') + mean(of, 'hub')
@@ -117,10 +144,10 @@ function roundFigures(rounds: readonly RoundCost[], small: readonly RoundCost[])
 
 /** Beside all agents. */
 async function manyPods(lab: Laboratory): Promise<Found> {
-  await lab.apply([profileObject('everyone')])
+  if (!lab.limits) throw new Error('no memory limit could be set')
   await runCampaign(lab, { name: 'two-thousand', profile: 'everyone', asked: 2_000, rounds: 1 })
   const peak = `at most ${peakMegabytes(lab.install.pidOf('hub')).toFixed(0)} MB`
-  return [{ value: 0, note: lab.limits ? peak : `${peak}, but no limit could be set` }]
+  return [{ value: 0, note: peak }]
 }
 
 async function littleMemory({ install, limits }: Laboratory): Promise<Found> {
@@ -134,6 +161,7 @@ async function littleMemory({ install, limits }: Laboratory): Promise<Found> {
   })
   await sleep(REST_SECONDS * 1000)
   const refused = await metricOf(hub, 'tributary_hub_connections_refused_total')
+  if (refused === 0) throw new Error('the hub refused no connection')
   return [{ value: 0, note: `${refused} connections refused` }]
 }
 
