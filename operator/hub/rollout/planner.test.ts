@@ -1,6 +1,4 @@
 import { describe, expect, it } from 'vitest'
-import { Random } from '#training/runtime/random.ts'
-import { judge, type Gate } from './gates.ts'
 import { planRollout, type Plan, type Sight, type Wanted } from './planner.ts'
 import type { Progress } from './progress.ts'
 import type { FleetNode } from './step-nodes.ts'
@@ -219,71 +217,4 @@ it('says which versions there are when a pin names none', () => {
 it('moves no node for a pin that names no version', () => {
   const planned = plan({ nodes: [node('a', { version: 2 }), node('b')], progress: ON_STEP_1 }, { pin: 7 })
   expect([planned.reason, chosen(planned), planned.progress]).toEqual(['VersionNotFound', 'a', ON_STEP_1])
-})
-
-describe('two hundred agents', () => {
-  const GATES: Gate[] = [{ metric: 'errorRate', atMost: 0.05 }]
-  const TOO_BAD = ['crashes', 'wrong'] as const
-
-  it.each(Array.from({ length: 20 }, (_, seed) => seed))(
-    'never have more than their step says (seed %i)',
-    (seed) => {
-      const numbers = new Random(seed)
-      const random = (): number => numbers.uint32() / 2 ** 32
-      const kind = (['good', 'crashes', 'wrong', 'silent'] as const)[seed % 4] ?? 'good'
-      const fleet = Array.from({ length: 200 }, (_, i) => ({ ...node(`node-${i}`), bad: 0, total: 0 }))
-      const steps = [
-        { nodes: 2, minReadyMs: 3_000 },
-        { nodes: '10%' as const, minReadyMs: 3_000 },
-        { nodes: '100%' as const, minReadyMs: 0 },
-      ]
-      let progress: Progress = { stable: 1, refused: [] }
-      let most = 0
-      for (let nowMs = 0; nowMs < 400_000; nowMs += 1_000) {
-        const planned = plan(
-          {
-            nodes: fleet,
-            progress,
-            nowMs,
-            judge: (gate, _version, nodes) => {
-              const counts = nodes.map((each) => fleet.find(({ name }) => name === each.name))
-              return judge(
-                gate,
-                counts.map((each) => ({ node: each?.name ?? '', candidate: each, before: undefined })),
-                [],
-              )
-            },
-          },
-          { steps, gates: GATES, progressDeadlineMs: 1e9 },
-        )
-        progress = planned.progress
-        const step = progress.candidate?.step
-        const limit = step === undefined ? (progress.stable === 2 ? 200 : 0) : [2, 20, 200][step]
-        expect(planned.chosen.size).toBeLessThanOrEqual(limit ?? 0)
-        fleet.forEach((each, i) => {
-          if (random() < 0.02) fleet[i] = { ...each, isConnected: !each.isConnected }
-          else if (each.isConnected)
-            fleet[i] = live(each, planned.chosen.has(each.name) ? 2 : progress.stable, { kind, nowMs })
-        })
-        most = Math.max(most, fleet.filter(({ version }) => version === 2).length)
-      }
-      if (kind === 'good') expect(progress.stable).toBe(2)
-      else expect(progress.stable).toBe(1)
-      const isRefused = progress.refused.some(({ version }) => version === 2)
-      expect(isRefused).toBe(TOO_BAD.some((each) => each === kind))
-      if (kind !== 'good') expect(most).toBeLessThanOrEqual(10)
-    },
-  )
-
-  type Agent = FleetNode & { bad: number; total: number }
-
-  /** A second of an agent's life. */
-  function live(agent: Agent, wanted: number, { kind, nowMs }: { kind: string; nowMs: number }): Agent {
-    if (agent.version !== wanted) {
-      if (wanted === 2 && kind === 'crashes') return { ...agent, failedVersion: 2 }
-      return { ...agent, version: wanted, sinceMs: nowMs, bad: 0, total: 0 }
-    }
-    if (kind === 'silent' || agent.version === 1) return agent
-    return { ...agent, total: agent.total + 5, bad: agent.bad + (kind === 'wrong' ? 3 : 0) }
-  }
 })

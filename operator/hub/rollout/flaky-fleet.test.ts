@@ -1,0 +1,138 @@
+// Two hundred agents that come and go, take seconds to load a version, and report it late. Time is virtual.
+import { describe, expect, it } from 'vitest'
+import { Random } from '#training/runtime/random.ts'
+import { decidedBy, type Decided } from './decided.ts'
+import { judge, type Gate } from './gates.ts'
+import { planRollout } from './planner.ts'
+import type { Progress } from './progress.ts'
+import { rulesOf } from './rules.ts'
+import type { FleetNode } from './step-nodes.ts'
+import { nodesEverTold } from './told.ts'
+
+const ROLLOUT = {
+  steps: [
+    { nodes: 2, minReadySeconds: 30 },
+    { nodes: '10%', minReadySeconds: 3 },
+    { nodes: '100%', minReadySeconds: 0 },
+  ],
+  gates: [
+    { metric: 'errorRate', atMost: 0.05 },
+    { metric: 'latencyP95Seconds', atMost: 0.05 },
+    { metric: 'accuracy', atLeast: 0.9 },
+  ],
+}
+const RULES = rulesOf({ rollout: JSON.stringify(ROLLOUT), steps: [], heldNodes: [] })
+const SECONDS = 240
+const SEEDS = Array.from({ length: 20 }, (_, seed) => seed)
+
+type Kind = 'good' | 'crashes' | 'slow' | 'wrong' | 'silent'
+const BAD_BY: Partial<Record<Kind, string>> = { slow: 'latencyP95Seconds', wrong: 'accuracy' }
+
+class Agent {
+  /** What the hub knows of it. */
+  known: FleetNode
+  version = 1
+  answers = 0
+  #wanted = 1
+  #loadedInSeconds = 0
+
+  constructor(name: string) {
+    const unheld = { isExpected: false, wasTold: false, isHeld: false }
+    this.known = { name, isConnected: true, ...unheld, version: 1, sinceMs: 0, failedVersion: 0 }
+  }
+
+  /** One second. It loads what it has heard of also without the hub. */
+  live(wanted: number, kind: Kind, { random, nowMs }: { random: Random; nowMs: number }): void {
+    const isConnected = random.below(100) < (this.known.isConnected ? 10 : 30) !== this.known.isConnected
+    if (isConnected && wanted !== this.#wanted)
+      [this.#wanted, this.#loadedInSeconds] = [wanted, 1 + random.below(5)]
+    if (--this.#loadedInSeconds === 0) [this.version, this.answers] = [this.#wanted, 0]
+    if (kind !== 'silent') this.answers += 5
+    this.known = { ...this.known, isConnected, ...(isConnected && this.#report(kind, nowMs)) }
+  }
+
+  #report(kind: Kind, nowMs: number): Partial<FleetNode> {
+    if (kind === 'crashes' && this.version === 2) return { failedVersion: 2 }
+    return this.version === this.known.version ? {} : { version: this.version, sinceMs: nowMs }
+  }
+}
+
+function look(
+  agents: ReadonlyMap<string, Agent>,
+  kind: Kind,
+  { progress, nowMs }: { progress: Progress; nowMs: number },
+): Decided {
+  const nodes = [...agents.values()].map(({ known }) => known)
+  const countOf = ({ metric }: Gate, { name, version }: FleetNode) => {
+    const total = version === 2 ? (agents.get(name)?.answers ?? 0) : 0
+    return {
+      node: name,
+      before: undefined,
+      candidate: { total, bad: BAD_BY[kind] === metric ? Math.floor(total * 0.6) : 0 },
+    }
+  }
+  const plan = planRollout({
+    ...{ wanted: RULES.wanted, versions: [1, 2], progress, nodes, nowMs },
+    judge: (gate, _version, judged) =>
+      judge(
+        gate,
+        judged.map((node) => countOf(gate, node)),
+        [],
+      ),
+  })
+  const decided = decidedBy(RULES, plan!, {
+    nodes,
+    fleet: { canWait: () => true, preparedOn: () => 0 },
+    nowMs,
+  })
+  const told = new Set(nodesEverTold(nodes, decided.told))
+  for (const [name, agent] of agents) agent.known = { ...agent.known, wasTold: told.has(name) }
+  return decided
+}
+
+function rollOut(kind: Kind, seed: number) {
+  const random = new Random(seed)
+  const agents = new Map(Array.from({ length: 200 }, (_, i) => [`node-${i}`, new Agent(`node-${i}`)]))
+  let progress: Progress = { stable: 1, refused: [] }
+  const everLoaded = new Set<string>()
+  /** Seconds that each was online with a version that was refused. */
+  const lingered = new Map<string, number>()
+  for (let nowMs = 0; nowMs < SECONDS * 1000 && progress.stable === 1; nowMs += 1000) {
+    const { plan, told } = look(agents, kind, { progress, nowMs })
+    progress = plan.progress
+    for (const [name, agent] of agents) {
+      agent.live(told.has(name) ? 2 : progress.stable, kind, { random, nowMs })
+      if (agent.version !== 2) continue
+      everLoaded.add(name)
+      if (progress.refused.length > 0 && agent.known.isConnected)
+        lingered.set(name, (lingered.get(name) ?? 0) + 1)
+    }
+  }
+  const { stable, refused } = progress
+  return {
+    stable,
+    refused: refused.length,
+    reached: everLoaded.size,
+    secondsBack: Math.max(0, ...lingered.values()),
+  }
+}
+
+describe('among two hundred agents, with twenty seeds', () => {
+  it('a good version reaches all steps', () => {
+    expect(SEEDS.map((seed) => rollOut('good', seed).stable)).toEqual(SEEDS.map(() => 2))
+  })
+
+  it.each<[Kind, number]>([
+    ['crashes', 1],
+    ['slow', 1],
+    ['wrong', 1],
+    ['silent', 0],
+  ])('a version that is bad (%s) stays on the two nodes of its step', (kind, refused) => {
+    for (const seed of SEEDS) {
+      const outcome = rollOut(kind, seed)
+      expect(outcome, `seed ${seed}`).toMatchObject({ stable: 1, refused })
+      expect([1, 2], `seed ${seed}`).toContain(outcome.reached)
+      expect(outcome.secondsBack, `seed ${seed}`).toBeLessThanOrEqual(40)
+    }
+  })
+})
