@@ -1,5 +1,5 @@
 // Stand-ins for a registry and for a server of buckets, in memory, as far as the hub speaks with them. What they do was seen of real ones:
-// Distribution 2.8 (no list of referrers), go-containerregistry 0.22 (with one) and versitygw.
+// Distribution 2.8 (no list of referrers), go-containerregistry 0.22 (with one), versitygw and rclone 1.73.
 import { PassThrough } from 'node:stream'
 import { buffer } from 'node:stream/consumers'
 import { digestOf } from '#federation/wire/digest.ts'

@@ -1,0 +1,65 @@
+// Copies versions to a real registry: Debian's build of Distribution, which has no list of referrers.
+import { type ChildProcess, spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { mkdtemp, rm, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterAll, beforeAll, expect, it } from 'vitest'
+import { unpackedProgram } from '#e2e/broker/package.ts'
+import { digestOf } from '#federation/wire/digest.ts'
+import { lastingPort } from '#federation/wire/testing/lasting-port.ts'
+import { outboundSend } from '../outbound.ts'
+import { bytesContent } from './copied.ts'
+import { publisher } from './publisher.ts'
+
+const SIGNED = '{"payload":"the manifest"}'
+
+let folder: string
+let host: string
+let registry: ChildProcess
+beforeAll(async () => {
+  const program = join(await unpackedProgram('docker-registry'), 'usr/bin/docker-registry')
+  folder = await mkdtemp(join(tmpdir(), 'registry-'))
+  host = `127.0.0.1:${await lastingPort()}`
+  const settings = { version: 0.1, storage: { filesystem: { rootdirectory: folder } }, http: { addr: host } }
+  await writeFile(join(folder, 'config.yml'), JSON.stringify(settings))
+  registry = spawn(program, ['serve', join(folder, 'config.yml')], { stdio: 'ignore' })
+})
+afterAll(async () => {
+  registry.kill('SIGKILL')
+  await once(registry, 'exit')
+  await rm(folder, { recursive: true })
+})
+
+async function publish(model: string): Promise<string> {
+  const credentials = {
+    registry: async () =>
+      Promise.resolve({ origin: `http://${host}`, login: undefined, isNamed: () => true }),
+    bucket: async () => Promise.reject(new Error('there is none')),
+  }
+  const contents = { model: bytesContent(Buffer.from(model)), manifest: bytesContent(Buffer.from(SIGNED)) }
+  const version = { namespace: 'city', name: 'digits', version: 5, createdMs: 0, ...contents }
+  const copy = publisher({ credentials, send: outboundSend({}), now: () => 0 })
+  return await copy(`oci://${host}/models`, version, new AbortController().signal)
+}
+
+async function pull(path: string): Promise<string> {
+  const accept = 'application/vnd.oci.image.manifest.v1+json, application/vnd.oci.image.index.v1+json'
+  return await (await fetch(`http://${host}/v2/models/city/digits/${path}`, { headers: { accept } })).text()
+}
+
+const firstOf = (text: string, list: 'layers' | 'manifests'): string =>
+  (JSON.parse(text) as Record<string, { digest: string }[]>)[list]?.[0]?.digest ?? ''
+
+it('a client finds the model by its tag, and from there its signed manifest; no other model takes its place', async () => {
+  await expect.poll(async () => (await fetch(`http://${host}/v2/`)).status).toBe(200)
+  expect(await publish('the model')).toBe(`${host}/models/city/digits:v5`)
+  await publish('the model')
+  await expect(publish('another')).rejects.toMatchObject({ reason: 'VersionTaken' })
+
+  const model = await pull('manifests/v5')
+  expect(await pull(`blobs/${firstOf(model, 'layers')}`)).toBe('the model')
+  const referrers = await pull(`manifests/${digestOf(Buffer.from(model)).replace(':', '-')}`)
+  const signature = await pull(`manifests/${firstOf(referrers, 'manifests')}`)
+  expect(await pull(`blobs/${firstOf(signature, 'layers')}`)).toBe(SIGNED)
+})
