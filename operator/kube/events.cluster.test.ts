@@ -98,14 +98,14 @@ describe('the event recorder', () => {
     const recorder = aRecorder({ seriesIntervalMs: 5_000 })
     recorder.record(subject, started)
     await until('the first', async () => (await written()).length === 1)
-    const writesBefore = cluster.proxy.writes().length
     for (let times = 0; times < 20; times += 1) {
       recorder.record(subject, started)
       if (times % 5 === 0) await settle()
     }
     await until('the series', async () => (await written())[0]?.series?.count === 21)
-    expect(cluster.proxy.writes().length - writesBefore).toBe(1)
+    // The server shows a write before the proxy has seen its answer.
     await recorder.flush()
+    expect(cluster.proxy.writes().map(({ method }) => method)).toEqual(['POST', 'PATCH'])
   })
 
   it.each([
