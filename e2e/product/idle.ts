@@ -1,5 +1,6 @@
 // Who wrote what, by the API server's own audit log: an idle cluster must see no write of ours.
 import type { Cluster } from '#e2e/cluster/cluster.ts'
+import { waitFor } from '#e2e/cluster/wait.ts'
 import { listObjects, NAMESPACE } from './install.ts'
 
 interface AuditEvent {
@@ -28,9 +29,16 @@ export async function operatorWrites(api: Pick<Cluster, 'readAuditLog'>): Promis
 
 /** Deletes every pod of the install and waits until their successors are Ready. */
 export async function restartEverything(cluster: Cluster): Promise<void> {
-  await cluster.kubectl(['delete', 'pods', '--all', `--namespace=${NAMESPACE}`, '--timeout=120s'], {
-    timeoutMs: 150_000,
-  })
+  const uids = async (): Promise<string[]> => {
+    const pods = await listObjects<{ metadata: { uid: string } }>(cluster, 'pods', `--namespace=${NAMESPACE}`)
+    return pods.map(({ metadata }) => metadata.uid)
+  }
+  const before = await uids()
+  // kubectl may take the hub's new pod for the old one, as both have the same name, and wait in vain.
+  await cluster.kubectl(['delete', 'pods', '--all', `--namespace=${NAMESPACE}`, '--wait=false'])
+  await waitFor({ what: 'the old pods gone', timeoutMs: 120_000 }, async () =>
+    (await uids()).some((uid) => before.includes(uid)) ? undefined : true,
+  )
   for (const kind of ['deployment', 'statefulset', 'daemonset']) {
     const objects = await listObjects<{ metadata: { name: string } }>(
       cluster,
