@@ -5,10 +5,14 @@ import type { Cluster } from '#e2e/cluster/cluster.ts'
 import { gpuRuntime } from '#e2e/cluster/netns/node-config.ts'
 import { ensureSoftwareGpu } from '#e2e/gpu/driver.ts'
 import { DRIVER_FILES, DRIVER_FOLDER } from '#e2e/gpu/environment.ts'
-import { placeModel, startRound } from './campaign-namespace.ts'
+import { EXAMPLE, placeModel, startRound } from './campaign-namespace.ts'
 import { type Ref, waitForCompletion } from './campaign.ts'
 import { everyUpdateCounts } from './disturbed-campaigns.ts'
 import { edgeNodes } from './install.ts'
+
+/** A driver in software takes seconds for a step. */
+const ROWS = 60
+const DATA = `/srv/tributary/${EXAMPLE}`
 
 export async function onCpuAndGpu(
   cluster: Cluster,
@@ -27,8 +31,9 @@ export async function onCpuAndGpu(
   }
   await cluster.kubectl(['apply', '--filename=-'], { input: JSON.stringify(runtimeClass) })
   await placeModel(cluster, ref.namespace)
+  await useFewRows(cluster, ref)
   const run = async (device: string, template: object): Promise<FederatedRoundStatus> => {
-    const spec = { rounds: 2, publish: 'Never', training: { device, epochs: 1, batchSize: 64 }, template }
+    const spec = { rounds: 2, publish: 'Never', training: { device, epochs: 1, batchSize: 16 }, template }
     await startRound(cluster, ref.namespace, { ...everyUpdateCounts(cluster), ...spec })
     const { status = {} } = await waitForCompletion(cluster, ref, 10 * 60_000)
     await cluster.kubectl([
@@ -41,4 +46,20 @@ export async function onCpuAndGpu(
     return status
   }
   return { cpu: await run('CPU', {}), gpu: await run('GPU', { runtimeClassName: handler }) }
+}
+
+async function useFewRows(cluster: Cluster, { namespace, name }: Ref): Promise<void> {
+  for (const node of edgeNodes(cluster))
+    await cluster.execOnNode(node, ['sh', '-c', `head -n ${ROWS + 1} ${DATA}/samples.csv > ${DATA}/few.csv`])
+  const patch = JSON.stringify([
+    { op: 'replace', path: '/spec/datasets/0/hostPath', value: `${DATA}/few.csv` },
+  ])
+  await cluster.kubectl([
+    'patch',
+    'deviceprofile',
+    name,
+    `--namespace=${namespace}`,
+    '--type=json',
+    `--patch=${patch}`,
+  ])
 }
