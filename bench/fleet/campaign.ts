@@ -71,7 +71,9 @@ async function isDone({ client }: Laboratory, name: string, round: number): Prom
     const status = (await client.get(federatedRounds, { namespace: CITY, name }))?.status
     if ((status?.history?.[0]?.round ?? 0) >= round) return 'done'
     if (status?.phase === 'Failed') return JSON.stringify(status.conditions)
-    return undefined
+    throw new Error(
+      `${status?.phase} ${status?.updatesProgress}; ${JSON.stringify(status?.participants?.[0])}`,
+    )
   })
   if (outcome !== 'done') throw new Error(`${name} failed before round ${round} ended: ${outcome}`)
 }

@@ -64,16 +64,21 @@ export async function measureGoals(): Promise<Row[]> {
     const agents = new Agents(lab, NODES)
     await steps.take(ROUND, async () => roundFigures(await steadyRounds(lab), small.rounds))
     await steps.take(fewOf('10,000'), () => drawnRounds(lab))
+    let restShare = 0
     await steps.take([REST], async () => {
       await costOfEnd(lab)
       await agents.begin()
       const cost = await agents.rest(REST_SECONDS)
       const memory = `${agents.kilobytesEach().toFixed(0)} kB of the hub's memory each`
-      return [{ value: (100 * cost.cpu.hub) / cost.seconds, note: `${memory}; ${briefly(cost)}` }]
+      restShare = cost.cpu.hub / cost.seconds
+      return [{ value: 100 * restShare, note: `${memory}; ${briefly(cost)}` }]
     })
     await steps.take([VERSION], async () => {
       const cost = await agents.publish(CAMPAIGN, ROUNDS)
-      return [{ value: cost.cpu.hub, note: briefly(cost) }]
+      const anyway = (restShare * cost.seconds).toFixed(0)
+      return [
+        { value: cost.cpu.hub, note: `${briefly(cost)}, of which the agents would take ${anyway} s at rest` },
+      ]
     })
     await steps.take(RETURN, async () => {
       const cost = await agents.comeBack()
@@ -145,9 +150,23 @@ function roundFigures(rounds: readonly RoundCost[], small: readonly RoundCost[])
 /** Beside all agents. */
 async function manyPods(lab: Laboratory): Promise<Found> {
   if (!lab.limits) throw new Error('no memory limit could be set')
-  await runCampaign(lab, { name: 'two-thousand', profile: 'everyone', asked: 2_000, rounds: 1 })
+  const saidBefore = lab.crowds.said.length
+  const [round] = await runCampaign(lab, {
+    name: 'two-thousand',
+    profile: 'everyone',
+    asked: 2_000,
+    rounds: 1,
+  })
   const peak = `at most ${peakMegabytes(lab.install.pidOf('hub')).toFixed(0)} MB`
-  return [{ value: 0, note: peak }]
+  const troubles = lab.crowds.troubles(saidBefore).slice(0, 3)
+  return [
+    {
+      value: 0,
+      note: [peak, `${round?.accepted} updates in ${round?.cost.seconds.toFixed(0)} s`, ...troubles].join(
+        '; ',
+      ),
+    },
+  ]
 }
 
 async function littleMemory({ install, limits }: Laboratory): Promise<Found> {

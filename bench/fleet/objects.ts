@@ -55,7 +55,7 @@ export function campaignObject({ name, profile, asked, rounds }: CampaignOptions
   return own('FederatedRound', name, {
     ...{ modelRef: { name: MODEL }, dataset: 'digits', rounds, publish: 'Never' },
     participants: { profiles: [profile], perRound: asked },
-    completion: { minUpdates: Math.ceil(asked * 0.9), deadlineSeconds: 600 },
+    completion: { minUpdates: Math.ceil(asked * 0.9), deadlineSeconds: 240 },
     training: { loss: { type: 'SoftmaxCrossEntropy' } },
   })
 }
