@@ -13,6 +13,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { type MqttClient, connectAsync } from 'mqtt'
 
 import { Mosquitto } from '#e2e/broker/mosquitto.ts'
+import { bundleImages, bundlePath } from '#e2e/images/bundle.ts'
 import { startCollector } from '#edge-agent/testing/collector.ts'
 import { type EdgeProcess, startEdgeProcess } from '#edge-agent/testing/edge-process.ts'
 import { SIGNING } from '#edge-agent/testing/published.ts'
@@ -74,13 +75,18 @@ try {
 }
 
 async function startPrograms(address: string): Promise<void> {
+  // As in the image: a process that reads TypeScript holds a compiler in each thread.
+  await bundleImages()
+  const program = bundlePath('edge-agent')
   const window = { rows: ROWS, order: 'ColumnsFirst' }
   const data = JSON.stringify({ columns: COLUMNS.map((name) => ({ name })), window })
   distribution.want({ model: describedModel(readFileSync(MODEL), data) })
   const agentPort = await lastingPort()
   const flags = ['--state-folder', join(folder, 'agent'), '--host', '127.0.0.1', '--port', String(agentPort)]
   const hub = distribution.hub.endpoint
-  processes.push(await startEdgeProcess(folder, ['agent', ...flags], { hub, environment: SIGNING }))
+  processes.push(
+    await startEdgeProcess(folder, ['agent', ...flags], { hub, environment: SIGNING, program: [program] }),
+  )
   const sensor = {
     name: 'roads',
     mqtt: { address, topic: 'roads/{device}/values' },
@@ -94,7 +100,7 @@ async function startPrograms(address: string): Promise<void> {
     mqtt: { address, topic: 'roads/{device}/plan' },
     ...{ model: 'city.traffic', sensor: sensor.name, input: { columns: COLUMNS, rows: ROWS } },
   }
-  const settings = { hub, sensors: [sensor], actuators: [actuator], agentPort }
+  const settings = { hub, sensors: [sensor], actuators: [actuator], agentPort, program }
   processes.push(await startCollector(folder, settings))
 }
 

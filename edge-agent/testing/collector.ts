@@ -5,7 +5,7 @@ import { DatabaseSync } from 'node:sqlite'
 
 import type { HubEndpoint } from '#federation/wire/endpoint.ts'
 
-import { type EdgeProcess, startEdgeProcess } from './edge-process.ts'
+import { type EdgeProcess, PROGRAM, startEdgeProcess } from './edge-process.ts'
 
 export const PROFILE = 'f0000000-0000-4000-8000-00000000000b'
 
@@ -16,12 +16,14 @@ export interface CollectorSettings {
   readonly actuators?: readonly object[]
   /** Where the node's agent answers. */
   readonly agentPort?: number
+  /** The edge program's file. */
+  readonly program?: string
 }
 
 /** @param folder for its databases, in readings, and its Secrets, in secrets */
 export async function startCollector(
   folder: string,
-  { hub, sensors, actuators = [], agentPort = 8000 }: CollectorSettings,
+  { hub, sensors, actuators = [], agentPort = 8000, program = PROGRAM }: CollectorSettings,
 ): Promise<EdgeProcess> {
   const flags = ['readings', 'secrets', 'certificates'].flatMap((name) => [
     ...[`--${name}-folder`, join(folder, name)],
@@ -35,7 +37,7 @@ export async function startCollector(
     TRIBUTARY_AGENT_PORT: String(agentPort),
     TRIBUTARY_COLLECTION: JSON.stringify({ sensors, actuators }),
   }
-  return await startEdgeProcess(folder, ['collect', ...flags], { hub, environment })
+  return await startEdgeProcess(folder, ['collect', ...flags], { hub, environment, program: [program] })
 }
 
 /** As a training pod reads them, while a collector writes or after it was killed. */
