@@ -5,6 +5,7 @@ import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 
 import { API_VERSION } from '#crds/names.ts'
+import { digestOfFile } from '#federation/wire/digest.ts'
 
 import { peakMegabytesOf, start } from '../processes.ts'
 import { TRAINING } from './settings.ts'
@@ -40,12 +41,16 @@ export async function runCampaign(
 async function writeManifests(folder: string, training: object): Promise<void> {
   const name = 'texts'
   const nodeSelector = { matchLabels: { 'node-role.kubernetes.io/edge': '' } }
+  const digest = await digestOfFile(join(folder, 'model.onnx'))
   const specs = {
     DeviceProfile: {
       nodeSelector,
       datasets: [{ name, hostPath: '/srv/texts/samples.csv', labelColumns: ['label'] }],
     },
-    EdgeModel: { source: { storageUri: 'https://models.example/model.onnx' }, serving: { nodeSelector } },
+    EdgeModel: {
+      source: { storageUri: 'https://models.example/model.onnx', digest },
+      serving: { nodeSelector },
+    },
     FederatedRound: {
       modelRef: { name },
       dataset: name,
