@@ -15,7 +15,9 @@ export const PERFORMANCE: Page = {
     training: {
       text:
         'Steps of training on the processor: one thread by processor time, two by the clock. Most of a step of the 2NN is matrix products, ' +
-        'which take both sides as long. Threads cannot divide batches of models with BatchNormalization, such as ResNets.',
+        'which take both sides as long. Threads cannot divide batches of models with BatchNormalization, such as ResNet and MobileNet. ' +
+        'They share single operators then, and keep 1.4 to 1.6 processors busy where PyTorch keeps 2. With batches of 10, both ' +
+        'threads of the CNN are busy for only a part of a step, too. On the long LSTM PyTorch needs about as much processor time, or less.',
       headlines: {
         '2nn, SGD, batch 10, 1 thread against PyTorch eager': ['2NN, batches of 10', 'PyTorch'],
         'cnn, SGD, batch 10, 1 thread against PyTorch eager': ['McMahan’s CNN, batches of 10', 'PyTorch'],
@@ -30,8 +32,24 @@ export const PERFORMANCE: Page = {
         ],
         'cnn, SGD, batch 10, 2 threads against PyTorch eager': ['McMahan’s CNN, two threads', 'PyTorch'],
         'resnet, SGD, batch 50, 2 threads against PyTorch eager': ['ResNet-style, two threads', 'PyTorch'],
+        'mobilenet, SGD, batch 50, 2 threads against PyTorch eager': [
+          'MobileNet-style, two threads',
+          'PyTorch',
+        ],
+        'cnn, Adam, batch 10, 2 threads against PyTorch eager': [
+          'McMahan’s CNN with Adam, two threads',
+          'PyTorch',
+        ],
         "peak memory, cnn, SGD, batch 50, PyTorch's by ours": ['memory, McMahan’s CNN', 'PyTorch'],
       },
+    },
+    adapters: {
+      text:
+        'MiniLM learns four topics of short texts from Debian’s fortunes, by LoRA of rank 8 on queries and values: step by step beside ' +
+        'PyTorch’s PEFT, and in campaigns of two devices beside one that trains the whole model.',
+    },
+    gpu: {
+      text: 'Training on a GPU beside PyTorch eager on CUDA, by the clock. A driver in software is not measured.',
     },
     aggregation: {
       text:
@@ -153,13 +171,15 @@ export const PERFORMANCE: Page = {
     devices: {
       text:
         'A node that tells devices what the model of the traffic example says of their last ten messages: broker, collector and agent are ' +
-        'processes of their own. It needs free processors.',
+        'processes of their own. It needs free processors. The collector’s memory is resident: Node.js alone holds 57 MB, and the ' +
+        'thread that writes rows has a heap of its own.',
     },
     fleet: {
       text:
         'No other system stands beside these: they are limits within which one operator and one hub carry 10,000 nodes. Both run with the ' +
         'memory that the chart gives them, beside a real API server. Nodes, training pods and agents are light, but speak as real ones do; all share ' +
-        'the two processors.',
+        'the two processors, so at most 300 agents connect or fetch at a time. Where 1,000 are asked, these are the nodes of the ' +
+        'campaign’s profile, and their pods run. Times differ by a quarter and more from run to run.',
     },
   },
 }
