@@ -1,0 +1,22 @@
+import { expect, it, vi } from 'vitest'
+import type { VersionRecord } from '#federation/coordinator/store/records.ts'
+import { goBack } from './going-back.ts'
+import type { FleetNode } from './step-nodes.ts'
+
+it('a node that goes back a second time gets a manifest that was signed after the second bad version', async () => {
+  const versions = [100, 200, 300].map(
+    (createdMs, index) => ({ version: index + 1, createdMs }) as VersionRecord,
+  )
+  const before = { version: 1, nodes: ['a'] }
+  const renew = vi.fn(async () => Promise.resolve())
+  // An agent of 0.1.0 does not say when its version was signed.
+  const retreat = {
+    stable: 1,
+    versions,
+    nodes: [{ name: 'a', version: 3 } as FleetNode],
+    floorOn: () => 0,
+    renew,
+  }
+  expect(await goBack(before, retreat)).toBe(before)
+  expect(renew.mock.calls).toEqual([[versions[0], 300]])
+})
