@@ -68,26 +68,26 @@ export class JournaledTrainer implements Trainer {
     job: Job,
     work: (job: Job) => Promise<Answer>,
   ): Promise<Answer> {
-    if (job.graphs.gpuStep === undefined) return await this.#journaled(job, async () => await work(job))
+    if (job.graphs.gpuStep === undefined) return await this.#journaled(job, work)
     if (this.#gpuFailure === undefined) {
       try {
-        return await this.#journaled(job, async () => await work(job))
+        return await this.#journaled(job, work)
       } catch (error) {
         this.#gpuFailure = asGpuFailure(error)
         if (this.#gpuFailure === undefined) throw error
       }
     }
-    const withoutGpu = { ...job, gpuFailure: this.#gpuFailure }
-    return await this.#journaled(withoutGpu, async () => await work(withoutGpu))
+    return await this.#journaled({ ...job, gpuFailure: this.#gpuFailure }, work)
   }
 
-  async #journaled<Answer>(
-    { kind, graphs, gpuFailure }: TrainJob | EvaluateJob,
-    work: () => Promise<Answer>,
+  async #journaled<Job extends TrainJob | EvaluateJob, Answer>(
+    job: Job,
+    work: (job: Job) => Promise<Answer>,
   ): Promise<Answer> {
+    const { kind, graphs, gpuFailure } = job
     const { memoryBytes, dataset, softwareVersion, pod } = this.#circumstances
-    // Each round has other parameters and takes the same memory.
     const again = gpuFailure === undefined ? [] : ['CPU']
+    // Each round has other parameters and takes the same memory.
     const key = JSON.stringify([
       kind,
       digestsOf(graphs),
@@ -98,7 +98,7 @@ export class JournaledTrainer implements Trainer {
       ...again,
     ])
     try {
-      return await this.#journal.run(key, work)
+      return await this.#journal.run(key, async () => await work(job))
     } catch (error) {
       if (!(error instanceof SetAside)) throw error
       const doing = kind === 'train' ? 'training' : 'evaluation'
