@@ -74,18 +74,17 @@ export async function readInferenceRequest(
   maximumBytes: number,
 ): Promise<InferenceRequest> {
   const body = await unpackedBody(c, maximumBytes)
-  const length = jsonLength(c, body.byteLength)
+  const length = jsonLength(c, body)
   if (length === 0 && body.byteLength > 0) return rawRequest(body, model)
   const text = new TextDecoder().decode(body.subarray(0, length))
   const request = parse(c, text, InferRequest)
-  const binary = isTrue(request.parameters, 'binary_data_output')
-  const outputs = (request.outputs ?? []).map(({ name, parameters }, index) => {
+  const binary = flagOf(c, request.parameters, 'binary_data_output') ?? false
+  const outputs = (request.outputs ?? []).map(({ name, parameters }) => {
     for (const unsupported of ['classification', 'shared_memory_region'])
-      if (parameters?.[unsupported])
-        throw new Refusal(400, `outputs.${index}.parameters.${unsupported} is not supported`)
-    return [name, isTrue(parameters, 'binary_data', binary)] as const
+      if (parameters?.[unsupported]) warn(c, `parameter ${unsupported} is not supported and was ignored`)
+    return [name, flagOf(c, parameters, 'binary_data') ?? binary] as const
   })
-  const inputs = withBinaryData(withLongIntegers(request.inputs, text), body.subarray(length))
+  const inputs = withBinaryData(c, withLongIntegers(request.inputs, text), body.subarray(length))
   return { id: request.id ?? randomUUID(), inputs, outputs: new Map(outputs), binary }
 }
 
@@ -122,6 +121,10 @@ async function unpackedBody(c: Context, maximumBytes: number): Promise<Uint8Arra
   const body = new Uint8Array(await c.req.arrayBuffer())
   const encoding = c.req.header('Content-Encoding')?.trim().toLowerCase() ?? 'identity'
   if (encoding === 'identity' || encoding === '') return body
+  if (isJsonObject(body)) {
+    warn(c, 'Content-Encoding was ignored: the body is plain JSON')
+    return body
+  }
   if (encoding !== 'gzip' && encoding !== 'deflate') {
     const accepted = { 'Accept-Encoding': 'gzip, deflate' }
     throw new Refusal(
@@ -139,10 +142,19 @@ async function unpackedBody(c: Context, maximumBytes: number): Promise<Uint8Arra
   }
 }
 
-function jsonLength(c: Context, bodyBytes: number): number {
+function jsonLength(c: Context, body: Uint8Array): number {
+  const bodyBytes = body.byteLength
   const given = c.req.header(JSON_LENGTH)
   if (given === undefined) return bodyBytes
   const length = /^\d{1,15}$/.test(given) ? Number(given) : Infinity
+  if (
+    length !== bodyBytes &&
+    isJsonObject(body) &&
+    (length > bodyBytes || !isJsonObject(body.subarray(0, length)))
+  ) {
+    warn(c, `${JSON_LENGTH} was ignored: the body is plain JSON`)
+    return bodyBytes
+  }
   if (length <= bodyBytes) return length
   throw new Refusal(
     400,
@@ -180,13 +192,17 @@ function withLongIntegers(inputs: Input[], text: string): Input[] {
 }
 
 /** The bytes of binary tensors follow one another in the order of the inputs. */
-function withBinaryData(inputs: readonly Input[], bytes: Uint8Array): GivenTensor[] {
+function withBinaryData(c: Context, inputs: readonly Input[], bytes: Uint8Array): GivenTensor[] {
   let offset = 0
   const given = inputs.map(({ name, shape, datatype, parameters, data }, index) => {
     const size = parameters?.['binary_data_size'] ?? undefined
     const field = `inputs.${index}.parameters.binary_data_size`
     if (size === undefined && data) return { name, shape, datatype, data }
     if (size === undefined) throw new Refusal(400, `inputs.${index}.data: expected a list, or ${field}`)
+    if (data && bytes.byteLength === 0) {
+      warn(c, 'parameter binary_data_size was ignored: the input has data')
+      return { name, shape, datatype, data }
+    }
     if (data) throw new Refusal(400, `inputs.${index} has both data and binary data; expected one of them`)
     if (!Number.isSafeInteger(size) || Number(size) < 0)
       throw new Refusal(400, `${field} is ${JSON.stringify(size)}; expected a number of bytes`)
@@ -204,8 +220,24 @@ function withBinaryData(inputs: readonly Input[], bytes: Uint8Array): GivenTenso
   throw new Refusal(400, `${bytes.byteLength - offset} bytes follow the JSON that belong to no input`)
 }
 
-function isTrue(parameters: Parameters, name: string, otherwise = false): boolean {
-  const value = parameters?.[name] ?? otherwise
-  if (typeof value === 'boolean') return value
-  throw new Refusal(400, `parameter ${name} is ${JSON.stringify(value)}; expected true or false`)
+function flagOf(c: Context, parameters: Parameters, name: string): boolean | undefined {
+  const value = parameters?.[name] ?? undefined
+  if (value === undefined || typeof value === 'boolean') return value
+  if (typeof value === 'object') throw new Refusal(400, `parameter ${name}: expected true or false`)
+  warn(c, `parameter ${name} was ignored: expected true or false`)
+  return undefined
+}
+
+/** Release 0.1.0 ignored these headers and parameters, so they get a warning, as from the Kubernetes API, and no error. */
+function warn(c: Context, text: string): void {
+  if (!c.res.headers.get('Warning')?.includes(text)) c.header('Warning', `299 - "${text}"`, { append: true })
+}
+
+function isJsonObject(bytes: Uint8Array): boolean {
+  const text = new TextDecoder().decode(bytes)
+  try {
+    return /^\s*\{/.test(text) && JSON.parse(text) !== null
+  } catch {
+    return false
+  }
 }

@@ -211,11 +211,6 @@ describe('inference', () => {
       body: { inputs: [tensor({ parameters: { binary_data_size: 12 }, data: undefined })] },
       want: 'inputs.0.parameters.binary_data_size is 12, but 0 bytes follow the JSON',
     },
-    {
-      name: 'an output in a form that is not served',
-      body: { inputs: [tensor()], outputs: [{ name: 'y', parameters: { classification: 1 } }] },
-      want: 'outputs.0.parameters.classification is not supported',
-    },
   ])('refuses $name with a sentence', async ({ body, want }) => {
     const answer = await post('/v2/models/traffic/infer', body)
     expect(answer).toEqual({ status: 400, body: { error: expect.stringContaining(want) as string } })
@@ -346,10 +341,29 @@ describe('bodies that are not plain JSON', () => {
     expect(await response.json()).toMatchObject({ outputs: [{ data: [2, 4, 6] }] })
   })
 
+  const output = (parameters: object) => ({ outputs: [{ name: 'y', parameters }] })
+
+  it.each<{ ignored: string; headers?: Record<string, string>; json?: object }>([
+    { ignored: 'Content-Encoding', headers: { 'Content-Encoding': 'utf-8' } },
+    { ignored: 'Content-Encoding', headers: { 'Content-Encoding': 'gzip' } },
+    { ignored: 'Content-Length', headers: { 'Inference-Header-Content-Length': 'none' } },
+    { ignored: 'Content-Length', headers: { 'Inference-Header-Content-Length': '0' } },
+    { ignored: 'Content-Length', headers: { 'Inference-Header-Content-Length': '7' } },
+    { ignored: 'classification', json: output({ classification: 1 }) },
+    { ignored: 'shared_memory_region', json: output({ shared_memory_region: 'a' }) },
+    { ignored: 'binary_data', json: output({ binary_data: 'false' }) },
+    { ignored: 'binary_data_output', json: { parameters: { binary_data_output: 0 } } },
+    { ignored: 'binary_data_size', json: { inputs: [tensor({ parameters: { binary_data_size: 12 } })] } },
+  ])('ignores $ignored as 0.1.0 did, with a warning: $headers', async ({ ignored, headers = {}, json }) => {
+    const response = await send(Buffer.from(JSON.stringify({ inputs: [tensor()], ...json })), headers)
+    expect(await response.json()).toMatchObject({ outputs: [{ data: [2, 4, 6] }] })
+    expect(response.headers.get('warning')).toContain(ignored)
+  })
+
   it.each([
     {
       name: 'another packing',
-      body: plain,
+      body: bytes,
       headers: { 'Content-Encoding': 'br' },
       status: 415,
       want: 'Content-Encoding br is not understood; send gzip, deflate or none',
@@ -370,14 +384,14 @@ describe('bodies that are not plain JSON', () => {
     },
     {
       name: 'what is not packed as it says',
-      body: plain,
+      body: bytes,
       headers: { 'Content-Encoding': 'gzip' },
       status: 400,
       want: 'the request body is not gzip',
     },
     {
       name: 'JSON that is longer than the body',
-      body: plain,
+      body: bytes,
       headers: { 'Inference-Header-Content-Length': '100000' },
       status: 400,
       want: 'Inference-Header-Content-Length is 100000; expected',
