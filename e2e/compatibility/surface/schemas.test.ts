@@ -57,10 +57,10 @@ describe('a schema that accepts less', () => {
       lost: '(root): a could be left out, and is required',
     },
     {
-      name: 'another rule',
-      before: object({ a: {} }, rules('self.a > 0')),
-      after: object({ a: {} }, rules('self.a > 1')),
-      lost: '(root): there is another rule: self.a > 1',
+      name: 'a narrower rule',
+      before: object({ a: { type: 'integer' } }, rules('self.a > 0')),
+      after: object({ a: { type: 'integer' } }, rules('self.a > 1')),
+      lost: '(root): the rule self.a > 1 rejects {"a":1}, which was accepted',
     },
     {
       name: 'names that are not free any more',
@@ -72,7 +72,7 @@ describe('a schema that accepts less', () => {
       name: 'a pattern',
       before: {},
       after: { pattern: '^a$' },
-      lost: '(root): pattern was undefined and is "^a$"',
+      lost: '(root): the pattern ^a$ rejects "", which was accepted',
     },
   ])('$name', ({ before, after, lost }) => {
     expect(lostBetween(before, after)).toEqual([lost])
@@ -83,8 +83,77 @@ describe('a schema that accepts less', () => {
 it('a schema that accepts more has lost nothing', () => {
   const before = object({ a: { enum: ['x'], maximum: 3 }, b: { type: 'integer' } }, { required: ['a'] })
   const after = object(
-    { a: { enum: ['x', 'y'] }, b: { type: 'number' }, c: { default: 1 } },
+    { a: { enum: ['x', 'y'] }, b: { type: 'number' }, c: { type: 'integer', default: 1 } },
     { required: ['c'], ...rules('!has(self.c) || self.c > 0') },
   )
   expect(lostBetween(before, after)).toEqual([])
+})
+
+const text = (more: Schema): Schema => ({ type: 'string', ...more })
+const PAIR = { a: { type: 'integer' }, kind: text({ enum: ['x', 'y'] }) }
+
+describe.each<{ name: string; narrow: Schema; wide: Schema }>([
+  {
+    name: 'a pattern with another unit',
+    narrow: text({ pattern: '^[1-9][0-9]*(Mi|Gi)$' }),
+    wide: text({ pattern: '^[1-9][0-9]*(Mi|Gi|Ti)$' }),
+  },
+  {
+    name: 'a pattern with another character',
+    narrow: text({ pattern: '^[a-z0-9-]+$' }),
+    wide: text({ pattern: '^[a-z0-9_-]+$' }),
+  },
+  {
+    name: 'a pattern with another length',
+    narrow: text({ pattern: '^[a-z]{1,8}$' }),
+    wide: text({ pattern: '^[a-z]{1,9}$' }),
+  },
+  {
+    name: 'a pattern in a rule',
+    narrow: text(rules("self.matches(r'^https:[a-z]+$')")),
+    wide: text(rules("self.matches(r'^(https|oci):[a-z]+$')")),
+  },
+  {
+    name: 'a length in a rule',
+    narrow: text(rules('size(self) <= 63')),
+    wide: text(rules('size(self) <= 64')),
+  },
+  {
+    name: 'a rule about two fields',
+    narrow: object(PAIR, rules("!has(self.a) || (has(self.kind) && self.kind == 'x')")),
+    wide: object(PAIR, rules('!has(self.a) || has(self.kind)')),
+  },
+  {
+    name: 'a rule about the items of a list',
+    narrow: { type: 'array', items: { type: 'integer' }, ...rules('self.all(n, n < 10)') },
+    wide: { type: 'array', items: { type: 'integer' }, ...rules('self.all(n, n <= 10)') },
+  },
+  {
+    name: 'a rule about changes',
+    narrow: { type: 'integer', ...rules('self == oldSelf') },
+    wide: { type: 'integer', ...rules('self >= oldSelf') },
+  },
+  {
+    name: 'alternatives',
+    narrow: { anyOf: [{ type: 'integer' }, text({ pattern: '^[0-9]+m$' })] },
+    wide: { anyOf: [{ type: 'integer' }, text({ pattern: '^[0-9]+[mk]$' })] },
+  },
+])('$name', ({ narrow, wide }) => {
+  it('may become wider', () => {
+    expect(lostBetween(narrow, wide)).toEqual([])
+  })
+
+  it('may not become narrower', () => {
+    expect(lostBetween(wide, narrow)).toEqual([expect.stringMatching(/which was accepted|no alternative/)])
+  })
+})
+
+it('a rule that demands a new field is a loss', () => {
+  const after = object({ ...PAIR, b: { type: 'integer' } }, rules('!has(self.a) || has(self.b)'))
+  expect(lostBetween(object(PAIR), after)).toEqual([expect.stringContaining('which was accepted')])
+})
+
+it('a rule does not pass for lack of accepted values', () => {
+  const before = text(rules("self.startsWith('a') && self.endsWith('b') && size(self) == 7"))
+  expect(lostBetween(before, text(rules('size(self) > 0')))).toEqual([expect.stringContaining('too few')])
 })

@@ -1,6 +1,8 @@
 // What a schema accepted and another one does not, found by comparing them field by field: for OpenAPI schemas of CRDs and for the JSON
-// schema of chart values. What cannot be decided so (another pattern, another rule) is told, too.
+// schema of chart values. A changed pattern or rule is tested with values (narrowing.ts).
 import { isDeepStrictEqual } from 'node:util'
+
+import { narrowedPattern, narrowedRules } from './narrowing.ts'
 
 export type Schema = Readonly<Record<string, unknown>>
 
@@ -25,12 +27,14 @@ const KEYWORDS: readonly Check[] = [
   ...['maximum', 'exclusiveMaximum', 'maxLength', 'maxItems', 'maxProperties'].map((name) =>
     stricter(name, (before, after) => before === undefined || after < before),
   ),
-  ...['pattern', 'format', 'multipleOf', 'const', 'not', 'uniqueItems'].map(changed),
-  ...['anyOf', 'oneOf', 'allOf'].map(changed),
+  ...['format', 'multipleOf', 'const', 'not', 'uniqueItems'].map(changed),
+  ...['oneOf', 'allOf'].map(changed),
+  lostAlternatives,
   ...['x-kubernetes-list-type', 'x-kubernetes-list-map-keys', 'x-kubernetes-map-type'].map(changed),
   changedDefault,
   becameRequired,
-  addedRules,
+  narrowedPattern,
+  narrowedRules,
   (before, after) =>
     before['nullable'] === true && after['nullable'] !== true ? ['null is not accepted any more'] : [],
 ]
@@ -63,6 +67,15 @@ function changed(name: string): Check {
       : [`${name} was ${JSON.stringify(before[name])} and is ${JSON.stringify(after[name])}`]
 }
 
+/** Each released alternative must fit into one of today's. */
+function lostAlternatives(before: Schema, after: Schema): string[] {
+  const present = after['anyOf'] as Schema[] | undefined
+  if (!present) return []
+  return ((before['anyOf'] ?? [before]) as Schema[])
+    .filter((released) => present.every((each) => lostBetween(released, each).length > 0))
+    .map((released) => `no alternative accepts all of ${JSON.stringify(released)}`)
+}
+
 function changedDefault(before: Schema, after: Schema): string[] {
   const [from, to] = [before['default'], after['default']]
   return from === undefined || isDeepStrictEqual(from, to)
@@ -76,27 +89,6 @@ function becameRequired(before: Schema, after: Schema): string[] {
   return ((after['required'] ?? []) as string[])
     .filter((name) => !known.has(name) && fieldsOf(after)[name]?.['default'] === undefined)
     .map((name) => `${name} could be left out, and is required`)
-}
-
-/** A rule about a field that did not exist refuses nothing that was accepted. */
-function addedRules(before: Schema, after: Schema): string[] {
-  const known = new Set(rulesOf(before))
-  const added = addedFields(before, after)
-  return rulesOf(after)
-    .filter((rule) => !known.has(rule) && !added.some((path) => rule.includes(`has(self.${path})`)))
-    .map((rule) => `there is another rule: ${rule}`)
-}
-
-/** Their paths, such as spec.sensors. */
-function addedFields(before: Schema, after: Schema): string[] {
-  return Object.entries(fieldsOf(after)).flatMap(([name, field]) => {
-    const known = fieldsOf(before)[name]
-    return known ? addedFields(known, field).map((path) => `${name}.${path}`) : [name]
-  })
-}
-
-function rulesOf(schema: Schema): string[] {
-  return ((schema['x-kubernetes-validations'] ?? []) as { rule: string }[]).map(({ rule }) => rule)
 }
 
 function fieldsOf(schema: Schema): Record<string, Schema> {

@@ -1,0 +1,87 @@
+// Whether a changed pattern or rule is narrower than the released one. Inclusion cannot be read from their texts, so
+// values that the release accepted are tried on today's. Too few such values are no evidence, and count as a loss.
+import { complete } from '#crds/judge/complete.ts'
+import { ruleFaults } from '#crds/judge/rules.ts'
+import type { Schema } from '#crds/judge/schema.ts'
+
+import { sampleMatches, sampleValues } from './samples.ts'
+
+const MIN_ACCEPTED = 30
+
+export function narrowedPattern(before: Schema, after: Schema): string[] {
+  const { pattern } = after
+  if (pattern === undefined || pattern === before.pattern) return []
+  const accepted = before.enum ?? sampleMatches(before.pattern ?? '^.*$')
+  const expression = new RegExp(pattern)
+  const lost = accepted.filter((value) => typeof value === 'string' && !expression.test(value))
+  return lost.length === 0 ? [] : [`the pattern ${pattern} rejects ${shortest(lost)}, which was accepted`]
+}
+
+export function narrowedRules(before: Schema, after: Schema): string[] {
+  const [released, present] = [rulesOf(before), rulesOf(after)]
+  const replaced = released.filter((rule) => !present.includes(rule))
+  return present
+    .filter((rule) => !released.includes(rule))
+    .flatMap((rule) => {
+      // Rules that stay may reject more, but they name other fields, which the samples do not have.
+      const related = replaced.filter((old) => replaced.length === 1 || shareFields(old, rule))
+      const accepted = changesOf(before, [rule, ...related]).filter((change) =>
+        holds(before, related, change),
+      )
+      if (accepted.length < MIN_ACCEPTED)
+        return [`too few accepted values were found to test the rule ${rule}`]
+      const lost = accepted.filter((change) => !holds(after, [rule], change))
+      if (lost.length === 0) return []
+      return [`the rule ${rule} rejects ${shortest(lost.map(({ value }) => value))}, which was accepted`]
+    })
+}
+
+interface Change {
+  readonly value: unknown
+  /** The stored value, for rules with `oldSelf`. */
+  readonly stored: unknown
+}
+
+/** Every other one leaves the stored value as it is. */
+function changesOf(schema: Schema, rules: readonly string[]): Change[] {
+  const values = sampleValues({ ...schema, 'x-kubernetes-validations': [] }, rules)
+  return values.map((value, index) => ({ value, stored: values[index - (index % 2)] }))
+}
+
+/** With the schema's defaults, as on an API server. Faults of the fields below are compared there. */
+function holds(schema: Schema, rules: readonly string[], { value, stored }: Change): boolean {
+  const only = {
+    ...withoutRules(schema),
+    'x-kubernetes-validations': rules.map((rule) => ({ rule, message: '' })),
+  }
+  const [self, oldSelf] = [value, stored].map((each) => complete(schema, each, '', []))
+  return ruleFaults(only, self, oldSelf).next().done === true
+}
+
+const stripped = new WeakMap<Schema, Schema>()
+
+function withoutRules(schema: Schema): Schema {
+  const drop = (name: string, part: unknown): unknown =>
+    name === 'x-kubernetes-validations' ? undefined : part
+  const result = stripped.get(schema) ?? (JSON.parse(JSON.stringify(schema, drop)) as Schema)
+  stripped.set(schema, result)
+  return result
+}
+
+function rulesOf(schema: Schema): string[] {
+  return (schema['x-kubernetes-validations'] ?? []).map(({ rule }) => rule)
+}
+
+/** A rule that names no field is about the value itself. */
+function shareFields(one: string, other: string): boolean {
+  const fieldsIn = (rule: string): string[] =>
+    [...rule.matchAll(/\bself\.(\w+)\b(?!\()/g)].map(([, name = '']) => name)
+  const [first, second] = [fieldsIn(one), fieldsIn(other)]
+  return first.length === 0 || second.length === 0 || first.some((name) => second.includes(name))
+}
+
+function shortest(values: readonly unknown[]): string {
+  const withoutNull = (_: string, part: unknown): unknown => part ?? undefined
+  const texts = values.map((value) => JSON.stringify(value, withoutNull))
+  return texts.sort((a, b) => a.length - b.length)[0] ?? ''
+}

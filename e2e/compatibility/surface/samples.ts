@@ -1,0 +1,114 @@
+// Seeded sample values of a schema, aimed at the limits, words and patterns that some rules mention.
+import fc from 'fast-check'
+
+import { type Schema, isFields } from '#crds/judge/schema.ts'
+import { structuralFaults } from '#crds/judge/structure.ts'
+import { ruleFaults } from '#crds/judge/rules.ts'
+
+const SAMPLES = 3000
+const SEED = 1
+const LONGEST_TEXT = 5000
+const LONGEST_LIST = 130
+
+/** What the rules mention. */
+interface Hints {
+  readonly words: ReadonlySet<string>
+  readonly texts: readonly string[]
+  /** With their neighbours, to hit both sides of a limit. */
+  readonly numbers: readonly number[]
+  readonly patterns: readonly string[]
+}
+
+/** Objects have only the fields that the rules name. The rules themselves are not applied. */
+export function sampleValues(schema: Schema, rules: readonly string[]): unknown[] {
+  return fc.sample(valuesOf(schema, hintsIn(rules)), { seed: SEED, numRuns: SAMPLES })
+}
+
+export function sampleMatches(pattern: string): string[] {
+  return fc.sample(matchesOf(pattern), { seed: SEED, numRuns: SAMPLES })
+}
+
+function matchesOf(pattern: string): fc.Arbitrary<string> {
+  const sizes = ['xsmall', 'small', 'medium'] as const
+  return fc.oneof(...sizes.map((size) => fc.stringMatching(new RegExp(pattern), { size })))
+}
+
+function hintsIn(rules: readonly string[]): Hints {
+  const all = rules.join('\n')
+  const found = (pattern: RegExp, text: string): string[] =>
+    [...text.matchAll(pattern)].map(([, part = '']) => part)
+  const withoutPatterns = all.replaceAll(/\br'[^']*'/g, '')
+  return {
+    words: new Set(found(/\.(\w+)/g, withoutPatterns)),
+    texts: found(/'([^']*)'/g, withoutPatterns),
+    numbers: [0, 1, ...found(/\b(\d+(?:\.\d+)?)/g, withoutPatterns).map(Number)].flatMap((number) => [
+      number - 1,
+      number / 2,
+      number,
+      number + 1,
+    ]),
+    patterns: found(/matches\(r?'([^']*)'\)/g, all),
+  }
+}
+
+function valuesOf(schema: Schema, hints: Hints): fc.Arbitrary<unknown> {
+  if (schema.enum) return fc.constantFrom(...schema.enum)
+  if (schema.type === 'boolean') return fc.boolean()
+  if (schema.type === 'array') return listsOf(schema, hints)
+  if (schema.type === 'object') return objectsOf(schema, hints)
+  // The field's own rules decide which values the rules above it ever see.
+  const candidates = fc.sample(scalarsOf(schema, hints), { seed: SEED, numRuns: SAMPLES })
+  const valid = candidates.filter((value) => isValid(schema, value))
+  return fc.constantFrom(...(valid.length > 0 ? valid : candidates))
+}
+
+function isValid(schema: Schema, value: unknown): boolean {
+  return [...structuralFaults(schema, value, ''), ...ruleFaults(schema, value, undefined)].length === 0
+}
+
+function scalarsOf(schema: Schema, hints: Hints): fc.Arbitrary<unknown> {
+  const limits = [schema.minimum, schema.maximum].filter((limit) => limit !== undefined)
+  const numbers = [...hints.numbers, ...limits]
+  const integers = fc.constantFrom(...numbers.map(Math.round))
+  if (schema.type === 'integer') return integers
+  if (schema.type === 'number') return fc.constantFrom(...numbers)
+  const texts = textsOf(schema, hints)
+  return schema.type === 'string' ? texts : fc.oneof(integers, texts)
+}
+
+function textsOf(schema: Schema, hints: Hints): fc.Arbitrary<string> {
+  const own = hintsIn((schema['x-kubernetes-validations'] ?? []).map(({ rule }) => rule))
+  const patterns = [...hints.patterns, ...own.patterns, ...(schema.pattern ? [schema.pattern] : [])]
+  const pieces = fc.constantFrom('a', 'b', ...hints.texts, ...own.texts)
+  const lengths = [...hints.numbers, schema.maxLength ?? 0].filter((n) => n >= 0 && n <= LONGEST_TEXT)
+  return fc.oneof(
+    pieces,
+    fc.array(pieces, { maxLength: 4 }).map((parts) => parts.join('')),
+    fc.constantFrom(...lengths).map((length) => 'a'.repeat(length)),
+    fc.string(),
+    ...patterns.map(matchesOf),
+  )
+}
+
+function listsOf({ items = {}, minItems = 0, maxItems = LONGEST_LIST }: Schema, hints: Hints) {
+  const item = valuesOf(items, hints)
+  const lengths = [minItems, 2, 3, ...hints.numbers.map(Math.round)].filter(
+    (length) => length >= minItems && length <= Math.min(maxItems, LONGEST_LIST),
+  )
+  return fc.oneof(...lengths.map((length) => fc.array(item, { minLength: length, maxLength: length })))
+}
+
+function objectsOf(schema: Schema, hints: Hints): fc.Arbitrary<unknown> {
+  const { properties = {}, additionalProperties, required = [] } = schema
+  if (isFields(additionalProperties)) {
+    const keys = textsOf({}, hints)
+    return fc.dictionary(keys, valuesOf(additionalProperties, hints), { maxKeys: 3, noNullPrototype: true })
+  }
+  const fields = Object.entries(properties)
+    .filter(([name]) => hints.words.has(name))
+    .map(([name, field]) => {
+      const values = valuesOf(field, hints)
+      return [name, required.includes(name) ? values : fc.option(values, { freq: 3 })] as const
+    })
+  return fc.record(Object.fromEntries(fields), { noNullPrototype: true })
+}
