@@ -8,8 +8,20 @@ import { isDeepStrictEqual } from 'node:util'
 import { checkoutFolder, stateFolder } from '#e2e/cluster/paths.ts'
 import { run } from '#e2e/cluster/run.ts'
 
-/** The release whose promises hold: what it stored opens, and what it says on the wire is understood. */
+/** The first release, 0.1.0: the longest way that an upgrade can take. */
 export const RELEASED = '9a42cf6'
+
+/** Every release whose promises hold, oldest first. The second is 0.2.0. */
+export const RELEASES = [RELEASED, '4c8f96b'] as const
+export type Release = (typeof RELEASES)[number]
+
+/** The release that a recording script was given. */
+export function parseRelease(argument: string | undefined): Release {
+  const release = RELEASES.find((each) => each === argument)
+  if (!release)
+    throw new Error(`expected one of the releases ${RELEASES.join(', ')}; got ${String(argument)}`)
+  return release
+}
 
 /** The sources of this checkout. */
 export const PRESENT = checkoutFolder

@@ -1,5 +1,5 @@
 // Has the programs of a commit write folders in the middle of a campaign, and lets them finish it, for what today's programs are
-// held against: `node e2e/compatibility/folders/main.ts [commit]`.
+// held against: `node e2e/compatibility/folders/main.ts <commit>`.
 //
 // In its third round the campaign stands still in as many ways as one campaign can: of zone east the sum is made and not sent, of zone
 // west one update is accepted and one finished, and so it is with the hub's own nodes.
@@ -11,14 +11,14 @@ import { lastingPort } from '#federation/wire/testing/lasting-port.ts'
 import { run } from '#e2e/cluster/run.ts'
 
 import { type Packed, pack } from './packed.ts'
-import { RECORDED, RELEASED, sourcesOf } from '../release.ts'
+import { RECORDED, parseRelease, sourcesOf } from '../release.ts'
 import type { Expected } from './recording.ts'
 import { NODES, OPEN_ROUND, planOf, WITH_FINISHED_UPDATE, WITHOUT_EVALUATION } from '../testing/campaign.ts'
 import { diesAfter } from '../testing/dies-after.ts'
 import type { Program } from '../testing/program.ts'
 import { Site } from '../testing/site.ts'
 
-const commit = process.argv[2] ?? RELEASED
+const commit = parseRelease(process.argv[2])
 const sources = await sourcesOf(commit)
 const site = await Site.open()
 try {

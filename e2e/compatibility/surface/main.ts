@@ -1,13 +1,13 @@
-// Records what a release promises, for surface.test.ts and the wire's: `node e2e/compatibility/surface/main.ts [commit]`.
+// Records what a release promises, for surface.test.ts and the wire's: `node e2e/compatibility/surface/main.ts <commit>`.
 import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 
 import { run } from '#e2e/cluster/run.ts'
 
-import { RECORDED, RELEASED, fileOf, sourcesOf } from '../release.ts'
+import { RECORDED, fileOf, parseRelease, sourcesOf } from '../release.ts'
 import { surfaceOf } from './surface.ts'
 
-const commit = process.argv[2] ?? RELEASED
+const commit = parseRelease(process.argv[2])
 const folder = join(RECORDED, commit)
 await mkdir(join(folder, 'wire'), { recursive: true })
 const path = join(folder, 'surface.json')

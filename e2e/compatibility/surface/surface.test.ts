@@ -4,14 +4,12 @@ import { readFile } from 'node:fs/promises'
 
 import { beforeAll, describe, expect, it } from 'vitest'
 
-import { PRESENT, RECORDED, RELEASED } from '../release.ts'
+import { PRESENT, RECORDED, RELEASES } from '../release.ts'
 import { lostBetween } from './schemas.ts'
 import { type Surface, surfaceOf } from './surface.ts'
 
-let released: Surface
 let present: Surface
 beforeAll(async () => {
-  released = JSON.parse(await readFile(`${RECORDED}/${RELEASED}/surface.json`, 'utf8')) as Surface
   present = await surfaceOf(PRESENT)
 }, 60_000)
 
@@ -19,7 +17,12 @@ beforeAll(async () => {
 const missing = (before: readonly string[], now: readonly string[]): string[] =>
   before.filter((name) => !now.includes(name))
 
-describe(`what release ${RELEASED} promised`, () => {
+describe.each(RELEASES)('what release %s promised', (release) => {
+  let released: Surface
+  beforeAll(async () => {
+    released = JSON.parse(await readFile(`${RECORDED}/${release}/surface.json`, 'utf8')) as Surface
+  })
+
   it('manifests: every one that its kinds accept is accepted today', () => {
     const lost = Object.entries(released.kinds).flatMap(([plural, { versions }]) =>
       Object.entries(versions).flatMap(([version, schema]) => {

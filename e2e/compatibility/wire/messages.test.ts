@@ -4,7 +4,7 @@ import { join } from 'node:path'
 
 import { expect, it } from 'vitest'
 
-import { PRESENT, RECORDED, RELEASED } from '../release.ts'
+import { PRESENT, RECORDED, RELEASES } from '../release.ts'
 
 /** Rules of `buf breaking`. A deleted field is a loss even when its number is kept free: an older program still wants it. */
 const RULES = [
@@ -12,9 +12,9 @@ const RULES = [
   ...['ENUM_VALUE_NO_DELETE', 'RPC_NO_DELETE', 'PACKAGE_SERVICE_NO_DELETE'],
 ]
 
-it(`messages: programs of release ${RELEASED} understand today's`, () => {
+it.each(RELEASES)("messages: programs of release %s understand today's", (release) => {
   const config = JSON.stringify({ version: 'v2', breaking: { use: RULES } })
-  const against = join(RECORDED, RELEASED, 'wire')
+  const against = join(RECORDED, release, 'wire')
   const { stdout, stderr, status } = spawnSync(
     'buf',
     ['breaking', '.', '--against', against, '--config', config],
