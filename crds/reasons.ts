@@ -121,6 +121,11 @@ export const REASONS = {
       meaning:
         'The EdgeModel has `rollout`, and the hub is of an older release that does not know it: it would send a new version to all nodes at once. Upgrade the hub; the campaign then publishes its version.',
     },
+    PodsRejected: {
+      conditions: ['Progressing'],
+      meaning:
+        'The API server rejects pods of the campaign, for example because of a ResourceQuota or Pod Security. The message quotes it; the operator retries.',
+    },
     Suspended: { conditions: ['Progressing'], meaning: '`spec.suspend` is true. Accepted updates are kept.' },
     Failed: {
       conditions: ['Progressing'],
@@ -131,6 +136,11 @@ export const REASONS = {
     AllConnected: { conditions: ['ControllersAvailable'] },
     RoundPlanned: { conditions: ['Progressing'] },
     RoundRunning: { conditions: ['Progressing'] },
+    Restored: {
+      conditions: ['Complete'],
+      meaning:
+        'A FederatedRound with this namespace, name and spec completed before a restore. To train again, delete the object and create it again.',
+    },
     RoundsDone: { conditions: ['Complete'] },
     TargetReached: { conditions: ['Complete', 'Progressing'] },
     Completed: { conditions: ['Progressing'] },
@@ -145,7 +155,22 @@ export const REASONS = {
     ModelRefused: {
       conditions: ['Admitted'],
       meaning:
-        'The model cannot be trained or served. The message says why: make another EdgeModel. If memory is the cause, raise `hub.resources.limits.memory`; the hub tries again.',
+        'The model cannot be served. The message says why: make another EdgeModel. If memory is the cause, raise `hub.resources.limits.memory`; the hub tries again.',
+    },
+    HubDataLost: {
+      conditions: ['Admitted', 'RolledOut'],
+      meaning:
+        'The hub lacks a version that the status or a node has. Nodes keep serving and upload it. If none can, see [backup.md](backup.md).',
+    },
+    AdoptionRequired: {
+      conditions: ['Admitted', 'RolledOut'],
+      meaning:
+        'The hub or the nodes have versions of an earlier EdgeModel with this name. Nodes keep serving them. Set `recovery.adopt` or `recovery.discard` to the UID in the message.',
+    },
+    NameConflict: {
+      conditions: ['ShortNameAmbiguous'],
+      meaning:
+        'Another EdgeModel on the same nodes answers to the same short name, so requests with that name fail. Use `<namespace>.<name>`.',
     },
     SourceUnreachable: {
       conditions: ['Admitted'],

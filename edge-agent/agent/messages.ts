@@ -32,6 +32,8 @@ const Rules = z.object({
   shadowPercent: z.number(),
   window: z.object({ opensInSeconds: z.number(), lastsSeconds: z.number() }).optional(),
   confirm: z.boolean(),
+  candidate: z.boolean().optional(),
+  attempt: z.number().optional(),
 })
 
 /** All that the hub wants on this node, and what could not be fetched of it. */

@@ -93,6 +93,10 @@ export function controlService(context: ControlContext): ControlServer {
       await models.delete(uid)
       return {}
     }),
+    orphanModel: forOperator(async ({ uid }) => {
+      await models.markOrphaned(uid)
+      return {}
+    }),
     applyCampaign: forOperator(async (plan) => {
       const campaign = await campaigns.apply(checkCampaignPlan(plan))
       exchange.forgetPlan(campaign)
@@ -141,13 +145,6 @@ async function watch(
 
 export function changeOfModel({ plan: { namespace, name, uid } }: Model): Change {
   return { kind: Change_Kind.MODEL, namespace, name, uid }
-}
-
-/** Changes when the model is admitted or refused, cannot be read, has a new version, or is published; not by what agents say. */
-export function stageOfModel({ admission, trouble, latest, rollout, publishing }: Model): string {
-  const { step, reason } = rollout?.state ?? {}
-  const places = publishing?.states
-  return JSON.stringify([admission?.outcome, trouble?.reason, latest?.version, step, reason, places])
 }
 
 export function changeOfCampaign({ plan: { namespace, name, uid } }: Campaign): Change {

@@ -25,6 +25,8 @@ export class Model {
   rollout: RolloutOfModel | undefined
   deltas: ModelDeltas | undefined
   publishing: Publishing | undefined
+  /** The hub has lost data of this model: no rollout decision is made until it is recovered. */
+  isFrozen = false
   readonly deleted = new AbortController()
 
   private constructor(directory: string, plan: CheckedModelPlan) {
@@ -156,4 +158,11 @@ export function toModelVersion(record: VersionRecord): ModelVersion {
     record
   const from = { campaign, round, metrics, participants, samples }
   return { version, digest, size, parentDigest, createdUnixMs: createdMs, ...from }
+}
+
+/** Changes when the model is admitted or refused, cannot be read, has a new version, or is published; not by what agents say. */
+export function stageOfModel({ admission, trouble, latest, rollout, publishing }: Model): string {
+  const { step, reason } = rollout?.state ?? {}
+  const places = publishing?.states
+  return JSON.stringify([admission?.outcome, trouble?.reason, latest?.version, step, reason, places])
 }

@@ -122,6 +122,12 @@ export class Models {
     })
   }
 
+  /** The EdgeModel no longer exists, although it was not deleted through the operator. */
+  async markOrphaned(uid: string): Promise<void> {
+    if (this.#models.has(uid)) this.#context.logger.warn({ model: uid }, 'model has no EdgeModel')
+    return Promise.resolve()
+  }
+
   async delete(uid: string): Promise<void> {
     const model = this.#models.get(uid)
     if (!model) return

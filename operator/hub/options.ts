@@ -55,6 +55,8 @@ export interface HubOptions {
   readonly idleMs?: number
   /** How long a hub on an empty volume, once a model is applied, has agents keep what they serve. Default 60 s. */
   readonly fleetHoldMs?: number
+  /** How long nodes keep a model that has no EdgeModel, if the hub saw no deletion. Default 1 h. */
+  readonly orphanGraceMs?: number
 }
 
 export interface RunningHub {

@@ -587,6 +587,13 @@ export interface OfferAnswer {
 export interface AgentReport {
   softwareVersion: string;
   models: ServedModel[];
+  /** absent: unchanged on this stream, or an agent that cannot upload */
+  stored?: StoredVersions | undefined;
+}
+
+/** The signed manifests (DSSE envelopes) of the versions on the node's disk. */
+export interface StoredVersions {
+  envelopes: Buffer[];
 }
 
 export interface ServedModel {
@@ -628,6 +635,25 @@ export interface AnswerCount {
 
 export interface DesiredModels {
   models: DesiredModel[];
+  upload?: UploadRequest | undefined;
+}
+
+/** The hub has lost a version that the node stores, and asks for it (Recovery.UploadVersion). */
+export interface UploadRequest {
+  /** of an envelope of StoredVersions */
+  manifestDigest: string;
+  /** differs for each request of a hub process */
+  serial: number;
+}
+
+export interface VersionPiece {
+  /** in the first piece */
+  manifestDigest: string;
+  /** the next part of the .onnx file */
+  bytes: Buffer;
+}
+
+export interface VersionUploaded {
 }
 
 export interface DesiredModel {
@@ -671,6 +697,12 @@ export interface SwitchRules {
     | undefined;
   /** it takes over once the node's owner has confirmed it */
   confirm: boolean;
+  /** it is on a rollout step: report counts promptly, and roll back locally if it fails most requests */
+  candidate?:
+    | boolean
+    | undefined;
+  /** a higher number retries a rejected version: the agent forgets its failures. Absent: 0 */
+  attempt?: number | undefined;
 }
 
 /** Counted from the arrival of the message, as clocks of nodes may be wrong. */
@@ -744,8 +776,13 @@ export interface ModelReference {
   uid: string;
 }
 
+export interface Orphaned {
+}
+
 export interface CampaignReference {
   uid: string;
+  /** for DeleteCampaign: the FederatedRound vanished without a deletion, so its completion stays on record */
+  orphaned?: boolean | undefined;
 }
 
 export interface Change {
@@ -843,6 +880,15 @@ export interface StateRequest {
   uid: string;
   /** of the state that the operator has; empty: it has none */
   version: string;
+  /** of a campaign, for CampaignState.completion */
+  identity?: CampaignIdentity | undefined;
+}
+
+/** Identifies a campaign across a restore, which changes its UID. */
+export interface CampaignIdentity {
+  namespace: string;
+  name: string;
+  specDigest: string;
 }
 
 /**
@@ -890,7 +936,11 @@ export interface ModelPlan {
     | RolloutPlan
     | undefined;
   /** absent: versions are copied nowhere */
-  publishing?: PublishingPlan | undefined;
+  publishing?:
+    | PublishingPlan
+    | undefined;
+  /** JSON: what the EdgeModel records of its versions, and spec.recovery (federation/wire/model-history.ts) */
+  history?: string | undefined;
 }
 
 /** Where versions are copied to once they are rolled out (spec.publishTo). */
@@ -936,7 +986,11 @@ export interface ModelState {
   /** one for each storage URI of the plan; a hub of an older release names none */
   places: PlaceState[];
   /** absent: a hub of an older release, or no version */
-  drift?: DriftState | undefined;
+  drift?:
+    | DriftState
+    | undefined;
+  /** absent: a hub of an older release */
+  history?: HistoryState | undefined;
 }
 
 export const ModelState_Phase = {
@@ -1001,6 +1055,23 @@ export function modelState_PhaseToNumber(object: ModelState_Phase): number {
     default:
       throw new globalThis.Error("Unrecognized enum value " + object + " for enum ModelState_Phase");
   }
+}
+
+/** Lets the operator and the hub detect that one of them was restored from a backup. */
+export interface HistoryState {
+  /** that the versions are signed for; empty while an adoption is undecided */
+  uid: string;
+  /** grows with each new, stable or rejected version */
+  revision: number;
+  /** ever published, even if it is lost */
+  highestVersion: number;
+  /** newest first, at most 20 */
+  lostVersions: number[];
+  /** this process has not compared its volume with the EdgeModel yet: the state may be outdated */
+  awaitsPlan: boolean;
+  /** HubDataLost or AdoptionRequired; empty when no recovery is pending */
+  reason: string;
+  message: string;
 }
 
 export interface PlaceState {
@@ -1121,6 +1192,14 @@ export interface CampaignPlan {
   tiers: TierNode[];
   /** immutable */
   lateUpdates: LateUpdates;
+  /** see CampaignIdentity */
+  specDigest?:
+    | string
+    | undefined;
+  /** JSON: the result of a completed campaign, which the hub records under its identity */
+  completion?:
+    | string
+    | undefined;
   /** of a finished campaign: its edge controllers go on to hand out models to agents of their zones */
   controllersStay: boolean;
 }
@@ -1234,7 +1313,11 @@ export interface CampaignState {
   /** why the first round does not begin at the moment, such as a full disk; it is tried again */
   problem: string;
   /** absent in campaigns on the CPU */
-  trainedOn?: TrainedOn | undefined;
+  trainedOn?:
+    | TrainedOn
+    | undefined;
+  /** CampaignPlan.completion of an earlier campaign with the identity that StateRequest names */
+  completion?: string | undefined;
 }
 
 export interface TrainedOn {
@@ -5488,7 +5571,7 @@ export const OfferAnswer: MessageFns<OfferAnswer> = {
 };
 
 function createBaseAgentReport(): AgentReport {
-  return { softwareVersion: "", models: [] };
+  return { softwareVersion: "", models: [], stored: undefined };
 }
 
 export const AgentReport: MessageFns<AgentReport> = {
@@ -5498,6 +5581,9 @@ export const AgentReport: MessageFns<AgentReport> = {
     }
     for (const v of message.models) {
       ServedModel.encode(v!, writer.uint32(18).fork()).join();
+    }
+    if (message.stored !== undefined) {
+      StoredVersions.encode(message.stored, writer.uint32(26).fork()).join();
     }
     return writer;
   },
@@ -5531,6 +5617,14 @@ export const AgentReport: MessageFns<AgentReport> = {
             message.models.push(ServedModel.decode(reader, reader.uint32()));
             continue;
           }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.stored = StoredVersions.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -5550,6 +5644,64 @@ export const AgentReport: MessageFns<AgentReport> = {
     const message = createBaseAgentReport();
     message.softwareVersion = object.softwareVersion ?? "";
     message.models = object.models?.map((e) => ServedModel.fromPartial(e)) || [];
+    message.stored = (object.stored !== undefined && object.stored !== null)
+      ? StoredVersions.fromPartial(object.stored)
+      : undefined;
+    return message;
+  },
+};
+
+function createBaseStoredVersions(): StoredVersions {
+  return { envelopes: [] };
+}
+
+export const StoredVersions: MessageFns<StoredVersions> = {
+  encode(message: StoredVersions, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.envelopes) {
+      writer.uint32(10).bytes(v!);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): StoredVersions {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseStoredVersions();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.envelopes.push(Buffer.from(reader.bytes()));
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<StoredVersions>): StoredVersions {
+    return StoredVersions.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<StoredVersions>): StoredVersions {
+    const message = createBaseStoredVersions();
+    message.envelopes = object.envelopes?.map((e) => e) || [];
     return message;
   },
 };
@@ -5899,13 +6051,16 @@ export const AnswerCount: MessageFns<AnswerCount> = {
 };
 
 function createBaseDesiredModels(): DesiredModels {
-  return { models: [] };
+  return { models: [], upload: undefined };
 }
 
 export const DesiredModels: MessageFns<DesiredModels> = {
   encode(message: DesiredModels, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
     for (const v of message.models) {
       DesiredModel.encode(v!, writer.uint32(10).fork()).join();
+    }
+    if (message.upload !== undefined) {
+      UploadRequest.encode(message.upload, writer.uint32(18).fork()).join();
     }
     return writer;
   },
@@ -5931,6 +6086,14 @@ export const DesiredModels: MessageFns<DesiredModels> = {
             message.models.push(DesiredModel.decode(reader, reader.uint32()));
             continue;
           }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.upload = UploadRequest.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -5949,6 +6112,186 @@ export const DesiredModels: MessageFns<DesiredModels> = {
   fromPartial(object: DeepPartial<DesiredModels>): DesiredModels {
     const message = createBaseDesiredModels();
     message.models = object.models?.map((e) => DesiredModel.fromPartial(e)) || [];
+    message.upload = (object.upload !== undefined && object.upload !== null)
+      ? UploadRequest.fromPartial(object.upload)
+      : undefined;
+    return message;
+  },
+};
+
+function createBaseUploadRequest(): UploadRequest {
+  return { manifestDigest: "", serial: 0 };
+}
+
+export const UploadRequest: MessageFns<UploadRequest> = {
+  encode(message: UploadRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.manifestDigest !== "") {
+      writer.uint32(10).string(message.manifestDigest);
+    }
+    if (message.serial !== 0) {
+      writer.uint32(16).uint32(message.serial);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): UploadRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseUploadRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.manifestDigest = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.serial = reader.uint32();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<UploadRequest>): UploadRequest {
+    return UploadRequest.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<UploadRequest>): UploadRequest {
+    const message = createBaseUploadRequest();
+    message.manifestDigest = object.manifestDigest ?? "";
+    message.serial = object.serial ?? 0;
+    return message;
+  },
+};
+
+function createBaseVersionPiece(): VersionPiece {
+  return { manifestDigest: "", bytes: Buffer.alloc(0) };
+}
+
+export const VersionPiece: MessageFns<VersionPiece> = {
+  encode(message: VersionPiece, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.manifestDigest !== "") {
+      writer.uint32(10).string(message.manifestDigest);
+    }
+    if (message.bytes.length !== 0) {
+      writer.uint32(18).bytes(message.bytes);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): VersionPiece {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseVersionPiece();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.manifestDigest = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.bytes = Buffer.from(reader.bytes());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<VersionPiece>): VersionPiece {
+    return VersionPiece.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<VersionPiece>): VersionPiece {
+    const message = createBaseVersionPiece();
+    message.manifestDigest = object.manifestDigest ?? "";
+    message.bytes = object.bytes ?? Buffer.alloc(0);
+    return message;
+  },
+};
+
+function createBaseVersionUploaded(): VersionUploaded {
+  return {};
+}
+
+export const VersionUploaded: MessageFns<VersionUploaded> = {
+  encode(_: VersionUploaded, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): VersionUploaded {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseVersionUploaded();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<VersionUploaded>): VersionUploaded {
+    return VersionUploaded.fromPartial(base ?? {});
+  },
+  fromPartial(_: DeepPartial<VersionUploaded>): VersionUploaded {
+    const message = createBaseVersionUploaded();
     return message;
   },
 };
@@ -6165,7 +6508,15 @@ export const UpcomingVersion: MessageFns<UpcomingVersion> = {
 };
 
 function createBaseSwitchRules(): SwitchRules {
-  return { slowerThanSeconds: 0, comparedPercent: 0, shadowPercent: 0, window: undefined, confirm: false };
+  return {
+    slowerThanSeconds: 0,
+    comparedPercent: 0,
+    shadowPercent: 0,
+    window: undefined,
+    confirm: false,
+    candidate: undefined,
+    attempt: undefined,
+  };
 }
 
 export const SwitchRules: MessageFns<SwitchRules> = {
@@ -6184,6 +6535,12 @@ export const SwitchRules: MessageFns<SwitchRules> = {
     }
     if (message.confirm !== false) {
       writer.uint32(40).bool(message.confirm);
+    }
+    if (message.candidate !== undefined) {
+      writer.uint32(48).bool(message.candidate);
+    }
+    if (message.attempt !== undefined) {
+      writer.uint32(56).uint32(message.attempt);
     }
     return writer;
   },
@@ -6241,6 +6598,22 @@ export const SwitchRules: MessageFns<SwitchRules> = {
             message.confirm = reader.bool();
             continue;
           }
+          case 6: {
+            if (tag !== 48) {
+              break;
+            }
+
+            message.candidate = reader.bool();
+            continue;
+          }
+          case 7: {
+            if (tag !== 56) {
+              break;
+            }
+
+            message.attempt = reader.uint32();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -6265,6 +6638,8 @@ export const SwitchRules: MessageFns<SwitchRules> = {
       ? SwitchWindow.fromPartial(object.window)
       : undefined;
     message.confirm = object.confirm ?? false;
+    message.candidate = object.candidate ?? undefined;
+    message.attempt = object.attempt ?? undefined;
     return message;
   },
 };
@@ -6968,14 +7343,60 @@ export const ModelReference: MessageFns<ModelReference> = {
   },
 };
 
+function createBaseOrphaned(): Orphaned {
+  return {};
+}
+
+export const Orphaned: MessageFns<Orphaned> = {
+  encode(_: Orphaned, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): Orphaned {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseOrphaned();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<Orphaned>): Orphaned {
+    return Orphaned.fromPartial(base ?? {});
+  },
+  fromPartial(_: DeepPartial<Orphaned>): Orphaned {
+    const message = createBaseOrphaned();
+    return message;
+  },
+};
+
 function createBaseCampaignReference(): CampaignReference {
-  return { uid: "" };
+  return { uid: "", orphaned: undefined };
 }
 
 export const CampaignReference: MessageFns<CampaignReference> = {
   encode(message: CampaignReference, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
     if (message.uid !== "") {
       writer.uint32(10).string(message.uid);
+    }
+    if (message.orphaned !== undefined) {
+      writer.uint32(16).bool(message.orphaned);
     }
     return writer;
   },
@@ -7001,6 +7422,14 @@ export const CampaignReference: MessageFns<CampaignReference> = {
             message.uid = reader.string();
             continue;
           }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.orphaned = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -7019,6 +7448,7 @@ export const CampaignReference: MessageFns<CampaignReference> = {
   fromPartial(object: DeepPartial<CampaignReference>): CampaignReference {
     const message = createBaseCampaignReference();
     message.uid = object.uid ?? "";
+    message.orphaned = object.orphaned ?? undefined;
     return message;
   },
 };
@@ -7431,7 +7861,7 @@ export const CollectorProblem: MessageFns<CollectorProblem> = {
 };
 
 function createBaseStateRequest(): StateRequest {
-  return { kind: Change_Kind.UNSPECIFIED, uid: "", version: "" };
+  return { kind: Change_Kind.UNSPECIFIED, uid: "", version: "", identity: undefined };
 }
 
 export const StateRequest: MessageFns<StateRequest> = {
@@ -7444,6 +7874,9 @@ export const StateRequest: MessageFns<StateRequest> = {
     }
     if (message.version !== "") {
       writer.uint32(26).string(message.version);
+    }
+    if (message.identity !== undefined) {
+      CampaignIdentity.encode(message.identity, writer.uint32(34).fork()).join();
     }
     return writer;
   },
@@ -7485,6 +7918,14 @@ export const StateRequest: MessageFns<StateRequest> = {
             message.version = reader.string();
             continue;
           }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.identity = CampaignIdentity.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -7505,6 +7946,88 @@ export const StateRequest: MessageFns<StateRequest> = {
     message.kind = object.kind ?? Change_Kind.UNSPECIFIED;
     message.uid = object.uid ?? "";
     message.version = object.version ?? "";
+    message.identity = (object.identity !== undefined && object.identity !== null)
+      ? CampaignIdentity.fromPartial(object.identity)
+      : undefined;
+    return message;
+  },
+};
+
+function createBaseCampaignIdentity(): CampaignIdentity {
+  return { namespace: "", name: "", specDigest: "" };
+}
+
+export const CampaignIdentity: MessageFns<CampaignIdentity> = {
+  encode(message: CampaignIdentity, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.namespace !== "") {
+      writer.uint32(10).string(message.namespace);
+    }
+    if (message.name !== "") {
+      writer.uint32(18).string(message.name);
+    }
+    if (message.specDigest !== "") {
+      writer.uint32(26).string(message.specDigest);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): CampaignIdentity {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseCampaignIdentity();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.namespace = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.name = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.specDigest = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<CampaignIdentity>): CampaignIdentity {
+    return CampaignIdentity.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<CampaignIdentity>): CampaignIdentity {
+    const message = createBaseCampaignIdentity();
+    message.namespace = object.namespace ?? "";
+    message.name = object.name ?? "";
+    message.specDigest = object.specDigest ?? "";
     return message;
   },
 };
@@ -7763,6 +8286,7 @@ function createBaseModelPlan(): ModelPlan {
     data: "",
     rollout: undefined,
     publishing: undefined,
+    history: undefined,
   };
 }
 
@@ -7794,6 +8318,9 @@ export const ModelPlan: MessageFns<ModelPlan> = {
     }
     if (message.publishing !== undefined) {
       PublishingPlan.encode(message.publishing, writer.uint32(74).fork()).join();
+    }
+    if (message.history !== undefined) {
+      writer.uint32(82).string(message.history);
     }
     return writer;
   },
@@ -7883,6 +8410,14 @@ export const ModelPlan: MessageFns<ModelPlan> = {
             message.publishing = PublishingPlan.decode(reader, reader.uint32());
             continue;
           }
+          case 10: {
+            if (tag !== 82) {
+              break;
+            }
+
+            message.history = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -7913,6 +8448,7 @@ export const ModelPlan: MessageFns<ModelPlan> = {
     message.publishing = (object.publishing !== undefined && object.publishing !== null)
       ? PublishingPlan.fromPartial(object.publishing)
       : undefined;
+    message.history = object.history ?? undefined;
     return message;
   },
 };
@@ -8142,6 +8678,7 @@ function createBaseModelState(): ModelState {
     rollout: undefined,
     places: [],
     drift: undefined,
+    history: undefined,
   };
 }
 
@@ -8176,6 +8713,9 @@ export const ModelState: MessageFns<ModelState> = {
     }
     if (message.drift !== undefined) {
       DriftState.encode(message.drift, writer.uint32(82).fork()).join();
+    }
+    if (message.history !== undefined) {
+      HistoryState.encode(message.history, writer.uint32(90).fork()).join();
     }
     return writer;
   },
@@ -8273,6 +8813,14 @@ export const ModelState: MessageFns<ModelState> = {
             message.drift = DriftState.decode(reader, reader.uint32());
             continue;
           }
+          case 11: {
+            if (tag !== 90) {
+              break;
+            }
+
+            message.history = HistoryState.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -8304,6 +8852,150 @@ export const ModelState: MessageFns<ModelState> = {
     message.drift = (object.drift !== undefined && object.drift !== null)
       ? DriftState.fromPartial(object.drift)
       : undefined;
+    message.history = (object.history !== undefined && object.history !== null)
+      ? HistoryState.fromPartial(object.history)
+      : undefined;
+    return message;
+  },
+};
+
+function createBaseHistoryState(): HistoryState {
+  return { uid: "", revision: 0, highestVersion: 0, lostVersions: [], awaitsPlan: false, reason: "", message: "" };
+}
+
+export const HistoryState: MessageFns<HistoryState> = {
+  encode(message: HistoryState, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.uid !== "") {
+      writer.uint32(10).string(message.uid);
+    }
+    if (message.revision !== 0) {
+      writer.uint32(16).uint64(message.revision);
+    }
+    if (message.highestVersion !== 0) {
+      writer.uint32(24).uint32(message.highestVersion);
+    }
+    if (message.lostVersions.length !== 0) {
+      writer.uint32(34).fork();
+      for (const v of message.lostVersions) {
+        writer.uint32(v);
+      }
+      writer.join();
+    }
+    if (message.awaitsPlan !== false) {
+      writer.uint32(40).bool(message.awaitsPlan);
+    }
+    if (message.reason !== "") {
+      writer.uint32(50).string(message.reason);
+    }
+    if (message.message !== "") {
+      writer.uint32(58).string(message.message);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): HistoryState {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseHistoryState();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.uid = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.revision = longToNumber(reader.uint64());
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.highestVersion = reader.uint32();
+            continue;
+          }
+          case 4: {
+            if (tag === 32) {
+              message.lostVersions.push(reader.uint32());
+
+              continue;
+            }
+
+            if (tag === 34) {
+              const end2 = reader.uint32() + reader.pos;
+              while (reader.pos < end2) {
+                message.lostVersions.push(reader.uint32());
+              }
+
+              continue;
+            }
+
+            break;
+          }
+          case 5: {
+            if (tag !== 40) {
+              break;
+            }
+
+            message.awaitsPlan = reader.bool();
+            continue;
+          }
+          case 6: {
+            if (tag !== 50) {
+              break;
+            }
+
+            message.reason = reader.string();
+            continue;
+          }
+          case 7: {
+            if (tag !== 58) {
+              break;
+            }
+
+            message.message = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<HistoryState>): HistoryState {
+    return HistoryState.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<HistoryState>): HistoryState {
+    const message = createBaseHistoryState();
+    message.uid = object.uid ?? "";
+    message.revision = object.revision ?? 0;
+    message.highestVersion = object.highestVersion ?? 0;
+    message.lostVersions = object.lostVersions?.map((e) => e) || [];
+    message.awaitsPlan = object.awaitsPlan ?? false;
+    message.reason = object.reason ?? "";
+    message.message = object.message ?? "";
     return message;
   },
 };
@@ -9259,6 +9951,8 @@ function createBaseCampaignPlan(): CampaignPlan {
     evaluationDeadlineSeconds: 0,
     tiers: [],
     lateUpdates: LateUpdates.UNSPECIFIED,
+    specDigest: undefined,
+    completion: undefined,
     controllersStay: false,
   };
 }
@@ -9300,6 +9994,12 @@ export const CampaignPlan: MessageFns<CampaignPlan> = {
     }
     if (message.lateUpdates !== LateUpdates.UNSPECIFIED) {
       writer.uint32(96).int32(lateUpdatesToNumber(message.lateUpdates));
+    }
+    if (message.specDigest !== undefined) {
+      writer.uint32(114).string(message.specDigest);
+    }
+    if (message.completion !== undefined) {
+      writer.uint32(122).string(message.completion);
     }
     if (message.controllersStay !== false) {
       writer.uint32(104).bool(message.controllersStay);
@@ -9416,6 +10116,22 @@ export const CampaignPlan: MessageFns<CampaignPlan> = {
             message.lateUpdates = lateUpdatesFromJSON(reader.int32());
             continue;
           }
+          case 14: {
+            if (tag !== 114) {
+              break;
+            }
+
+            message.specDigest = reader.string();
+            continue;
+          }
+          case 15: {
+            if (tag !== 122) {
+              break;
+            }
+
+            message.completion = reader.string();
+            continue;
+          }
           case 13: {
             if (tag !== 104) {
               break;
@@ -9457,6 +10173,8 @@ export const CampaignPlan: MessageFns<CampaignPlan> = {
     message.evaluationDeadlineSeconds = object.evaluationDeadlineSeconds ?? 0;
     message.tiers = object.tiers?.map((e) => TierNode.fromPartial(e)) || [];
     message.lateUpdates = object.lateUpdates ?? LateUpdates.UNSPECIFIED;
+    message.specDigest = object.specDigest ?? undefined;
+    message.completion = object.completion ?? undefined;
     message.controllersStay = object.controllersStay ?? false;
     return message;
   },
@@ -10053,6 +10771,7 @@ function createBaseCampaignState(): CampaignState {
     survey: undefined,
     problem: "",
     trainedOn: undefined,
+    completion: undefined,
   };
 }
 
@@ -10105,6 +10824,9 @@ export const CampaignState: MessageFns<CampaignState> = {
     }
     if (message.trainedOn !== undefined) {
       TrainedOn.encode(message.trainedOn, writer.uint32(130).fork()).join();
+    }
+    if (message.completion !== undefined) {
+      writer.uint32(138).string(message.completion);
     }
     return writer;
   },
@@ -10250,6 +10972,14 @@ export const CampaignState: MessageFns<CampaignState> = {
             message.trainedOn = TrainedOn.decode(reader, reader.uint32());
             continue;
           }
+          case 17: {
+            if (tag !== 138) {
+              break;
+            }
+
+            message.completion = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -10289,6 +11019,7 @@ export const CampaignState: MessageFns<CampaignState> = {
     message.trainedOn = (object.trainedOn !== undefined && object.trainedOn !== null)
       ? TrainedOn.fromPartial(object.trainedOn)
       : undefined;
+    message.completion = object.completion ?? undefined;
     return message;
   },
 };
@@ -11772,8 +12503,7 @@ export type DistributionService = typeof DistributionService;
 export const DistributionService = {
   /**
    * One stream an agent. The agent reports what it has loaded at once and after each change, at the latest every
-   * 30 s; the hub answers with the models this node should serve, at once and after each change. A hub on an empty
-   * volume answers nothing that leaves out a model of the report until its first plan is a minute old.
+   * 2 min; the hub answers with the models this node should serve, after the first report and after each change.
    */
   follow: {
     path: "/tributary.v1alpha1.Distribution/Follow" as const,
@@ -11789,8 +12519,7 @@ export const DistributionService = {
 export interface DistributionServer extends UntypedServiceImplementation {
   /**
    * One stream an agent. The agent reports what it has loaded at once and after each change, at the latest every
-   * 30 s; the hub answers with the models this node should serve, at once and after each change. A hub on an empty
-   * volume answers nothing that leaves out a model of the report until its first plan is a minute old.
+   * 2 min; the hub answers with the models this node should serve, after the first report and after each change.
    */
   follow: handleBidiStreamingCall<AgentReport, DesiredModels>;
 }
@@ -11798,8 +12527,7 @@ export interface DistributionServer extends UntypedServiceImplementation {
 export interface DistributionClient extends Client {
   /**
    * One stream an agent. The agent reports what it has loaded at once and after each change, at the latest every
-   * 30 s; the hub answers with the models this node should serve, at once and after each change. A hub on an empty
-   * volume answers nothing that leaves out a model of the report until its first plan is a minute old.
+   * 2 min; the hub answers with the models this node should serve, after the first report and after each change.
    */
   follow(): ClientDuplexStream<AgentReport, DesiredModels>;
   follow(options: Partial<CallOptions>): ClientDuplexStream<AgentReport, DesiredModels>;
@@ -11812,6 +12540,54 @@ export const DistributionClient = makeGenericClientConstructor(
 ) as unknown as {
   new (address: string, credentials: ChannelCredentials, options?: Partial<ClientOptions>): DistributionClient;
   service: typeof DistributionService;
+  serviceName: string;
+};
+
+export type RecoveryService = typeof RecoveryService;
+export const RecoveryService = {
+  /** Called by an agent that received an UploadRequest. The hub rejects any other upload. */
+  uploadVersion: {
+    path: "/tributary.v1alpha1.Recovery/UploadVersion" as const,
+    requestStream: true as const,
+    responseStream: false as const,
+    requestSerialize: (value: VersionPiece): Buffer => Buffer.from(VersionPiece.encode(value).finish()),
+    requestDeserialize: (value: Buffer): VersionPiece => VersionPiece.decode(value),
+    responseSerialize: (value: VersionUploaded): Buffer => Buffer.from(VersionUploaded.encode(value).finish()),
+    responseDeserialize: (value: Buffer): VersionUploaded => VersionUploaded.decode(value),
+  },
+} as const;
+
+export interface RecoveryServer extends UntypedServiceImplementation {
+  /** Called by an agent that received an UploadRequest. The hub rejects any other upload. */
+  uploadVersion: handleClientStreamingCall<VersionPiece, VersionUploaded>;
+}
+
+export interface RecoveryClient extends Client {
+  /** Called by an agent that received an UploadRequest. The hub rejects any other upload. */
+  uploadVersion(
+    callback: (error: ServiceError | null, response: VersionUploaded) => void,
+  ): ClientWritableStream<VersionPiece>;
+  uploadVersion(
+    metadata: Metadata,
+    callback: (error: ServiceError | null, response: VersionUploaded) => void,
+  ): ClientWritableStream<VersionPiece>;
+  uploadVersion(
+    options: Partial<CallOptions>,
+    callback: (error: ServiceError | null, response: VersionUploaded) => void,
+  ): ClientWritableStream<VersionPiece>;
+  uploadVersion(
+    metadata: Metadata,
+    options: Partial<CallOptions>,
+    callback: (error: ServiceError | null, response: VersionUploaded) => void,
+  ): ClientWritableStream<VersionPiece>;
+}
+
+export const RecoveryClient = makeGenericClientConstructor(
+  RecoveryService,
+  "tributary.v1alpha1.Recovery",
+) as unknown as {
+  new (address: string, credentials: ChannelCredentials, options?: Partial<ClientOptions>): RecoveryClient;
+  service: typeof RecoveryService;
   serviceName: string;
 };
 
@@ -11889,6 +12665,16 @@ export const ControlService = {
     requestDeserialize: (value: Buffer): ModelReference => ModelReference.decode(value),
     responseSerialize: (value: Deleted): Buffer => Buffer.from(Deleted.encode(value).finish()),
     responseDeserialize: (value: Buffer): Deleted => Deleted.decode(value),
+  },
+  /** The EdgeModel does not exist, but its deletion was not seen. The model leaves the nodes after a grace period and stays on the hub. */
+  orphanModel: {
+    path: "/tributary.v1alpha1.Control/OrphanModel" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: ModelReference): Buffer => Buffer.from(ModelReference.encode(value).finish()),
+    requestDeserialize: (value: Buffer): ModelReference => ModelReference.decode(value),
+    responseSerialize: (value: Orphaned): Buffer => Buffer.from(Orphaned.encode(value).finish()),
+    responseDeserialize: (value: Buffer): Orphaned => Orphaned.decode(value),
   },
   applyCampaign: {
     path: "/tributary.v1alpha1.Control/ApplyCampaign" as const,
@@ -11974,6 +12760,8 @@ export interface ControlServer extends UntypedServiceImplementation {
   applyModel: handleUnaryCall<ModelPlan, ModelState>;
   getModel: handleUnaryCall<ModelReference, ModelState>;
   deleteModel: handleUnaryCall<ModelReference, Deleted>;
+  /** The EdgeModel does not exist, but its deletion was not seen. The model leaves the nodes after a grace period and stays on the hub. */
+  orphanModel: handleUnaryCall<ModelReference, Orphaned>;
   applyCampaign: handleUnaryCall<CampaignPlan, CampaignState>;
   getCampaign: handleUnaryCall<CampaignReference, CampaignState>;
   deleteCampaign: handleUnaryCall<CampaignReference, Deleted>;
@@ -12032,6 +12820,22 @@ export interface ControlClient extends Client {
     metadata: Metadata,
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: Deleted) => void,
+  ): ClientUnaryCall;
+  /** The EdgeModel does not exist, but its deletion was not seen. The model leaves the nodes after a grace period and stays on the hub. */
+  orphanModel(
+    request: ModelReference,
+    callback: (error: ServiceError | null, response: Orphaned) => void,
+  ): ClientUnaryCall;
+  orphanModel(
+    request: ModelReference,
+    metadata: Metadata,
+    callback: (error: ServiceError | null, response: Orphaned) => void,
+  ): ClientUnaryCall;
+  orphanModel(
+    request: ModelReference,
+    metadata: Metadata,
+    options: Partial<CallOptions>,
+    callback: (error: ServiceError | null, response: Orphaned) => void,
   ): ClientUnaryCall;
   applyCampaign(
     request: CampaignPlan,

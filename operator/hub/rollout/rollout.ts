@@ -18,7 +18,7 @@ import { rulesOf } from './rules.ts'
 import { NOT_LOOKED_YET } from './state.ts'
 import type { FleetNode } from './step-nodes.ts'
 import { nodesEverTold } from './told.ts'
-import type { RolloutOfModel, Wish } from './wish.ts'
+import type { RolloutOfModel, RolloutOutcome, Wish } from './wish.ts'
 
 export interface RolloutContext {
   readonly clock: Clock
@@ -50,6 +50,7 @@ export class Rollout implements RolloutOfModel {
   /** Why the last look came to no end. */
   #trouble: Trouble | undefined
   #looking: Promise<void> | undefined
+  #deciding: Promise<number> | undefined
   #isNew = false
   #cancelTimer = (): void => undefined
 
@@ -94,6 +95,29 @@ export class Rollout implements RolloutOfModel {
     return { ...state, stable: this.#progress?.stable ?? 0, reason, message }
   }
 
+  get outcome(): RolloutOutcome | undefined {
+    const { progress } = this.#file
+    return progress && { stable: progress.stable, refused: progress.refused.map(({ version }) => version) }
+  }
+
+  async restore({ stable, refused }: RolloutOutcome): Promise<void> {
+    // A decision that is being written was made from the outdated progress.
+    await this.#deciding
+    const known = this.#file.progress?.refused ?? []
+    const atMs = this.#context.clock.now()
+    const refusals = refused.map(
+      (version) =>
+        known.find((refusal) => refusal.version === version) ?? {
+          version,
+          reason: 'Restored',
+          message: `version ${version} was rejected before the hub was restored`,
+          atMs,
+        },
+    )
+    await this.#file.write({ progress: { stable, refused: refusals } })
+    this.#decided = undefined
+  }
+
   wishFor(node: string): Wish | undefined {
     const { latest, versions, plan } = this.#model
     const progress = plan.rollout && this.#progress
@@ -132,10 +156,11 @@ export class Rollout implements RolloutOfModel {
     while (this.#isNew && !ended.aborted) {
       this.#isNew = false
       this.#cancelTimer()
-      const wakeAtMs = await this.#decide().catch((error: unknown) => {
+      this.#deciding = this.#decide().catch((error: unknown) => {
         if (!ended.aborted) this.#standStill(error)
         return clock.now() + LOOK_EVERY_MS
       })
+      const wakeAtMs = await this.#deciding
       const sleepMs = Math.min(Math.max(LOOK_EVERY_MS, wakeAtMs - clock.now()), LONGEST_SLEEP_MS)
       if (this.#model.plan.rollout) this.#cancelTimer = wakeAfter(clock, sleepMs, () => this.poke())
       await sleep(Math.max(LOOK_EVERY_MS, this.#model.restMs), ended)
@@ -158,6 +183,7 @@ export class Rollout implements RolloutOfModel {
     const { clock, onChange } = this.#context
     const { plan: modelPlan, versions } = this.#model
     const nowMs = clock.now()
+    if (this.#model.isFrozen) return Number.POSITIVE_INFINITY
     if (!modelPlan.rollout) {
       this.#decided = undefined
       this.#first = undefined

@@ -21,11 +21,21 @@ export interface Handling {
   readonly confirm: boolean
 }
 
+/** The decisions of a rollout that the EdgeModel's status records too. */
+export interface RolloutOutcome {
+  readonly stable: number
+  readonly refused: readonly number[]
+}
+
 /** A model's versions in steps. */
 export interface RolloutOfModel {
   /** The version that campaigns begin from. */
   readonly base: VersionRecord | undefined
   readonly state: RolloutState | undefined
+  /** As persisted; undefined without a rollout. */
+  readonly outcome: RolloutOutcome | undefined
+  /** Replaces the persisted progress after the hub lost data. Newer versions pass the steps again. */
+  restore(outcome: RolloutOutcome): Promise<void>
   /** Undefined before the first version. */
   wishFor(node: string): Wish | undefined
   /** Something is new: the plan, a version, or what an agent says. */
