@@ -191,6 +191,8 @@ export const ModelPlanSchema = z.object({
   publishing: z
     .object({ storageUris: z.array(z.string().min(1).max(2048)).max(16), rolledOut: z.int().min(0) })
     .optional(),
+  /** JSON: what the EdgeModel records of its versions. Absent in plans of older operators. */
+  history: z.string().max(MAXIMUM_CONFIGURATION).optional(),
 })
 export type CheckedModelPlan = z.infer<typeof ModelPlanSchema>
 
