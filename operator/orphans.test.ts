@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest'
 import { pino } from 'pino'
-import { CampaignPlan } from '#federation/wire/generated/tributary.ts'
+import { CampaignPlan, ModelPlan } from '#federation/wire/generated/tributary.ts'
 import type { KubeClient } from './kube/api.ts'
-import { dropOrphan, orphanKey } from './orphans.ts'
+import { handleOrphan, orphanKey } from './orphans.ts'
 import { ScriptedHub } from './testing/scripted-hub.ts'
 
 const campaign = { namespace: 'city', name: 'traffic', uid: 'uid-1' }
@@ -25,7 +25,7 @@ describe('a campaign that the operator does not know is', () => {
     { name: 'left alone when it is there after all', found: { metadata: { uid: 'uid-1' } }, kept: true },
   ])('$name', async ({ found, kept }) => {
     const hub = await hubWithCampaign()
-    await dropOrphan({ client: apiServer(() => found), hub, log }, orphanKey(campaign))
+    await handleOrphan({ client: apiServer(() => found), hub, log }, orphanKey('campaign', campaign))
     expect(hub.campaigns.has('uid-1')).toBe(kept)
   })
 
@@ -34,7 +34,27 @@ describe('a campaign that the operator does not know is', () => {
     const client = apiServer(() => {
       throw new Error('no answer')
     })
-    await expect(dropOrphan({ client, hub, log }, orphanKey(campaign))).rejects.toThrow('no answer')
+    await expect(handleOrphan({ client, hub, log }, orphanKey('campaign', campaign))).rejects.toThrow(
+      'no answer',
+    )
     expect(hub.campaigns.has('uid-1')).toBe(true)
+  })
+})
+
+describe('a model that the operator does not know is', () => {
+  it.each([
+    { name: 'reported when no EdgeModel has its name', found: undefined, reported: ['uid-1'] },
+    {
+      name: 'reported when that has another UID',
+      found: { metadata: { uid: 'uid-2' } },
+      reported: ['uid-1'],
+    },
+    { name: 'not reported when the cache was behind', found: { metadata: { uid: 'uid-1' } }, reported: [] },
+  ])('$name, and stays on the hub', async ({ found, reported }) => {
+    const hub = new ScriptedHub()
+    await hub.applyModel(ModelPlan.fromPartial(campaign))
+    await handleOrphan({ client: apiServer(() => found), hub, log }, orphanKey('model', campaign))
+    expect([...hub.orphanedModels]).toEqual(reported)
+    expect(hub.models.has('uid-1')).toBe(true)
   })
 })

@@ -1,11 +1,11 @@
-// Has the hub drop campaigns whose FederatedRound is gone: somebody removed its finalizer, or restored an older backup of the cluster.
+// Tells the hub about campaigns and models whose object is gone: somebody removed its finalizer, or restored a backup of the cluster.
 // It asks the API server, because the cache may be behind.
 import type { Change } from '#federation/wire/generated/tributary.ts'
 import type { HubClient } from './hub-client/hub-client.ts'
 import type { KubeClient } from './kube/api.ts'
 import type { ReconcileResult } from './kube/controller.ts'
 import type { Key, Logger } from './kube/types.ts'
-import { federatedRounds } from './resources.ts'
+import { edgeModels, federatedRounds } from './resources.ts'
 
 export interface OrphanContext {
   client: KubeClient
@@ -13,17 +13,36 @@ export interface OrphanContext {
   log: Logger
 }
 
-/** Key of a campaign in a queue; names of Kubernetes hold no slash. */
-export function orphanKey({ namespace, name, uid }: Pick<Change, 'namespace' | 'name' | 'uid'>): Key {
-  return [namespace, name, uid].join('/')
+type Orphan = Pick<Change, 'namespace' | 'name' | 'uid'>
+
+const HANDLERS = { campaign: dropCampaign, model: reportModel }
+type OrphanKind = keyof typeof HANDLERS
+
+/** Key in the queue; names of Kubernetes hold no slash. */
+export function orphanKey(
+  kind: OrphanKind,
+  { namespace, name, uid }: { namespace?: string | undefined; name: string; uid?: string | undefined },
+): Key {
+  return [kind, namespace, name, uid].join('/')
 }
 
-/** Has the hub drop the campaign, unless its FederatedRound exists: then the reconciler sees to it. */
-export async function dropOrphan({ client, hub, log }: OrphanContext, key: Key): Promise<ReconcileResult> {
-  const [namespace = '', name = '', uid = ''] = key.split('/')
-  const found = await client.get(federatedRounds, { namespace, name })
-  if (found?.metadata.uid === uid) return {}
-  log.info({ namespace, name, uid }, 'the FederatedRound of a campaign is gone: the hub drops the campaign')
-  await hub.deleteCampaign(uid)
+/** Does nothing if the object exists: then its reconciler is responsible. */
+export async function handleOrphan(context: OrphanContext, key: Key): Promise<ReconcileResult> {
+  const [kind, namespace = '', name = '', uid = ''] = key.split('/')
+  await HANDLERS[kind as OrphanKind](context, { namespace, name, uid })
   return {}
+}
+
+async function dropCampaign({ client, hub, log }: OrphanContext, orphan: Orphan): Promise<void> {
+  const { namespace, name, uid } = orphan
+  const found = await client.get(federatedRounds, { namespace, name })
+  if (found?.metadata.uid === uid) return
+  log.info(orphan, 'the FederatedRound of a campaign is gone: the hub drops the campaign')
+  await hub.deleteCampaign(uid)
+}
+
+/** The hub ignores a model that it has deleted, and logs the others. */
+async function reportModel({ client, hub }: OrphanContext, { namespace, name, uid }: Orphan): Promise<void> {
+  const found = await client.get(edgeModels, { namespace, name })
+  if (found?.metadata.uid !== uid) await hub.orphanModel?.(uid)
 }

@@ -20,7 +20,7 @@ import type { KubeMetrics } from './kube/metrics.ts'
 import { createWorkQueue } from './kube/queue.ts'
 import type { WorkQueue } from './kube/queue.ts'
 import { pods } from './kube/resources.ts'
-import { dropOrphan } from './orphans.ts'
+import { handleOrphan } from './orphans.ts'
 import type { Key, Logger, Random } from './kube/types.ts'
 import { reconcile } from './reconcile.ts'
 import type { Reconciler } from './reconcile.ts'
@@ -84,7 +84,7 @@ export async function lead(
   const campaigns = run('federatedround', federatedRoundReconciler(sources, context))
   const models = run('edgemodel', edgeModelReconciler(sources, context))
   const profiles = run('deviceprofile', deviceProfileReconciler(sources, { client, collectors }))
-  const orphans = work('orphans', (key) => dropOrphan({ ...options, client }, key))
+  const orphans = work('orphans', (key) => handleOrphan({ ...options, client }, key))
   const queues = {
     campaigns: campaigns.queue,
     models: models.queue,

@@ -185,6 +185,28 @@ describe('what gets a pass', () => {
     expect(changed).toContain('profile city/north')
   })
 
+  it('after an EdgeModel is replaced, or the hub names one that is unknown, is the orphan', () => {
+    const replaced = put('models', 'digits', { metadata: { name: 'digits', uid: 'new' } })
+    expect(replaced).toContain('orphan model/city/digits/digits')
+    const news = wakeOnNews(caches as unknown as Caches, queues)
+    const change = { kind: ChangeKind.MODEL, namespace: 'city', name: 'digits', uid: 'old' }
+    expect(wokenBy(() => news.changed(change))).toContain('orphan model/city/digits/old')
+    expect(wokenBy(() => news.changed({ ...change, name: 'gone' }))).toEqual(['orphan model/city/gone/old'])
+  })
+
+  it.each([
+    { name: 'digits', want: ['model city/digits'] },
+    { name: 'city.digits', want: ['model city/digits'] },
+    { name: 'letters', want: [] },
+  ])('after a new EdgeModel village/$name are the models that share a name with it', ({ name, want }) => {
+    const own = `model village/${name}`
+    const created = put('models', name, { spec: {}, metadata: { name, namespace: 'village' } })
+    expect(created).toEqual([...want, own])
+    const edited = put('models', 'digits', { metadata: { name: 'digits', generation: 2 } })
+    expect(edited.includes(own)).toBe(want.length > 0)
+    expect(put('models', 'digits', { metadata: { name: 'digits', generation: 2 } })).not.toContain(own)
+  })
+
   it("after an agent's news is the model, and campaigns that wait for its admission or publish a version", () => {
     const news = wakeOnNews(caches as unknown as Caches, queues)
     const change = { kind: ChangeKind.MODEL, namespace: 'city', name: 'digits', uid: 'digits' }

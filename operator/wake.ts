@@ -40,6 +40,9 @@ export function wakeOnChanges(caches: Caches, queues: Queues): () => void {
       queues.models.add(change.key)
       const { namespace, name } = change.object.metadata
       if (!isNews(change)) return
+      // The last state in the cache does not show whether our finalizer ran, so every deletion is checked.
+      if (change.type === 'deleted') queues.orphans.add(orphanKey('model', change.object.metadata))
+      wakeNamesakes(caches, queues, { namespace, name })
       wakeCampaigns(caches, queues, (each) => isOf(each, { namespace, name }))
       for (const { metadata, spec } of caches.profiles.values())
         if (metadata.namespace === namespace && spec.actuators?.some(({ model }) => model === name))
@@ -111,17 +114,29 @@ function wakeCampaign({ campaigns }: Caches, queues: Queues, change: HubChange):
   const { namespace, name, uid } = change
   const known = campaigns.get({ namespace, name })
   if (known) queues.campaigns.add(keyOf({ namespace, name }))
-  if (known?.metadata.uid !== uid) queues.orphans.add(orphanKey(change))
+  if (known?.metadata.uid !== uid) queues.orphans.add(orphanKey('campaign', change))
 }
 
 /** Its agents give news all the time. Campaigns wait for no more than its admission, and for the version that they publish. */
-function wakeModel(caches: Caches, queues: Queues, { namespace, name }: HubChange): void {
-  const model = { namespace, name }
-  if (caches.models.get(model)) queues.models.add(keyOf(model))
+function wakeModel(caches: Caches, queues: Queues, change: HubChange): void {
+  const model = { namespace: change.namespace, name: change.name }
+  const known = caches.models.get(model)
+  if (known) queues.models.add(keyOf(model))
+  if (known?.metadata.uid !== change.uid) queues.orphans.add(orphanKey('model', change))
   wakeCampaigns(caches, queues, (campaign) => {
     const { phase, conditions } = campaign.status ?? {}
     return isOf(campaign, model) && (phase === 'Publishing' || !isTrue(conditions, 'ModelReady'))
   })
+}
+
+/** Agents serve a model as `<name>` and as `<namespace>.<name>`. Models that share one of these names report the conflict. */
+function wakeNamesakes({ models }: Caches, queues: Queues, changed: ObjectRef): void {
+  const qualify = ({ namespace = '', name }: ObjectRef): string => `${namespace}.${name}`
+  for (const { metadata: other } of models.values()) {
+    const isNamesake = other.name === changed.name && other.namespace !== changed.namespace
+    if (isNamesake || other.name === qualify(changed) || qualify(other) === changed.name)
+      queues.models.add(keyOf(other))
+  }
 }
 
 /** Its collectors give news all the time: they are looked at together. */

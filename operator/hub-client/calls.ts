@@ -76,6 +76,14 @@ export class Calls {
     )
   }
 
+  /** An older hub has no such call, and keeps the model on the nodes. */
+  async orphanModel(uid: string): Promise<void> {
+    await orAsBefore<unknown>(
+      () => this.call((client, ...rest) => client.orphanModel({ uid }, ...rest)),
+      () => Promise.resolve(),
+    )
+  }
+
   /** @param bytes of the plan */
   async sendPlan(kind: NonNullable<Plan['kind']>, bytes: Uint8Array): Promise<void> {
     await orAsBefore<unknown>(

@@ -30,6 +30,8 @@ export interface HubClient {
   applyModel(plan: ModelPlan): Promise<void>
   getModel(uid: string): Promise<ModelState>
   deleteModel(uid: string): Promise<void>
+  /** Reports that the model's EdgeModel no longer exists. Absent where models cannot outlive their objects, as in a simulation. */
+  orphanModel?(uid: string): Promise<void>
   /** Does nothing when the hub has this plan already. */
   applyCampaign(plan: CampaignPlan): Promise<void>
   getCampaign(uid: string): Promise<CampaignState>
@@ -72,6 +74,10 @@ export function createControlClient(options: HubClientOptions, now: () => number
     getModel: (uid) => states.model(uid),
     deleteModel: async (uid) => {
       await calls.call((hub, ...rest) => hub.deleteModel({ uid }, ...rest))
+      states.forget(uid)
+    },
+    orphanModel: async (uid) => {
+      await calls.orphanModel(uid)
       states.forget(uid)
     },
     applyCampaign: (plan) => apply(plan.uid, { $case: 'campaign', value: plan }),

@@ -150,5 +150,6 @@ describe('a hub of an older release', () => {
     await client.applyCampaign(campaignPlan())
     expect(plans).toEqual([modelPlan(), campaignPlan()])
     expect(await client.readCollection({ profile: 'uid', namespace: 'city' })).toBeUndefined()
+    await expect(client.orphanModel?.(MODEL)).resolves.toBeUndefined()
   })
 })

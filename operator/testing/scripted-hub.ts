@@ -30,6 +30,7 @@ const NOBODY: HubNews = { changed: () => undefined, returned: () => undefined }
 export class ScriptedHub implements HubClient {
   readonly campaigns = new Map<string, Campaign>()
   readonly models = new Map<string, { plan: ModelPlan; state: ModelState }>()
+  readonly orphanedModels = new Set<string>()
   readonly #collections = new Map<string, CollectionState>()
   silent = false
   #news: HubNews = NOBODY
@@ -58,6 +59,12 @@ export class ScriptedHub implements HubClient {
   deleteModel(uid: string): Promise<void> {
     return this.#answer(() => {
       this.models.delete(uid)
+    })
+  }
+
+  orphanModel(uid: string): Promise<void> {
+    return this.#answer(() => {
+      if (this.models.has(uid)) this.orphanedModels.add(uid)
     })
   }
 
