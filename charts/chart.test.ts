@@ -63,6 +63,7 @@ describe('the committed chart', () => {
       '{{- end }}',
       '{{- if .Values.crds.install }}',
       '{{- if .Values.crds.keep }}',
+      '{{- include "tributary.applyDefaults" . -}}',
     ])
   })
 })

@@ -5,6 +5,7 @@ import { stringify } from 'yaml'
 import { AgentChart } from './agent.ts'
 import { definitionTemplates } from './crds.ts'
 import { HubChart } from './hub.ts'
+import { laterDefaultsTemplate } from './later-defaults.ts'
 import { OperatorChart } from './operator.ts'
 import { RbacChart } from './rbac.ts'
 import { readmeFile } from './readme.ts'
@@ -12,6 +13,7 @@ import { valuesFile, valuesSchemaFile } from './values-files.ts'
 
 const GENERATED = '# Generated from charts/ by `make generate`. Do not edit.\n'
 const GENERATED_TEMPLATE = '{{- /* Generated from charts/ by `make generate`. Do not edit. */}}\n'
+const APPLY_DEFAULTS = '{{- include "tributary.applyDefaults" . -}}\n'
 
 const read = (path: string): string => readFileSync(new URL(path, import.meta.url), 'utf8')
 
@@ -50,9 +52,13 @@ export function chartFiles(): Record<string, string> {
     'values.yaml': valuesFile(),
     'values.schema.json': valuesSchemaFile(),
     'templates/_helpers.tpl': read('text/_helpers.tpl'),
-    'templates/NOTES.txt': read('text/NOTES.txt'),
+    'templates/_defaults.tpl': GENERATED_TEMPLATE + laterDefaultsTemplate(),
+    'templates/NOTES.txt': APPLY_DEFAULTS + read('text/NOTES.txt'),
     ...Object.fromEntries(
-      templates.map(([path, content]) => [`templates/${path}`, GENERATED_TEMPLATE + content]),
+      templates.map(([path, content]) => [
+        `templates/${path}`,
+        GENERATED_TEMPLATE + APPLY_DEFAULTS + content,
+      ]),
     ),
   }
 }

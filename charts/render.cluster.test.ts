@@ -158,6 +158,11 @@ describe('helm template', () => {
     expect(spec?.template.metadata).toMatchObject({ annotations: fetcher.podAnnotations })
   })
 
+  it('gives the fetcher no resources when they are removed with null', async () => {
+    const objects = await rendered(withAddress({ agent: { fetcher: { resources: null } } }))
+    expect(podOf(objects, 'agent-fetcher').containers[0]).not.toHaveProperty('resources')
+  })
+
   it('runs agents on the network of the node, or not', async () => {
     expect(podOf(await rendered(), 'agent')['hostNetwork']).toBe(true)
     const apart = podOf(await rendered(withAddress({ agent: { hostNetwork: false, port: 9000 } })), 'agent')
@@ -333,11 +338,6 @@ describe('helm refuses', () => {
       name: 'an installation without the address',
       values: {},
       says: ['hub.address is required: host:port at which edge nodes reach the Service tributary-hub'],
-    },
-    {
-      name: 'the values of an earlier version, which lack those that came later',
-      values: withAddress({ operator: { leaderElection: null } }),
-      says: ['upgrade with --reset-then-reuse-values'],
     },
     {
       name: 'an address without a port',

@@ -12,7 +12,6 @@
 which would quote a pattern and not say what is right. */}}
 {{- define "tributary.hubAddress" -}}
 {{- $right := "host:port at which edge nodes reach the Service tributary-hub, for example --set hub.address=203.0.113.10:30843" -}}
-{{- include "tributary.wholeValues" . -}}
 {{- $address := required (printf "hub.address is required: %s" $right) .Values.hub.address -}}
 {{- if not (regexMatch "^(\\[[0-9A-Fa-f:.]+\\]|[A-Za-z0-9]([A-Za-z0-9.-]*[A-Za-z0-9])?):[1-9][0-9]{0,4}$" $address) -}}
 {{- fail (printf "hub.address is %q: it must be the %s" $address $right) -}}
@@ -20,10 +19,26 @@ which would quote a pattern and not say what is right. */}}
 {{- $address -}}
 {{- end -}}
 
-{{/* With --reuse-values, Helm takes the defaults of the chart that is installed: what it did not have is missing. */}}
-{{- define "tributary.wholeValues" -}}
-{{- if not (and .Values.proxy .Values.authorities .Values.operator.leaderElection .Values.agent.fetcher) -}}
-{{- fail "values of this version of the chart are missing: upgrade with --reset-then-reuse-values (Helm 3.14 or newer) instead of --reuse-values" -}}
+{{/* With --reuse-values, Helm takes the defaults of the installed chart, which lacks newer values. This adds them to
+.Values. Every template includes it first, so the order of rendering does not matter. */}}
+{{- define "tributary.applyDefaults" -}}
+{{- $fromFirstRelease := not (and .Values.proxy .Values.authorities .Values.hub.publish .Values.operator.leaderElection) -}}
+{{- include "tributary.fillMissing" (list .Values (include "tributary.laterDefaults" . | fromYaml) $fromFirstRelease) -}}
+{{- end -}}
+
+{{/* Arguments: values, their defaults, and whether to fill in `resources` too. Since 0.2.0 all of those have defaults,
+so a missing one was removed with null. */}}
+{{- define "tributary.fillMissing" -}}
+{{- $values := index . 0 -}}
+{{- $withResources := index . 2 -}}
+{{- range $name, $default := index . 1 -}}
+{{- if or $withResources (ne $name "resources") -}}
+{{- if not (hasKey $values $name) -}}
+{{- $_ := set $values $name $default -}}
+{{- else if kindIs "map" $default -}}
+{{- include "tributary.fillMissing" (list (get $values $name) $default $withResources) -}}
+{{- end -}}
+{{- end -}}
 {{- end -}}
 {{- end -}}
 

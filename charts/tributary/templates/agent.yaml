@@ -1,4 +1,5 @@
 {{- /* Generated from charts/ by `make generate`. Do not edit. */}}
+{{- include "tributary.applyDefaults" . -}}
 {{- if .Values.agent.enabled }}
 apiVersion: apps/v1
 kind: DaemonSet

@@ -1,4 +1,5 @@
 {{- /* Generated from charts/ by `make generate`. Do not edit. */}}
+{{- include "tributary.applyDefaults" . -}}
 apiVersion: v1
 kind: Service
 metadata:

@@ -1,4 +1,5 @@
 {{- /* Generated from charts/ by `make generate`. Do not edit. */}}
+{{- include "tributary.applyDefaults" . -}}
 apiVersion: apps/v1
 kind: Deployment
 metadata:

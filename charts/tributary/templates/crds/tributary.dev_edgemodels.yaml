@@ -1,4 +1,5 @@
 {{- /* Generated from charts/ by `make generate`. Do not edit. */}}
+{{- include "tributary.applyDefaults" . -}}
 {{- if .Values.crds.install }}
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition

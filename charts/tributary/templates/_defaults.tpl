@@ -1,0 +1,45 @@
+{{- /* Generated from charts/ by `make generate`. Do not edit. */}}
+{{- define "tributary.laterDefaults" -}}
+operator:
+  leaderElection:
+    leaseDurationSeconds: 45
+    renewDeadlineSeconds: 30
+    retryPeriodSeconds: 2
+  requestTimeoutSeconds: 60
+hub:
+  publish:
+    registrySecret: ""
+    s3Secret: ""
+agent:
+  gpu: false
+  runtimeClassName: ""
+  updateStrategy: RollingUpdate
+  fetcher:
+    resources:
+      requests:
+        cpu: 10m
+        memory: 64Mi
+      limits:
+        memory: 256Mi
+    podAnnotations: {}
+collector:
+  storePath: /var/lib/tributary-readings
+  hostNetwork: true
+  resources:
+    requests:
+      cpu: 20m
+      memory: 128Mi
+    limits:
+      memory: 384Mi
+  tolerations:
+    - key: node-role.kubernetes.io/edge
+      operator: Exists
+  imagePullSecrets: []
+proxy:
+  edge: ""
+  hub: ""
+  exceptions: []
+authorities:
+  configMap: ""
+  key: ca.crt
+{{- end -}}

@@ -1,0 +1,81 @@
+// `helm upgrade --reuse-values` from every released chart, on a real API server. Helm then ignores this chart's
+// values.yaml, and the result must still be what a new installation with the same values gets.
+import { mkdirSync } from 'node:fs'
+import { join } from 'node:path'
+import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
+import { parseAllDocuments } from 'yaml'
+import { startApiServer, type ApiServer } from '#e2e/cluster/api-server.ts'
+import { checkoutFolder } from '#e2e/cluster/paths.ts'
+import { run } from '#e2e/cluster/run.ts'
+import { hasCommit } from '#e2e/compatibility/release.ts'
+import { ADDRESS, CHART, helm, NAMESPACE, rendered, type Rendered } from './testing/helm.ts'
+
+const RELEASES = ['9a42cf6', '4c8f96b']
+
+/** Sets the one default that has changed: --reuse-values keeps the installed one, as it should. */
+const hub = { address: ADDRESS, resources: { limits: { memory: '2Gi' } } }
+
+/** Only the first test installs the definitions, which take most of the time. */
+const crds = { install: false }
+
+let server: ApiServer
+
+const onCluster = (): string[] => [`--namespace=${NAMESPACE}`, `--kubeconfig=${server.kubeconfig}`]
+
+async function installRelease(commit: string, values: object): Promise<void> {
+  const folder = join(server.folder, commit)
+  const archive = `${folder}.tar`
+  mkdirSync(folder, { recursive: true })
+  await run('git', ['-C', checkoutFolder, 'archive', `--output=${archive}`, `${commit}:charts/tributary`])
+  await run('tar', ['-xf', archive, '-C', folder])
+  await helm(['install', 'tributary', folder, '--create-namespace', ...onCluster()], values)
+}
+
+async function upgrade(values: object = {}): Promise<Rendered[]> {
+  await helm(['upgrade', 'tributary', CHART, '--reuse-values', ...onCluster()], values)
+  const manifest = await helm(['get', 'manifest', 'tributary', ...onCluster()])
+  return parseAllDocuments(manifest).map((document) => document.toJS() as Rendered)
+}
+
+// A shallow clone does not have the released charts.
+const hasReleases = (await Promise.all(RELEASES.map(hasCommit))).every(Boolean)
+
+describe.skipIf(!hasReleases).each(RELEASES)('helm upgrade --reuse-values from %s', (commit) => {
+  beforeAll(async () => {
+    server = await startApiServer()
+  }, 180_000)
+
+  afterAll(async () => {
+    await server.stop()
+  })
+
+  afterEach(async () => {
+    await helm(['uninstall', 'tributary', ...onCluster()])
+  })
+
+  it('keeps the values of the installation and applies the defaults of newer ones', async () => {
+    const values = { hub, logLevel: 'debug', agent: { port: 9000 } }
+    await installRelease(commit, values)
+    expect(await upgrade()).toEqual(await rendered(values))
+  })
+
+  it('accepts a part of a newer group of values, and keeps it in the next upgrade', async () => {
+    const added = {
+      operator: { leaderElection: { leaseDurationSeconds: 90 } },
+      agent: { fetcher: { resources: { limits: { memory: '99Mi' } } } },
+      collector: { hostNetwork: false },
+      proxy: { edge: 'http://site:3128' },
+    }
+    await installRelease(commit, { hub, crds })
+    const expected = await rendered({ hub, crds, ...added })
+    expect(await upgrade(added)).toEqual(expected)
+    expect(await upgrade()).toEqual(expected)
+  })
+
+  it('does not restore defaults that the installation removed with null', async () => {
+    const nodeSelector = { 'node-role.kubernetes.io/edge': null, site: 'a' }
+    const values = { hub, crds, operator: { affinity: null }, agent: { nodeSelector } }
+    await installRelease(commit, values)
+    expect(await upgrade()).toEqual(await rendered(values))
+  })
+})
