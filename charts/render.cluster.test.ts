@@ -283,11 +283,22 @@ describe('the programs', () => {
     )
     // An empty one is none.
     expect([HTTPS_PROXY, NO_PROXY, NODE_EXTRA_CA_CERTS]).toEqual(['', '', ''])
-    expect(hubEnvironment(hub)).toMatchObject({ ...hub, TRIBUTARY_LOG_LEVEL: 'debug' })
+    expect(hubEnvironment(hub)).toMatchObject({
+      ...hub,
+      TRIBUTARY_LOG_LEVEL: 'debug',
+      TRIBUTARY_ORPHAN_GRACE_SECONDS: 3600,
+    })
     const serving = environmentOf(podOf(objects, 'agent'), provided)
     expect(Object.keys(serving)).toEqual(Object.keys(ServingSettings.shape))
     const fetching = environmentOf(podOf(objects, 'agent-fetcher'), provided)
     expect(Object.keys(fetching)).toEqual([...Object.keys(HubSettings.shape), 'HTTPS_PROXY'])
+  })
+
+  it.each([0, 5, 2_000_000])('are given a grace period of %d s for orphaned models', async (seconds) => {
+    const objects = await rendered(withAddress({ hub: { orphanGraceSeconds: seconds } }))
+    const environment = environmentOf(podOf(objects, 'hub'), provided)
+    expect(environment['TRIBUTARY_ORPHAN_GRACE_SECONDS']).toBe(String(seconds))
+    expect(hubEnvironment(environment).TRIBUTARY_ORPHAN_GRACE_SECONDS).toBe(seconds)
   })
 
   it('serve on a GPU only when told to, and fetch without its runtime', async () => {

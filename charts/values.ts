@@ -3,6 +3,7 @@
 import { z } from 'zod'
 import { HOST_PATH, ResourceRequirements } from '#crds/kubernetes.ts'
 import { CollectorSettings } from '#operator/collector-settings.ts'
+import { DEFAULT_ORPHAN_GRACE_SECONDS, LONGEST_ORPHAN_GRACE_SECONDS } from '#operator/settings.ts'
 import { Authorities, Proxy, Publish } from './network-values.ts'
 import { Annotations, cloud, edge, NodeLabels, pod } from './pod-values.ts'
 
@@ -122,6 +123,14 @@ const Hub = z
     service: HubService,
     persistence: Persistence,
     publish: Publish,
+    orphanGraceSeconds: z
+      .int()
+      .min(0)
+      .max(LONGEST_ORPHAN_GRACE_SECONDS)
+      .default(DEFAULT_ORPHAN_GRACE_SECONDS)
+      .describe(
+        'How long nodes keep serving a model whose EdgeModel no longer exists although the hub saw no deletion, as after a restore. Its versions stay on the hub.',
+      ),
     ...pod({
       ...cloud,
       resources: { requests: { cpu: '100m', memory: '256Mi' }, limits: { memory: '3Gi' } },

@@ -78,6 +78,10 @@ const OperatorEnvironment = OperatorSettings.superRefine((settings, context) => 
 })
 export type OperatorEnvironment = z.output<typeof OperatorEnvironment>
 
+export const DEFAULT_ORPHAN_GRACE_SECONDS = 3600
+/** 24 days: a timer of Node.js cannot wait for 25. */
+export const LONGEST_ORPHAN_GRACE_SECONDS = 24 * 86_400
+
 const HubEnvironment = z.object({
   ...shared,
   TRIBUTARY_OPERATOR_SERVICE_ACCOUNT: z.string().default('tributary-operator'),
@@ -89,6 +93,12 @@ const HubEnvironment = z.object({
   TRIBUTARY_PUBLISHING_FOLDER: z.string().optional(),
   /** Not TRIBUTARY_HUB_PORT: Kubernetes sets that one for the Service tributary-hub. */
   TRIBUTARY_LISTEN_PORT: port.default(8443),
+  TRIBUTARY_ORPHAN_GRACE_SECONDS: z.coerce
+    .number()
+    .int()
+    .min(0)
+    .max(LONGEST_ORPHAN_GRACE_SECONDS)
+    .default(DEFAULT_ORPHAN_GRACE_SECONDS),
 })
 export type HubEnvironment = z.output<typeof HubEnvironment>
 

@@ -86,6 +86,7 @@ export async function startHub(
     registry,
     port: environment.TRIBUTARY_LISTEN_PORT,
     healthPort: environment.TRIBUTARY_HEALTH_PORT,
+    orphanGraceMs: environment.TRIBUTARY_ORPHAN_GRACE_SECONDS * 1000,
   })
   return {
     ...hub,

@@ -113,6 +113,9 @@ hub:
     # AWS_SESSION_TOKEN, AWS_REGION (us-east-1) and AWS_ENDPOINT_URL, the address of a server that is not of
     # AWS. Empty: none.
     s3Secret: ""
+  # How long nodes keep serving a model whose EdgeModel no longer exists although the hub saw no deletion, as
+  # after a restore. Its versions stay on the hub.
+  orphanGraceSeconds: 3600
   # Resources of the container.
   resources:
     # What the pod is guaranteed, for example cpu: 500m, memory: 256Mi.

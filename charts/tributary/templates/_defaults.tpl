@@ -10,6 +10,7 @@ hub:
   publish:
     registrySecret: ""
     s3Secret: ""
+  orphanGraceSeconds: 3600
 agent:
   gpu: false
   runtimeClassName: ""
