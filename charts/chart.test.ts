@@ -152,7 +152,8 @@ describe('the roles', () => {
 
   it('let the operator write, of its own kinds, finalizers, status and copies of campaigns alone', () => {
     const kinds = /federatedrounds|edgemodels|deviceprofiles/
-    expect(granted.filter((grant) => kinds.test(grant)).sort()).toEqual([
+    const ofOperator = granted.filter((grant) => grant.includes('tributary-operator'))
+    expect(ofOperator.filter((grant) => kinds.test(grant)).sort()).toEqual([
       'ClusterRole tributary-operator deviceprofiles list watch',
       'ClusterRole tributary-operator deviceprofiles/status patch',
       'ClusterRole tributary-operator edgemodels get list watch patch',

@@ -4,7 +4,7 @@ import { k8s } from 'cdk8s-plus-27'
 import type { Construct } from 'constructs'
 import { GROUP } from '#crds/names.ts'
 import { KINDS } from '#crds/definition.ts'
-import { clusterMetadata, MADE_BY_OPERATOR, metadata, nameOf, type Component } from './common.ts'
+import { clusterMetadata, labels, MADE_BY_OPERATOR, metadata, nameOf, type Component } from './common.ts'
 import { action, block } from './helm.ts'
 import { TemplateChart } from './template-chart.ts'
 
@@ -12,6 +12,7 @@ const RBAC = 'rbac.authorization.k8s.io'
 const plurals = KINDS.map(({ plural }) => plural)
 const PROFILES = 'deviceprofiles'
 const CAMPAIGNS = 'federatedrounds'
+const MODELS = 'edgemodels'
 const withFinalizers = plurals.filter((plural) => plural !== PROFILES)
 
 type Rule = k8s.PolicyRule
@@ -62,6 +63,22 @@ const hubClusterRules: Rule[] = [
   { nonResourceUrLs: ['/.well-known/openid-configuration', '/openid/v1/jwks'], verbs: ['get'] },
 ]
 
+const READ = ['get', 'list', 'watch']
+const WRITE = ['create', 'update', 'patch', 'delete', 'deletecollection']
+
+/** Roles for people. None writes a status: the operator and the hub act on it. */
+const userRoles = [
+  { name: 'view', aggregateTo: ['view', 'edit', 'admin'], resources: plurals, verbs: READ },
+  {
+    name: 'edit',
+    aggregateTo: ['edit', 'admin'],
+    resources: [CAMPAIGNS, MODELS],
+    verbs: [...READ, ...WRITE],
+  },
+  // Not aggregated: a DeviceProfile can read any folder of the nodes and any Secret of its namespace.
+  { name: 'deviceprofile-edit', aggregateTo: [], resources: [PROFILES], verbs: [...READ, ...WRITE] },
+]
+
 export class RbacChart extends TemplateChart {
   constructor(scope: Construct, id: string) {
     super(scope, id)
@@ -71,6 +88,18 @@ export class RbacChart extends TemplateChart {
     this.addClusterRole('operator', operatorClusterRules)
     this.addClusterRole('hub', hubClusterRules)
     this.addRole('operator', operatorRules)
+    for (const role of userRoles) this.addUserRole(role)
+  }
+
+  private addUserRole({ name, aggregateTo, resources, verbs }: (typeof userRoles)[number]): void {
+    const aggregation = aggregateTo.map((role) => [`${RBAC}/aggregate-to-${role}`, 'true'] as const)
+    new k8s.KubeClusterRole(this, `${name}-user-role`, {
+      metadata: {
+        name: `tributary-${name}`,
+        labels: { ...labels('operator'), ...Object.fromEntries(aggregation) },
+      },
+      rules: [{ apiGroups: [GROUP], resources, verbs }],
+    })
   }
 
   private addServiceAccount(component: Component): void {

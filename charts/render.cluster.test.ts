@@ -41,7 +41,7 @@ describe('helm template', () => {
       const clusterWide = kind.startsWith('Cluster') || kind === 'CustomResourceDefinition'
       expect([kind, metadata.namespace]).toEqual([kind, clusterWide ? undefined : 'tributary-system'])
     }
-    expect(objects).toHaveLength(17)
+    expect(objects).toHaveLength(20)
   })
 
   it('opens a NodePort unless told otherwise', async () => {
@@ -262,7 +262,7 @@ describe('helm template', () => {
   })
 
   it('works as a dependency of another chart, which shares its globals', async () => {
-    expect(await rendered(withAddress({ global: { registry: 'example.com' } }))).toHaveLength(17)
+    expect(await rendered(withAddress({ global: { registry: 'example.com' } }))).toHaveLength(20)
   })
 })
 
