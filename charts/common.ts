@@ -1,7 +1,7 @@
 // What the objects of all components share: names, labels and the security settings of a pod.
 import { k8s } from 'cdk8s-plus-27'
 import { EDGE_TOKEN_SECONDS, TOKEN_AUDIENCE } from '#federation/wire/names.ts'
-import { action, block, blockFrom, text } from './helm.ts'
+import { action, block, blockFrom, onlyIf, text } from './helm.ts'
 
 export type Component = 'operator' | 'hub' | 'agent'
 
@@ -64,6 +64,10 @@ export const podValues = (component: Component): Record<string, unknown> => ({
   [`${TEMPLATE}/spec/tolerations`]: block(`${component}.tolerations`),
   [`${TEMPLATE}/spec/affinity`]:
     component === 'agent' ? blockFrom('tributary.agentAffinity') : block(`${component}.affinity`),
+  [`${TEMPLATE}/spec/priorityClassName`]: onlyIf(
+    `.Values.${component}.priorityClassName`,
+    text(`${component}.priorityClassName`),
+  ),
   [`${TEMPLATE}/spec/containers/0/resources`]: block(`${component}.resources`),
 })
 

@@ -1,6 +1,7 @@
 // The values that every component's pod has, and their defaults in the cloud and at the edge.
 import { z } from 'zod'
 import { ResourceRequirements, Toleration } from '#crds/kubernetes.ts'
+import { PriorityClassName } from '#operator/collector-settings.ts'
 
 export const Annotations = z.record(z.string(), z.string())
 export const NodeLabels = z.record(z.string(), z.string())
@@ -45,6 +46,7 @@ export const pod = (defaults: PodDefaults) => ({
     .record(z.string(), z.unknown())
     .default(defaults.affinity)
     .describe('Affinity of the pod, as in a pod manifest.'),
+  priorityClassName: PriorityClassName,
   podAnnotations: Annotations.default({}).describe('Annotations of the pod.'),
   serviceAccount: z
     .strictObject({ annotations: Annotations.default({}).describe('Annotations of the service account.') })

@@ -4,7 +4,17 @@ import { describe, expect, it } from 'vitest'
 import { operatorEnvironment, hubEnvironment } from '#operator/settings.ts'
 import { HubSettings, ServingSettings } from '#edge-agent/environment.ts'
 import { refusalOf } from '#crds/testing/cluster.ts'
-import { ADDRESS, CHART, type Workload, environmentOf, find, helm, podOf, rendered } from './testing/helm.ts'
+import {
+  ADDRESS,
+  CHART,
+  type Rendered,
+  type Workload,
+  environmentOf,
+  find,
+  helm,
+  podOf,
+  rendered,
+} from './testing/helm.ts'
 
 const withAddress = (values: Record<string, object> = {}): Record<string, object> => ({
   ...values,
@@ -133,6 +143,19 @@ describe('helm template', () => {
       const account = find(objects, 'ServiceAccount', `tributary-${component}`)
       expect(account.metadata.annotations).toEqual({ role: 'x' })
     }
+  })
+
+  it('gives every workload its PriorityClass, and none by default', async () => {
+    const workloads = ['operator', 'hub', 'agent', 'agent-fetcher'] as const
+    const classes = (objects: Rendered[]) =>
+      workloads.map((name) => podOf(objects, name)['priorityClassName'])
+    const names = ['operator', 'hub', 'agent', 'collector']
+    const values = Object.fromEntries(names.map((name) => [name, { priorityClassName: name }]))
+    const objects = await rendered(withAddress(values))
+    expect(classes(objects)).toEqual(['operator', 'hub', 'agent', 'agent'])
+    const environment = environmentOf(podOf(objects, 'operator'), { POD_NAME: 'a', POD_NAMESPACE: 'b' })
+    expect(operatorEnvironment(environment).TRIBUTARY_COLLECTOR.priorityClassName).toBe('collector')
+    expect(classes(await rendered())).toEqual(workloads.map(() => undefined))
   })
 
   it('serves from a pod that the API server has nothing to give, and fetches in another', async () => {

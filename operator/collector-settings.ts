@@ -3,6 +3,13 @@ import { z } from 'zod'
 import { HOST_PATH, ResourceRequirements, Toleration } from '#crds/kubernetes.ts'
 import { READINGS_FOLDER } from '#crds/readings.ts'
 
+export const PriorityClassName = z
+  .string()
+  .max(253)
+  .regex(/^$|^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$/)
+  .default('')
+  .describe("PriorityClass of the pods. Empty: the cluster's default.")
+
 export const CollectorSettings = z
   .strictObject({
     storePath: z
@@ -26,6 +33,7 @@ export const CollectorSettings = z
       .array(Toleration)
       .default([{ key: 'node-role.kubernetes.io/edge', operator: 'Exists' }])
       .describe('Taints that they tolerate.'),
+    priorityClassName: PriorityClassName,
     imagePullSecrets: z
       .array(z.strictObject({ name: z.string().min(1).describe('Name of the Secret.') }))
       .default([])

@@ -69,6 +69,8 @@ operator:
           - matchExpressions:
               - key: node-role.kubernetes.io/edge
                 operator: DoesNotExist
+  # PriorityClass of the pods. Empty: the cluster's default.
+  priorityClassName: ""
   # Annotations of the pod.
   podAnnotations: {}
   # The service account that the chart makes.
@@ -137,6 +139,8 @@ hub:
           - matchExpressions:
               - key: node-role.kubernetes.io/edge
                 operator: DoesNotExist
+  # PriorityClass of the pods. Empty: the cluster's default.
+  priorityClassName: ""
   # Annotations of the pod.
   podAnnotations: {}
   # The service account that the chart makes.
@@ -184,6 +188,8 @@ agent:
       operator: Exists
   # Affinity of the pod, as in a pod manifest.
   affinity: {}
+  # PriorityClass of the pods. Empty: the cluster's default.
+  priorityClassName: ""
   # Annotations of the pod.
   podAnnotations: {}
   # The service account that the chart makes.
@@ -234,6 +240,8 @@ collector:
   tolerations:
     - key: node-role.kubernetes.io/edge
       operator: Exists
+  # PriorityClass of the pods. Empty: the cluster's default.
+  priorityClassName: ""
   # Secrets to pull the image with, in the namespace of each DeviceProfile with sensors.
   imagePullSecrets: []
 

@@ -94,3 +94,12 @@ describe('the pod of a collector', () => {
     expect(podOf({ nodeSelector: selector }).affinity).toEqual(want)
   })
 })
+
+it.each([
+  { priorityClassName: 'sensors', want: 'sensors' },
+  { priorityClassName: '', want: undefined },
+])('gives collectors the PriorityClass "$priorityClassName"', ({ priorityClassName, want }) => {
+  const collector = { ...settings.collector, priorityClassName }
+  const { spec } = daemonSet(aListeningProfile(), '{}', { ...settings, collector })
+  expect(spec?.template?.spec?.priorityClassName).toBe(want)
+})

@@ -62,7 +62,8 @@ export function daemonSet(
 }
 
 function podSpec(profile: DeviceProfile, collection: string, settings: CollectorPods): PodSpec {
-  const { hostNetwork, imagePullSecrets, resources, storePath, tolerations } = settings.collector
+  const { hostNetwork, imagePullSecrets, priorityClassName, resources, storePath, tolerations } =
+    settings.collector
   const secrets = secretVolumes(profile)
   const folders = foldersOf(profile, storePath)
   return {
@@ -74,6 +75,7 @@ function podSpec(profile: DeviceProfile, collection: string, settings: Collector
     terminationGracePeriodSeconds: 30,
     ...affinityOf(profile.spec.nodeSelector),
     tolerations,
+    ...(priorityClassName !== '' && { priorityClassName }),
     ...(imagePullSecrets.length > 0 && { imagePullSecrets }),
     securityContext: podSecurity,
     initContainers: folders.map(({ mount }, place) => ({

@@ -6,15 +6,18 @@ operator:
     renewDeadlineSeconds: 30
     retryPeriodSeconds: 2
   requestTimeoutSeconds: 60
+  priorityClassName: ""
 hub:
   publish:
     registrySecret: ""
     s3Secret: ""
   orphanGraceSeconds: 3600
+  priorityClassName: ""
 agent:
   gpu: false
   runtimeClassName: ""
   updateStrategy: RollingUpdate
+  priorityClassName: ""
   fetcher:
     resources:
       requests:
@@ -35,6 +38,7 @@ collector:
   tolerations:
     - key: node-role.kubernetes.io/edge
       operator: Exists
+  priorityClassName: ""
   imagePullSecrets: []
 proxy:
   edge: ""

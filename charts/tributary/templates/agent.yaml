@@ -115,6 +115,9 @@ spec:
       affinity:
         {{- toYaml . | nindent 8 }}
       {{- end }}
+      {{- if .Values.agent.priorityClassName }}
+      priorityClassName: {{ .Values.agent.priorityClassName | quote }}
+      {{- end }}
       {{- if .Values.agent.runtimeClassName }}
       runtimeClassName: {{ .Values.agent.runtimeClassName | quote }}
       {{- end }}
@@ -229,6 +232,9 @@ spec:
       {{- with (include "tributary.agentAffinity" . | fromYaml) }}
       affinity:
         {{- toYaml . | nindent 8 }}
+      {{- end }}
+      {{- if .Values.agent.priorityClassName }}
+      priorityClassName: {{ .Values.agent.priorityClassName | quote }}
       {{- end }}
   {{- with (include "tributary.agentUpdateStrategy" . | fromYaml) }}
   updateStrategy:

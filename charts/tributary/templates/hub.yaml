@@ -214,6 +214,9 @@ spec:
       affinity:
         {{- toYaml . | nindent 8 }}
       {{- end }}
+      {{- if .Values.hub.priorityClassName }}
+      priorityClassName: {{ .Values.hub.priorityClassName | quote }}
+      {{- end }}
   {{- if eq .Values.hub.persistence.type "PersistentVolumeClaim" }}
   persistentVolumeClaimRetentionPolicy:
     whenDeleted: {{ ternary "Retain" "Delete" .Values.hub.persistence.keep }}
