@@ -6,6 +6,7 @@ import { AgentChart } from './agent.ts'
 import { definitionTemplates } from './crds.ts'
 import { HubChart } from './hub.ts'
 import { laterDefaultsTemplate } from './later-defaults.ts'
+import { NetworkPolicyChart } from './network-policies.ts'
 import { OperatorChart } from './operator.ts'
 import { RbacChart } from './rbac.ts'
 import { readmeFile } from './readme.ts'
@@ -39,6 +40,7 @@ function workloadTemplates(): Record<string, string> {
     'rbac.yaml': new RbacChart(app, 'rbac').templates(),
     'operator.yaml': new OperatorChart(app, 'operator').templates(),
     'hub.yaml': new HubChart(app, 'hub').templates(),
+    'network-policies.yaml': `{{- if .Values.networkPolicy.enabled }}\n${new NetworkPolicyChart(app, 'policies').templates()}{{- end }}\n`,
     'agent.yaml': `{{- if .Values.agent.enabled }}\n${new AgentChart(app, 'agent').templates()}{{- end }}\n`,
   }
 }

@@ -3,7 +3,8 @@
 import { stringify } from 'yaml'
 import type { ValuePath } from './values.ts'
 
-type Placeholder = { action: string } | { blockOf: string } | { onlyIf: string; then: unknown }
+type Placeholder =
+  { action: string } | { itemsOf: string } | { blockOf: string } | { onlyIf: string; then: unknown }
 
 const encode = (placeholder: Placeholder): string => `⟦${JSON.stringify(placeholder)}⟧`
 
@@ -23,6 +24,9 @@ export const plain = (path: ValuePath): string => action(`.Values.${path}`)
 
 /** A map or list of values as it is; the field is absent when it is empty. */
 export const block = (path: ValuePath): string => encode({ blockOf: `.Values.${path}` })
+
+/** In place of a list item: all items of a list of values. */
+export const items = (path: ValuePath): string => encode({ itemsOf: `.Values.${path}` })
 
 /** The map that a helper of text/_helpers.tpl writes as YAML; the field is absent when it is empty. */
 export const blockFrom = (helper: string): string => encode({ blockOf: `(include "${helper}" . | fromYaml)` })
@@ -53,6 +57,10 @@ function printed(lead: string, value: unknown, indent: number): string[] {
 function printedPlaceholder(lead: string, placeholder: Placeholder, indent: number): string[] {
   const margin = ' '.repeat(indent)
   if ('action' in placeholder) return [`${margin}${lead} {{ ${placeholder.action} }}`]
+  if ('itemsOf' in placeholder) {
+    const all = `{{- toYaml . | nindent ${String(indent)} }}`
+    return [`{{- with ${placeholder.itemsOf} }}`, all, '{{- end }}'].map((line) => margin + line)
+  }
   if ('onlyIf' in placeholder) {
     const { onlyIf: condition, then } = placeholder
     return [`${margin}{{- if ${condition} }}`, ...printed(lead, then, indent), `${margin}{{- end }}`]

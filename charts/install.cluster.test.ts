@@ -60,6 +60,16 @@ describe('the objects of the chart', () => {
     }
   })
 
+  it('include NetworkPolicies that are accepted', async () => {
+    const objects = await rendered({ ...VALUES, networkPolicy: { enabled: true } })
+    const items = objects.filter(({ kind }) => kind === 'NetworkPolicy')
+    const apply = ['apply', '--dry-run=server', '--validate=strict', '--output=name', '--filename=-']
+    expect((await kubectl(apply, { apiVersion: 'v1', kind: 'List', items })).trim().split('\n')).toEqual([
+      'networkpolicy.networking.k8s.io/tributary-operator',
+      'networkpolicy.networking.k8s.io/tributary-hub',
+    ])
+  })
+
   const createPod = async (component: Workload, namespace: string): Promise<string | undefined> => {
     const spec = podOf(await rendered(), component)
     const volumes = [...spec.volumes, ...(component === 'hub' ? [{ name: 'data', emptyDir: {} }] : [])]

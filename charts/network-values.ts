@@ -53,3 +53,42 @@ export const Publish = z
   .describe(
     'Credentials for spec.publishTo of EdgeModels: Secrets in the namespace of installation. The hub speaks to no other servers there. Changed Secrets count within minutes, without a restart.',
   )
+
+/** Kubernetes' own structures, which the API server validates. */
+const KubernetesList = z.array(z.record(z.string(), z.unknown()))
+
+export const NetworkPolicy = z
+  .strictObject({
+    enabled: z
+      .boolean()
+      .default(false)
+      .describe(
+        'True: the operator and the hub accept and open only the connections that these values allow, and DNS.',
+      ),
+    apiServerPorts: z
+      .array(z.int().min(1).max(65535))
+      .min(1)
+      .default([443, 6443])
+      .describe(
+        'TCP ports that the operator and the hub may connect to, at any address. Must include the port in `kubectl get endpointslice kubernetes`, such as 16443 on MicroK8s.',
+      ),
+    metricsFrom: KubernetesList.default([{ namespaceSelector: {} }]).describe(
+      'Peers, as in a NetworkPolicy, that may read metrics on port 8080. By default every pod. Empty: none.',
+    ),
+    hubFrom: KubernetesList.default([]).describe(
+      "Peers that may connect to the hub's port 8443 besides the operator. A NodePort or load balancer may replace the edge node's address with its own. Empty: all.",
+    ),
+    hubEgress: KubernetesList.default([
+      {
+        to: [
+          { namespaceSelector: {} },
+          { ipBlock: { cidr: '0.0.0.0/0', except: ['169.254.0.0/16'] } },
+          { ipBlock: { cidr: '::/0', except: ['fe80::/10'] } },
+        ],
+      },
+    ]).describe(
+      'More egress rules of the hub, for model sources, registries, buckets and its proxy. By default everything but link-local addresses. Empty: none.',
+    ),
+  })
+  .prefault({})
+  .describe('NetworkPolicies for the operator and the hub. They need a network plugin that enforces them.')

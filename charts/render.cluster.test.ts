@@ -289,6 +289,48 @@ describe('helm template', () => {
   })
 })
 
+describe('NetworkPolicies', () => {
+  const tcp = (...ports: number[]) => ports.map((port) => ({ protocol: 'TCP', port }))
+  const dns = { ports: [{ protocol: 'UDP', port: 53 }, ...tcp(53)] }
+  const policies = async (values: object) => {
+    const objects = await rendered(withAddress({ networkPolicy: { enabled: true, ...values } }))
+    const [operator, hub] = ['operator', 'hub'].map(
+      (name) => find(objects, 'NetworkPolicy', `tributary-${name}`).spec,
+    )
+    const { spec } = find(objects, 'StatefulSet', 'tributary-hub')
+    expect(hub?.['podSelector']).toEqual(spec?.['selector'])
+    return { operator, hub }
+  }
+
+  it('are absent by default', async () => {
+    expect((await rendered()).map(({ kind }) => kind)).not.toContain('NetworkPolicy')
+  })
+
+  it('allow edge nodes, metrics, the API server and DNS', async () => {
+    const { operator, hub } = await policies({})
+    const metrics = { from: [{ namespaceSelector: {} }], ports: tcp(8080) }
+    const toHub = { to: [{ podSelector: hub?.['podSelector'] }], ports: tcp(8443) }
+    const fromOperator = { from: [{ podSelector: operator?.['podSelector'] }], ports: tcp(8443) }
+    expect(operator?.['ingress']).toEqual([metrics])
+    expect(operator?.['egress']).toEqual([{ ports: tcp(443, 6443) }, dns, toHub])
+    expect(hub?.['ingress']).toEqual([fromOperator, { ports: tcp(8443) }, metrics])
+    expect(hub?.['egress']).toHaveLength(3)
+  })
+
+  it('can be narrowed, and an empty list of peers for metrics allows none', async () => {
+    const hubFrom = [{ ipBlock: { cidr: '192.0.2.0/24' } }]
+    const { operator, hub } = await policies({
+      hubFrom,
+      metricsFrom: [],
+      hubEgress: [],
+      apiServerPorts: [16443],
+    })
+    expect(operator?.['ingress']).toBeNull()
+    expect(hub?.['ingress']).toEqual([expect.anything(), { from: hubFrom, ports: tcp(8443) }])
+    expect(hub?.['egress']).toEqual([{ ports: tcp(16443) }, dns])
+  })
+})
+
 describe('the programs', () => {
   const provided = { POD_NAME: 'tributary-operator-0', POD_NAMESPACE: 'tributary-system' }
 

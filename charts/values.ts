@@ -4,7 +4,7 @@ import { z } from 'zod'
 import { HOST_PATH, ResourceRequirements } from '#crds/kubernetes.ts'
 import { CollectorSettings } from '#operator/collector-settings.ts'
 import { DEFAULT_ORPHAN_GRACE_SECONDS, LONGEST_ORPHAN_GRACE_SECONDS } from '#operator/settings.ts'
-import { Authorities, Proxy, Publish } from './network-values.ts'
+import { Authorities, NetworkPolicy, Proxy, Publish } from './network-values.ts'
 import { Annotations, cloud, edge, NodeLabels, pod } from './pod-values.ts'
 
 const image = (repository: string, what: string) =>
@@ -244,6 +244,7 @@ export const Values = z.strictObject({
   collector: CollectorSettings,
   proxy: Proxy,
   authorities: Authorities,
+  networkPolicy: NetworkPolicy,
   crds: z
     .strictObject({
       install: z.boolean().default(true).describe('True: the chart installs and upgrades the CRDs.'),

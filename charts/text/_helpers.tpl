@@ -100,3 +100,11 @@ values, so roles that agent.nodeSelector gives without a value move to the affin
 {{- end -}}
 {{- toYaml $affinity -}}
 {{- end -}}
+
+{{- define "tributary.apiServerRule" -}}
+ports:
+{{- range .Values.networkPolicy.apiServerPorts }}
+- protocol: TCP
+  port: {{ int . }}
+{{- end }}
+{{- end -}}

@@ -265,6 +265,35 @@ authorities:
   # Key of the ConfigMap.
   key: ca.crt
 
+# NetworkPolicies for the operator and the hub. They need a network plugin that enforces them.
+networkPolicy:
+  # True: the operator and the hub accept and open only the connections that these values allow, and DNS.
+  enabled: false
+  # TCP ports that the operator and the hub may connect to, at any address. Must include the port in `kubectl
+  # get endpointslice kubernetes`, such as 16443 on MicroK8s.
+  apiServerPorts:
+    - 443
+    - 6443
+  # Peers, as in a NetworkPolicy, that may read metrics on port 8080. By default every pod. Empty: none.
+  metricsFrom:
+    - namespaceSelector: {}
+  # Peers that may connect to the hub's port 8443 besides the operator. A NodePort or load balancer may
+  # replace the edge node's address with its own. Empty: all.
+  hubFrom: []
+  # More egress rules of the hub, for model sources, registries, buckets and its proxy. By default everything
+  # but link-local addresses. Empty: none.
+  hubEgress:
+    - to:
+        - namespaceSelector: {}
+        - ipBlock:
+            cidr: 0.0.0.0/0
+            except:
+              - 169.254.0.0/16
+        - ipBlock:
+            cidr: ::/0
+            except:
+              - fe80::/10
+
 # The CustomResourceDefinitions.
 crds:
   # True: the chart installs and upgrades the CRDs.

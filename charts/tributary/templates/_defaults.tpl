@@ -47,4 +47,23 @@ proxy:
 authorities:
   configMap: ""
   key: ca.crt
+networkPolicy:
+  enabled: false
+  apiServerPorts:
+    - 443
+    - 6443
+  metricsFrom:
+    - namespaceSelector: {}
+  hubFrom: []
+  hubEgress:
+    - to:
+        - namespaceSelector: {}
+        - ipBlock:
+            cidr: 0.0.0.0/0
+            except:
+              - 169.254.0.0/16
+        - ipBlock:
+            cidr: ::/0
+            except:
+              - fe80::/10
 {{- end -}}

@@ -1,0 +1,49 @@
+// Optional NetworkPolicies for the operator and the hub. Agents and collectors use the node's network, where policies do not apply.
+import { k8s } from 'cdk8s-plus-27'
+import type { Construct } from 'constructs'
+import { HEALTH_PORT, HUB_PORT, metadata, selectorLabels } from './common.ts'
+import { block, blockFrom, items, onlyIf } from './helm.ts'
+import { TemplateChart } from './template-chart.ts'
+
+const tcp = (port: number) => ({ protocol: 'TCP', port })
+const podsOf = (component: 'operator' | 'hub') => [
+  { podSelector: { matchLabels: selectorLabels(component) } },
+]
+
+/** A rule without peers would allow everyone. The kubelet's probes need no rule. */
+const metrics = onlyIf('.Values.networkPolicy.metricsFrom', {
+  from: block('networkPolicy.metricsFrom'),
+  ports: [tcp(HEALTH_PORT)],
+})
+
+/** By port alone: no selector matches the API server or a node-local DNS cache on every network plugin. */
+const clusterServices = [
+  blockFrom('tributary.apiServerRule'),
+  { ports: [{ protocol: 'UDP', port: 53 }, tcp(53)] },
+]
+
+export class NetworkPolicyChart extends TemplateChart {
+  constructor(scope: Construct, id: string) {
+    super(scope, id)
+    this.addPolicy('operator', {
+      ingress: [metrics],
+      egress: [...clusterServices, { to: podsOf('hub'), ports: [tcp(HUB_PORT)] }],
+    })
+    this.addPolicy('hub', {
+      ingress: [
+        { from: podsOf('operator'), ports: [tcp(HUB_PORT)] },
+        { from: block('networkPolicy.hubFrom'), ports: [tcp(HUB_PORT)] },
+        metrics,
+      ],
+      egress: [...clusterServices, items('networkPolicy.hubEgress')],
+    })
+  }
+
+  private addPolicy(component: 'operator' | 'hub', rules: { ingress: unknown[]; egress: unknown[] }): void {
+    const policy = new k8s.KubeNetworkPolicy(this, component, {
+      metadata: metadata(component),
+      spec: { podSelector: { matchLabels: selectorLabels(component) }, policyTypes: ['Ingress', 'Egress'] },
+    })
+    this.fill(policy, { '/spec/ingress': rules.ingress, '/spec/egress': rules.egress })
+  }
+}
