@@ -44,6 +44,7 @@ const container: k8s.Container = {
     variable('TRIBUTARY_SIGNING_FOLDER', SIGNING_FOLDER),
     variable('TRIBUTARY_DATA_FOLDER', DATA_FOLDER),
     variable('TRIBUTARY_PUBLISHING_FOLDER', PUBLISHING_FOLDER),
+    variable('TRIBUTARY_ALLOWED_SOURCES', action('join " " .Values.hub.allowedSources | quote')),
     // Without `int`, Helm prints a million from a values file as 1e+06.
     variable('TRIBUTARY_ORPHAN_GRACE_SECONDS', action('.Values.hub.orphanGraceSeconds | int | quote')),
     LOG_LEVEL,

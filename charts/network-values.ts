@@ -1,5 +1,6 @@
 // The chart's values for what lies outside: the proxies that lead there, the authorities that sign there, and who the hub is there.
 import { z } from 'zod'
+import { ALL_SOURCES, SOURCE_PATTERN } from '#operator/hub/source-policy.ts'
 
 const httpProxy = (what: string) =>
   z
@@ -36,6 +37,14 @@ export const Authorities = z
   .prefault({})
   .describe(
     'Certificate authorities that the hub trusts beside the public ones, for https servers that hold models or take copies of them. Edge nodes need none: they trust the hub by its own.',
+  )
+
+export const AllowedSources = z
+  .array(z.string().max(2048).regex(SOURCE_PATTERN))
+  .max(256)
+  .default([ALL_SOURCES])
+  .describe(
+    'The https sources that an EdgeModel may name: `https://host[:port][/path]` allows that path and all below it, `https://*.example.com` all subdomains, `*` everything. Empty: only ConfigMaps. Link-local addresses are always denied.',
   )
 
 const secret = (what: string) => z.string().max(253).default('').describe(`${what} Empty: none.`)

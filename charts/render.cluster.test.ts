@@ -352,6 +352,7 @@ describe('the programs', () => {
       ...hub,
       TRIBUTARY_LOG_LEVEL: 'debug',
       TRIBUTARY_ORPHAN_GRACE_SECONDS: 3600,
+      TRIBUTARY_ALLOWED_SOURCES: ['*'],
     })
     const serving = environmentOf(podOf(objects, 'agent'), provided)
     expect(Object.keys(serving)).toEqual(Object.keys(ServingSettings.shape))
@@ -364,6 +365,14 @@ describe('the programs', () => {
     const environment = environmentOf(podOf(objects, 'hub'), provided)
     expect(environment['TRIBUTARY_ORPHAN_GRACE_SECONDS']).toBe(String(seconds))
     expect(hubEnvironment(environment).TRIBUTARY_ORPHAN_GRACE_SECONDS).toBe(seconds)
+  })
+
+  it.each([
+    { allowedSources: [] },
+    { allowedSources: ['https://*.example.com', 'https://a.example:8443/b,c'] },
+  ])('are given the allowed sources $allowedSources', async (hub) => {
+    const environment = environmentOf(podOf(await rendered(withAddress({ hub })), 'hub'), provided)
+    expect(hubEnvironment(environment).TRIBUTARY_ALLOWED_SOURCES).toEqual(hub.allowedSources)
   })
 
   it('serve on a GPU only when told to, and fetch without its runtime', async () => {
@@ -456,6 +465,11 @@ describe('helm refuses', () => {
       name: 'a proxy that is not spoken to in HTTP',
       values: withAddress({ proxy: { edge: 'socks5://site:1080' } }),
       says: ['/proxy/edge', 'http:'],
+    },
+    {
+      name: 'an allowed source without its scheme',
+      values: withAddress({ hub: { allowedSources: ['models.example'] } }),
+      says: ['/hub/allowedSources/0', 'models.example'],
     },
     {
       name: 'a volume that is none',

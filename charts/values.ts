@@ -4,7 +4,7 @@ import { z } from 'zod'
 import { HOST_PATH, ResourceRequirements } from '#crds/kubernetes.ts'
 import { CollectorSettings } from '#operator/collector-settings.ts'
 import { DEFAULT_ORPHAN_GRACE_SECONDS, LONGEST_ORPHAN_GRACE_SECONDS } from '#operator/settings.ts'
-import { Authorities, NetworkPolicy, Proxy, Publish } from './network-values.ts'
+import { AllowedSources, Authorities, NetworkPolicy, Proxy, Publish } from './network-values.ts'
 import { Annotations, cloud, edge, NodeLabels, pod } from './pod-values.ts'
 
 const image = (repository: string, what: string) =>
@@ -122,6 +122,7 @@ const Hub = z
       ),
     service: HubService,
     persistence: Persistence,
+    allowedSources: AllowedSources,
     publish: Publish,
     orphanGraceSeconds: z
       .int()

@@ -3,6 +3,7 @@
 import { z } from 'zod'
 import { HOST_PATH } from '#crds/kubernetes.ts'
 import { CollectorSettings } from './collector-settings.ts'
+import { ALL_SOURCES, SOURCE_PATTERN } from './hub/source-policy.ts'
 
 const LOG_LEVELS = ['trace', 'debug', 'info', 'warn', 'error'] as const
 
@@ -82,6 +83,13 @@ export const DEFAULT_ORPHAN_GRACE_SECONDS = 3600
 /** 24 days: a timer of Node.js cannot wait for 25. */
 export const LONGEST_ORPHAN_GRACE_SECONDS = 24 * 86_400
 
+const allowedSource = z
+  .string()
+  .refine(
+    (source) => SOURCE_PATTERN.test(source) && (source === ALL_SOURCES || URL.canParse(source)),
+    'expected * or https://host[:port][/path] in the chart value hub.allowedSources',
+  )
+
 const HubEnvironment = z.object({
   ...shared,
   TRIBUTARY_OPERATOR_SERVICE_ACCOUNT: z.string().default('tributary-operator'),
@@ -93,6 +101,12 @@ const HubEnvironment = z.object({
   TRIBUTARY_PUBLISHING_FOLDER: z.string().optional(),
   /** Not TRIBUTARY_HUB_PORT: Kubernetes sets that one for the Service tributary-hub. */
   TRIBUTARY_LISTEN_PORT: port.default(8443),
+  /** Separated by spaces. Empty: none. */
+  TRIBUTARY_ALLOWED_SOURCES: z
+    .string()
+    .default(ALL_SOURCES)
+    .transform((text) => text.split(' ').filter((source) => source !== ''))
+    .pipe(z.array(allowedSource)),
   TRIBUTARY_ORPHAN_GRACE_SECONDS: z.coerce
     .number()
     .int()

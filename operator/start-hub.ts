@@ -11,7 +11,7 @@ import { TOKEN_AUDIENCE } from '#federation/wire/names.ts'
 import { startModelCompiler } from './hub/compiler-worker.ts'
 import { runHub } from './hub/hub.ts'
 import { HubMemory } from './hub/memory.ts'
-import { modelSource } from './hub/model-source.ts'
+import { modelSource, type ModelSource } from './hub/model-source.ts'
 import type { Fetch, Send } from './hub/outbound.ts'
 import type { Publisher } from './hub/publishing/copied.ts'
 import { mountedCredentials } from './hub/publishing/credentials.ts'
@@ -19,7 +19,7 @@ import { publisher } from './hub/publishing/publisher.ts'
 import type { ReviewedIdentity } from '#federation/coordinator/server/identity.ts'
 import type { RunningHub } from './hub/options.ts'
 import { createKubeClient } from './kube/client.ts'
-import type { TokenReviewStatus } from './kube/api.ts'
+import type { KubeClient, TokenReviewStatus } from './kube/api.ts'
 import { loadKubeConfig } from './kube/kube-config.ts'
 import { createKubeMetrics } from './kube/metrics.ts'
 import { readConfigMap } from './kube/config-map.ts'
@@ -68,10 +68,7 @@ export async function startHub(
     },
     operatorUsername: account(environment.TRIBUTARY_OPERATOR_SERVICE_ACCOUNT),
     agentUsername: account(environment.TRIBUTARY_AGENT_SERVICE_ACCOUNT),
-    modelSource: modelSource({
-      readConfigMap: (...names) => readConfigMap(client, ...names),
-      fetch: process.fetch,
-    }),
+    modelSource: modelSourceOf(environment, client, process.fetch),
     publisher: publisherOf(environment.TRIBUTARY_PUBLISHING_FOLDER, process),
     compiler: startModelCompiler({
       entry: process.compilerEntry,
@@ -95,6 +92,14 @@ export async function startHub(
       await hub.close()
     },
   }
+}
+
+function modelSourceOf(environment: HubEnvironment, client: KubeClient, fetch: Fetch): ModelSource {
+  return modelSource({
+    readConfigMap: (...names) => readConfigMap(client, ...names),
+    fetch,
+    allowedSources: environment.TRIBUTARY_ALLOWED_SOURCES,
+  })
 }
 
 function publisherOf(

@@ -104,6 +104,11 @@ hub:
     hostPath: /var/lib/tributary-hub
     # True: the PersistentVolumeClaim is left in place when the chart is uninstalled.
     keep: true
+  # The https sources that an EdgeModel may name: `https://host[:port][/path]` allows that path and all below
+  # it, `https://*.example.com` all subdomains, `*` everything. Empty: only ConfigMaps. Link-local addresses
+  # are always denied.
+  allowedSources:
+    - "*"
   # Credentials for spec.publishTo of EdgeModels: Secrets in the namespace of installation. The hub speaks to
   # no other servers there. Changed Secrets count within minutes, without a restart.
   publish:

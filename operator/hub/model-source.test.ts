@@ -1,4 +1,4 @@
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import { modelSource, type ModelSourceOptions, type SourceRequest } from './model-source.ts'
 
 const DIGEST = `sha256:${'0'.repeat(64)}`
@@ -38,6 +38,19 @@ describe('a model source', () => {
     }
     expect(Buffer.from(await load(https, { fetch })).toString()).toBe('model bytes')
     expect(seen?.redirect).toBe('error')
+  })
+
+  it.each([
+    { storageUri: https.storageUri, allowedSources: ['https://other.example'], says: 'hub.allowedSources' },
+    { storageUri: 'https://169.254.1.1/model.onnx', allowedSources: ['*'], says: 'link-local' },
+  ])('does not fetch $storageUri, and says why', async ({ storageUri, allowedSources, says }) => {
+    const fetch = vi.fn()
+    await expect(load({ ...https, storageUri }, { fetch, allowedSources })).rejects.toMatchObject({
+      name: 'SourceUnreachable',
+      reason: 'SourceNotAllowed',
+      message: expect.stringContaining(says) as string,
+    })
+    expect(fetch).not.toHaveBeenCalled()
   })
 
   it.each([

@@ -4,6 +4,7 @@ import { configMapOf } from '#crds/edge-model.ts'
 import { ModelRefused } from '#federation/coordinator/compiler.ts'
 import { DEFAULT_LIMITS } from '#training/model/model.ts'
 import type { Fetch } from './outbound.ts'
+import { ALL_SOURCES, assertSourceAllowed, SourceDeniedError } from './source-policy.ts'
 
 export interface SourceRequest {
   readonly storageUri: string
@@ -35,6 +36,8 @@ export interface ModelSourceOptions {
   /** Resolves to undefined when the ConfigMap or the key does not exist. */
   readonly readConfigMap: (namespace: string, name: string, key: string) => Promise<Uint8Array | undefined>
   readonly fetch: Fetch
+  /** The https sources that a model may name; all by default. */
+  readonly allowedSources?: readonly string[]
   /** Largest model, in bytes. */
   readonly maximumBytes?: number
   /** Longest download. */
@@ -85,13 +88,16 @@ async function* fromHttps(options: ModelSourceOptions, request: SourceRequest): 
   }
   const signal = AbortSignal.any([request.signal, AbortSignal.timeout(options.timeoutMs ?? TIMEOUT_MS)])
   try {
+    assertSourceAllowed(new URL(request.storageUri), options.allowedSources ?? [ALL_SOURCES])
     // A redirect would let the server choose another host; the manifest names the address that is meant.
     const response = await options.fetch(request.storageUri, { redirect: 'error', signal })
     if (!response.ok) throw new Error(`the server answered ${response.status}`)
     yield* bounded(response, options.maximumBytes ?? DEFAULT_LIMITS.bytes)
   } catch (error) {
     if (error instanceof ModelRefused) throw error
-    throw new SourceUnreachable('DownloadFailed', `${request.storageUri}: ${messageOf(error)}`)
+    // A denial is not final: the model is admitted once the chart allows its source, or its name resolves differently.
+    const reason = error instanceof SourceDeniedError ? 'SourceNotAllowed' : 'DownloadFailed'
+    throw new SourceUnreachable(reason, `${request.storageUri}: ${messageOf(error)}`)
   }
 }
 

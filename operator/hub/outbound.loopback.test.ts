@@ -13,7 +13,8 @@ import { gzipSync } from 'node:zlib'
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest'
 import { testCertificate } from '#federation/wire/testing/certificate.ts'
 import { TestProxy } from '#federation/wire/testing/test-proxy.ts'
-import { outboundSend } from './outbound.ts'
+import { outboundFetch, outboundSend } from './outbound.ts'
+import { SourceDeniedError } from './source-policy.ts'
 
 const PROGRAM = `
   const { outboundFetch } = await import('${new URL('outbound.ts', import.meta.url).href}')
@@ -82,6 +83,15 @@ describe('a model behind a proxy and a company authority', () => {
   it('says which variable is wrong', async () => {
     expect(await fetched({ HTTPS_PROXY: 'socks5://proxy' })).toContain('HTTPS_PROXY: expected the address')
   })
+})
+
+it('fails with the error of the resolver that denies a name', async () => {
+  const denied = new SourceDeniedError('denied')
+  const fetch = outboundFetch({}, (_name, _options, callback) => {
+    setImmediate(callback, denied, [])
+  })
+  const signal = AbortSignal.timeout(60_000)
+  await expect(fetch(`https://${host}/model`, { redirect: 'error', signal })).rejects.toBe(denied)
 })
 
 describe('a file for another server', () => {

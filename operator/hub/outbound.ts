@@ -1,5 +1,6 @@
 // How the hub speaks with other servers: with the system's authorities, those in NODE_EXTRA_CA_CERTS, and the proxy of
 // its environment. The client of the API server uses neither. No redirect is followed: the answer is the redirect.
+import { lookup } from 'node:dns'
 import { once } from 'node:events'
 import {
   type ClientRequest,
@@ -8,11 +9,13 @@ import {
   request as plainRequest,
 } from 'node:http'
 import { Agent, request } from 'node:https'
+import type { LookupFunction } from 'node:net'
 import { pipeline, Readable, type Writable } from 'node:stream'
 import { getCACertificates } from 'node:tls'
 import { createBrotliDecompress, createGunzip, createInflate } from 'node:zlib'
 import { exchange, readBounded, watchPace } from '#federation/wire/http.ts'
 import { proxyFor } from '#federation/wire/proxy.ts'
+import { denyLinkLocal } from './source-policy.ts'
 
 type Environment = Readonly<Record<string, string | undefined>>
 
@@ -43,9 +46,10 @@ const MOST_ANSWERED_BYTES = 4 * 1024 * 1024
 /** A server may take so long to look through a large file before it answers. */
 const PACE = { windowMs: 5 * 60_000, minimumBytes: 1 }
 
-export function outboundFetch(environment: Environment): Fetch {
+/** @param resolve resolves the server's name, unless a proxy does */
+export function outboundFetch(environment: Environment, resolve = denyLinkLocal(lookup)): Fetch {
   return async (url, { signal }) => {
-    const outgoing = open(environment, url, { signal })
+    const outgoing = open(environment, url, { signal }, resolve)
     outgoing.end()
     const [incoming] = (await once(outgoing, 'response')) as [IncomingMessage]
     // Whatever breaks from here on is the body's trouble.
@@ -73,14 +77,19 @@ interface Opening {
   readonly signal: AbortSignal
 }
 
-function open(environment: Environment, url: string, opening: Opening): ClientRequest {
+function open(
+  environment: Environment,
+  url: string,
+  opening: Opening,
+  resolve?: LookupFunction,
+): ClientRequest {
   const { protocol, hostname, port } = new URL(url)
   const headers = { accept: '*/*', 'user-agent': 'tributary-hub', ...opening.headers }
   if (protocol === 'http:') return plainRequest(url, { ...opening, headers })
   const proxy = proxyFor({ host: hostname, port: Number(port || 443) }, environment)
   const agent = new Agent({
     ca: [...getCACertificates('default'), ...getCACertificates('system')],
-    ...(proxy && { proxyEnv: { HTTPS_PROXY: proxy.href } }),
+    ...(proxy ? { proxyEnv: { HTTPS_PROXY: proxy.href } } : resolve && { lookup: resolve }),
   })
   return request(url, { ...opening, agent, headers })
 }

@@ -8,6 +8,8 @@ operator:
   requestTimeoutSeconds: 60
   priorityClassName: ""
 hub:
+  allowedSources:
+    - "*"
   publish:
     registrySecret: ""
     s3Secret: ""

@@ -82,6 +82,8 @@ spec:
               value: /var/lib/tributary
             - name: TRIBUTARY_PUBLISHING_FOLDER
               value: /etc/tributary/publishing
+            - name: TRIBUTARY_ALLOWED_SOURCES
+              value: {{ join " " .Values.hub.allowedSources | quote }}
             - name: TRIBUTARY_ORPHAN_GRACE_SECONDS
               value: {{ .Values.hub.orphanGraceSeconds | int | quote }}
             - name: TRIBUTARY_LOG_LEVEL

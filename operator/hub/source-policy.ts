@@ -1,0 +1,69 @@
+// Decides which https addresses the hub may fetch a model from. Any user who can create an EdgeModel chooses the address,
+// and link-local addresses reach the metadata services of cloud providers. Nothing here opens a connection.
+import { BlockList, isIP, type LookupFunction } from 'node:net'
+
+/** `*`, or https://host[:port][/path], where the host may start with `*.`. */
+export const SOURCE_PATTERN =
+  /^(\*|https:\/\/((\*\.)?[A-Za-z0-9_][A-Za-z0-9._-]*|\[[0-9A-Fa-f:.]+\])(:[0-9]{1,5})?(\/[^\s?#*]*)?)$/
+
+export const ALL_SOURCES = '*'
+
+export class SourceDeniedError extends Error {
+  override name = 'SourceDeniedError'
+}
+
+const LINK_LOCAL = new BlockList()
+LINK_LOCAL.addSubnet('169.254.0.0', 16, 'ipv4')
+LINK_LOCAL.addSubnet('fe80::', 10, 'ipv6')
+// 169.254.0.0/16 inside IPv6: mapped, compatible, translated, NAT64 (well-known and local prefix), and 6to4.
+for (const prefix of ['::ffff:', '::', '::ffff:0:', '64:ff9b::', '64:ff9b:1::'])
+  LINK_LOCAL.addSubnet(`${prefix}a9fe:0`, 112, 'ipv6')
+LINK_LOCAL.addSubnet('2002:a9fe::', 32, 'ipv6')
+
+/** False for a host name. */
+function isLinkLocal(host: string): boolean {
+  const address = host.replace(/^\[(.*)\]$/, '$1').replace(/%.*/, '')
+  const family = isIP(address)
+  return family !== 0 && LINK_LOCAL.check(address, family === 4 ? 'ipv4' : 'ipv6')
+}
+
+/** Throws SourceDeniedError. Host names are checked again when they are resolved: `denyLinkLocal`. */
+export function assertSourceAllowed(url: URL, allowed: readonly string[]): void {
+  // The URL parser has already normalized forms such as 0xa9fe0001.
+  if (isLinkLocal(url.hostname))
+    throw new SourceDeniedError(`${url.hostname} is a link-local address, which is always denied`)
+  if (allowed.some((source) => source === ALL_SOURCES || matches(url, new URL(source)))) return
+  const remedy = allowed.length > 0 ? `allows only ${allowed.join(', ')}` : 'allows no https source'
+  throw new SourceDeniedError(`the chart value hub.allowedSources ${remedy}`)
+}
+
+function matches(url: URL, source: URL): boolean {
+  const [host, wanted] = [hostOf(url), hostOf(source)]
+  const isSameHost = wanted.startsWith('*.') ? host.endsWith(wanted.slice(1)) : host === wanted
+  return isSameHost && url.port === source.port && isBelow(url.pathname, source.pathname)
+}
+
+const hostOf = ({ hostname }: URL): string => hostname.replace(/\.$/, '')
+
+function isBelow(path: string, prefix: string): boolean {
+  if (prefix === '/') return true
+  // The parser resolves `/../`, but some servers also resolve `..%2f` and `..;`.
+  if (/(\.|%2e){2}(%2f|%5c|%25|;)/i.test(path)) return false
+  return path === prefix || path.startsWith(prefix.endsWith('/') ? prefix : `${prefix}/`)
+}
+
+/** The socket connects to the very addresses that were checked, so a name cannot change in between. */
+export function denyLinkLocal(lookup: LookupFunction): LookupFunction {
+  return (hostname, options, callback) => {
+    lookup(hostname, options, (error, result, family) => {
+      if (error) {
+        callback(error, result, family)
+        return
+      }
+      const addresses = typeof result === 'string' ? [result] : result.map(({ address }) => address)
+      const denied = addresses.find(isLinkLocal)
+      const message = `${hostname} resolves to the link-local address ${denied ?? ''}, which is always denied`
+      callback(denied === undefined ? null : new SourceDeniedError(message), result, family)
+    })
+  }
+}
