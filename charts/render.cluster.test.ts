@@ -489,7 +489,7 @@ describe('helm refuses', () => {
     {
       name: 'a truth that is a word',
       values: withAddress({ agent: { enabled: 'yes' } }),
-      says: ['/agent/enabled', 'want boolean'],
+      says: ['/agent/enabled', 'want null or boolean'],
     },
     {
       name: 'a digest without its algorithm',

@@ -20,6 +20,14 @@ const crds = { install: false }
 
 let server: ApiServer
 
+beforeAll(async () => {
+  server = await startApiServer()
+}, 180_000)
+
+afterAll(async () => {
+  await server.stop()
+})
+
 const onCluster = (): string[] => [`--namespace=${NAMESPACE}`, `--kubeconfig=${server.kubeconfig}`]
 
 async function installRelease(commit: string, values: object): Promise<void> {
@@ -41,14 +49,6 @@ async function upgrade(values: object = {}): Promise<Rendered[]> {
 const hasReleases = (await Promise.all(RELEASES.map(hasCommit))).every(Boolean)
 
 describe.skipIf(!hasReleases).each(RELEASES)('helm upgrade --reuse-values from %s', (commit) => {
-  beforeAll(async () => {
-    server = await startApiServer()
-  }, 180_000)
-
-  afterAll(async () => {
-    await server.stop()
-  })
-
   afterEach(async () => {
     await helm(['uninstall', 'tributary', ...onCluster()])
   })
@@ -74,7 +74,12 @@ describe.skipIf(!hasReleases).each(RELEASES)('helm upgrade --reuse-values from %
 
   it('does not restore defaults that the installation removed with null', async () => {
     const nodeSelector = { 'node-role.kubernetes.io/edge': null, site: 'a' }
-    const values = { hub, crds, operator: { affinity: null }, agent: { nodeSelector } }
+    const values = {
+      hub,
+      crds,
+      operator: { affinity: null, resources: { limits: { memory: null } } },
+      agent: { nodeSelector },
+    }
     await installRelease(commit, values)
     expect(await upgrade()).toEqual(await rendered(values))
   })

@@ -27,7 +27,36 @@ function withoutKubernetes(node: unknown): unknown {
   return Object.fromEntries(kept.map(([keyword, value]) => [keyword, withoutKubernetes(value)]))
 }
 
-export const valuesSchemaFile = (): string => `${JSON.stringify(valuesSchema(), null, 2)}\n`
+/**
+ * Users remove a default with `null`, and Helm normally drops both before it validates. With --reuse-values the default
+ * is already gone, so the schema meets the `null`.
+ */
+function removable(schema: JsonSchema, defaults: unknown): JsonSchema {
+  const { type, anyOf, enum: choices } = schema as { type?: string; anyOf?: object[]; enum?: unknown[] }
+  return {
+    ...withRemovableFields(schema, defaults),
+    ...(type && { type: [type, 'null'] }),
+    ...(anyOf && { anyOf: [...anyOf, { type: 'null' }] }),
+    ...(choices && { enum: [...choices, null] }),
+  }
+}
+
+function withRemovableFields(schema: JsonSchema, defaults: unknown): JsonSchema {
+  if (typeof defaults !== 'object' || defaults === null || Object.keys(defaults).length === 0) return schema
+  const { properties, additionalProperties: entries } = schema
+  const fields = Object.entries(properties ?? {}).map(([name, field]): [string, JsonSchema] => [
+    name,
+    name in defaults ? removable(field, (defaults as Record<string, unknown>)[name]) : field,
+  ])
+  return {
+    ...schema,
+    ...(properties && { properties: Object.fromEntries(fields) }),
+    ...(typeof entries === 'object' && { additionalProperties: removable(entries as JsonSchema, undefined) }),
+  }
+}
+
+export const valuesSchemaFile = (): string =>
+  `${JSON.stringify(withRemovableFields(valuesSchema(), Values.parse({})), null, 2)}\n`
 
 const HEADER = ` Values of the chart tributary. Generated from charts/values.ts by \`make generate\`; values.schema.json says
  what each may be, and unknown names are refused.`

@@ -23,7 +23,21 @@ which would quote a pattern and not say what is right. */}}
 .Values. Every template includes it first, so the order of rendering does not matter. */}}
 {{- define "tributary.applyDefaults" -}}
 {{- $fromFirstRelease := not (and .Values.proxy .Values.authorities .Values.hub.publish .Values.operator.leaderElection) -}}
-{{- include "tributary.fillMissing" (list .Values (include "tributary.laterDefaults" . | fromYaml) $fromFirstRelease) -}}
+{{- $defaults := include "tributary.laterDefaults" . | fromYaml -}}
+{{- include "tributary.fillMissing" (list .Values $defaults $fromFirstRelease) -}}
+{{- include "tributary.dropNulls" .Values -}}
+{{- end -}}
+
+{{/* Helm removes a value that is set to null. With --reuse-values the null of an earlier installation stays. */}}
+{{- define "tributary.dropNulls" -}}
+{{- $values := . -}}
+{{- range $name, $value := $values -}}
+{{- if kindIs "invalid" $value -}}
+{{- $_ := unset $values $name -}}
+{{- else if kindIs "map" $value -}}
+{{- include "tributary.dropNulls" $value -}}
+{{- end -}}
+{{- end -}}
 {{- end -}}
 
 {{/* Arguments: values, their defaults, and whether to fill in `resources` too. Since 0.2.0 all of those have defaults,
@@ -32,12 +46,15 @@ so a missing one was removed with null. */}}
 {{- $values := index . 0 -}}
 {{- $withResources := index . 2 -}}
 {{- range $name, $default := index . 1 -}}
-{{- if or $withResources (ne $name "resources") -}}
-{{- if not (hasKey $values $name) -}}
+{{- $value := index $values $name -}}
+{{- if eq $name "resources" -}}
+{{- if and $withResources (or $value (not (hasKey $values $name))) -}}
+{{- $_ := set $values $name (mergeOverwrite $default ($value | default dict)) -}}
+{{- end -}}
+{{- else if kindIs "invalid" $value -}}
 {{- $_ := set $values $name $default -}}
 {{- else if kindIs "map" $default -}}
-{{- include "tributary.fillMissing" (list (get $values $name) $default $withResources) -}}
-{{- end -}}
+{{- include "tributary.fillMissing" (list $value $default $withResources) -}}
 {{- end -}}
 {{- end -}}
 {{- end -}}
