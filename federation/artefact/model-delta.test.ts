@@ -78,6 +78,7 @@ describe('a difference between versions', () => {
   it.each([
     ['cut short', delta.subarray(0, 6), next.length, /ends at byte/],
     ['of another format', Buffer.from('not a difference'), next.length, /does not begin with TRM1/],
+    ['of a newer release', Buffer.from('TRM2 and more'), next.length, /format version 2 .* newer release/],
     ['for a smaller file', delta, 1000, /outside of the files/],
     ['for a larger file', delta, next.length + 1, /ends at byte/],
   ])('%s is refused with the reason', async (_, bytes, size, reason) => {

@@ -3,10 +3,11 @@
 // next to nothing to say. The node gets the same bytes. Where the older file is another one, or the difference is damaged, it gets
 // wrong bytes or an error: the caller compares the digest of the result before anything else.
 //
-//   "TRM1", the length of the head
+//   "TRM1" (the digit is the version of the format), the length of the head
 //   the head (zstd): where the weights lie, which ones were rounded, the rest of the file
 //   each rounded difference after its length (publication.ts) | what is left of the weights (parameter-delta.ts)
 import { constants, zstdCompressSync } from 'node:zlib'
+import { describeNewerFormat } from '#federation/format-version.ts'
 import { ByteReader, ByteWriter } from '#federation/tensors/cursor.ts'
 import { EncodingError } from '#federation/tensors/errors.ts'
 import { type Layout, layoutOf } from '#federation/tensors/layout.ts'
@@ -80,7 +81,7 @@ export async function applyModelDelta(
   size: number,
 ): Promise<Uint8Array> {
   const reader = new ByteReader(delta, 'the difference')
-  if (reader.uint32() !== MAGIC) throw new EncodingError('the difference does not begin with TRM1')
+  checkMagic(reader.bytes(4))
   const packed = reader.bytes(reader.uint32())
   const head = new ByteReader(unpack(packed, size + PLACES_BOUND, HEAD), HEAD)
   const places = readPlaces(head, base.length, size)
@@ -97,6 +98,12 @@ export async function applyModelDelta(
     at += bytesOf(place)
   }
   return next
+}
+
+function checkMagic(bytes: Uint8Array): void {
+  const version = /^TRM([1-9])$/.exec(Buffer.from(bytes).toString('latin1'))?.[1]
+  if (version === undefined) throw new EncodingError('the difference does not begin with TRM1')
+  if (version !== '1') throw new EncodingError(`the difference: ${describeNewerFormat(Number(version))}`)
 }
 
 function placesIn(

@@ -4,6 +4,7 @@ import { existsSync, renameSync, rmSync } from 'node:fs'
 import { DatabaseSync, type StatementSync } from 'node:sqlite'
 
 import type { Row } from '../row.ts'
+import { checkReadingsFormat } from './format.ts'
 
 export interface DatabaseSettings {
   readonly file: string
@@ -39,6 +40,7 @@ export class SensorDatabase {
     this.#pages = Math.floor(settings.maximumBytes / PAGE_BYTES)
     this.#database = new DatabaseSync(settings.file, { timeout: BUSY_MS })
     try {
+      checkReadingsFormat(this.#database)
       this.#prepareTable()
       this.#insert = this.#database.prepare(insertion(settings))
     } catch (error) {

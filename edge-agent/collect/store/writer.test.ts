@@ -62,6 +62,22 @@ it('rows are on the disk when they are written', () => {
   ])
 })
 
+it.each([0, 1])('a database with user_version %i is format 1, and keeps its marker', (version) => {
+  using database = new DatabaseSync(file)
+  database.exec(`PRAGMA user_version = ${version}`)
+  expect(writerOf().write([row(NOON, 1)], NOON)).toEqual({ taken: 1, stored: 1, isReplaced: false })
+  expect(stored('PRAGMA user_version')).toEqual([{ user_version: version }])
+})
+
+it('a database of a newer release is neither written nor replaced', () => {
+  using database = new DatabaseSync(file)
+  database.exec('PRAGMA user_version = 2')
+  const { failure, ...counts } = writerOf().write([row(NOON, 1)], NOON)
+  expect(counts).toEqual({ taken: 0, stored: 0, isReplaced: false })
+  expect(failure?.message).toMatch(/format version 2 .* newer release/)
+  expect(stored('SELECT name FROM sqlite_schema')).toEqual([])
+})
+
 it('a new property becomes a column, and one that is gone keeps its own', () => {
   writerOf({ columns: ['speed', 'Wind "N'.replace('"', '')] }).write([row(NOON, 1, 2)], NOON)
   writerOf({ columns: ['SPEED', 'rain'] }).write([row(NOON, 3, 4)], NOON)

@@ -2,6 +2,7 @@
 import { causeOf } from '../../train/causes.ts'
 import type { Row } from '../row.ts'
 import { type DatabaseSettings, SensorDatabase, isBroken, setAside } from './database.ts'
+import { NewerReadingsError } from './format.ts'
 import type { Written } from './messages.ts'
 
 /** SQLite's code when the disk is full. */
@@ -50,6 +51,7 @@ export class Writer {
 
 /** SQLite's own words for its codes name no row. */
 function failureOf(error: unknown): Written['failure'] {
+  if (error instanceof NewerReadingsError) return { isFull: false, message: error.message }
   const { errcode, errstr } = error as { errcode?: number; errstr?: string }
   return { isFull: errcode === FULL, message: errstr ?? causeOf(error) }
 }

@@ -51,6 +51,11 @@ export async function readRecord<T>(path: string, schema: z.ZodType<T>): Promise
   if (text === undefined) return undefined
   const result = schema.safeParse(parseJson(text, path))
   if (result.success) return result.data
+  // A record of a newer release is intact, whichever other fields this one cannot read.
+  const newer = result.error.issues.find(
+    (each) => each.code === 'too_big' && each.path.at(-1) === 'formatVersion',
+  )
+  if (newer) throw new Error(`${path}: ${newer.message}`)
   const issue = result.error.issues[0]
   throw new Error(`${path} is damaged: ${issue?.path.join('.') ?? ''} ${issue?.message ?? ''}`)
 }

@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { z } from 'zod'
+import { formatVersion } from '../../format-version.ts'
 import { failNext } from '#federation/wire/testing/failing-disk.ts'
 import { BlobStore, type BlobReference } from './blobs.ts'
 import { readRecord, removeTemporaryFiles, removeTree, writeRecord } from './files.ts'
@@ -27,6 +28,14 @@ describe('records', () => {
 
   it('that were never written are undefined', async () => {
     expect(await readRecord(join(root, 'nothing.json'), Point)).toBeUndefined()
+  })
+
+  it('of a newer release are not called damaged', async () => {
+    const path = join(root, 'p.json')
+    await writeRecord(path, { formatVersion: 2, x: 'another meaning' })
+    await expect(readRecord(path, Point.extend({ formatVersion }))).rejects.toThrow(
+      /p\.json: format version 2 /,
+    )
   })
 
   it('that are damaged name the file and the field', async () => {

@@ -1,4 +1,4 @@
-import { mkdtemp, rm } from 'node:fs/promises'
+import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { pino } from 'pino'
@@ -83,6 +83,11 @@ async function begin(model: PublishedModel, publisher?: Publisher) {
 }
 
 describe('publishing', () => {
+  it('rejects the record of a newer release', async () => {
+    await writeFile(join(directory, 'publishing.json'), JSON.stringify({ formatVersion: 2, places: [] }))
+    await expect(begin(aModel(planned(0, REGISTRY)))).rejects.toThrow(/publishing\.json: format version 2 /)
+  })
+
   it('copies a version to each place once it is rolled out', async () => {
     const model = aModel(planned(0, REGISTRY, BUCKET))
     const hub = await begin(model)

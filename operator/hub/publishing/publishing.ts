@@ -8,6 +8,7 @@ import type { CheckedModelPlan } from '#federation/coordinator/plan/plans.ts'
 import type { BlobStore } from '#federation/coordinator/store/blobs.ts'
 import { readRecord, writeRecord } from '#federation/coordinator/store/files.ts'
 import type { VersionRecord } from '#federation/coordinator/store/records.ts'
+import { formatVersion } from '#federation/format-version.ts'
 import type { PlaceState } from '#federation/wire/generated/tributary.ts'
 import { fileContent, PublishError, type Publisher } from './copied.ts'
 
@@ -19,7 +20,7 @@ const Place = z.object({
   copied: z.object({ version: z.int(), manifest: z.string(), address: z.string() }).optional(),
 })
 type Place = z.infer<typeof Place>
-const PublishingRecord = z.object({ places: z.array(Place) })
+const PublishingRecord = z.object({ formatVersion, places: z.array(Place) })
 
 export interface PublishingContext {
   readonly blobs: BlobStore
