@@ -9,7 +9,7 @@ import { relativeDistance } from '#e2e/faults/tiers/distance.ts'
 import { digestOf } from '#federation/wire/digest.ts'
 import { lastingPort } from '#federation/wire/testing/lasting-port.ts'
 
-import { PRESENT, RELEASED } from '../release.ts'
+import { PRESENT, RELEASES } from '../release.ts'
 import { NODES, OPEN_ROUND, planOf, WITH_FINISHED_UPDATE, WITHOUT_EVALUATION } from '../testing/campaign.ts'
 import { Site } from '../testing/site.ts'
 import { unpack } from './packed.ts'
@@ -20,12 +20,7 @@ const TIMEOUT_MS = 15 * 60_000
 /** Processors differ in the last bits of what a node trains, and not in what is merged. */
 const TRAINED_ALIKE = 1e-3
 
-let recording: Recording
 let site: Site
-beforeEach(async () => {
-  recording = await readRecording(RELEASED)
-  site = await Site.open(recording.expected.unixMs)
-})
 afterEach(async () => {
   await site.close()
 })
@@ -36,7 +31,13 @@ async function finishedUpdates(): Promise<number[]> {
   return await Promise.all(WITH_FINISHED_UPDATE.map(async (node) => (await stat(path(node))).ino))
 }
 
-describe(`folders of release ${RELEASED}`, { timeout: TIMEOUT_MS }, () => {
+describe.each(RELEASES)('folders of release %s', { timeout: TIMEOUT_MS }, (release) => {
+  let recording: Recording
+  beforeEach(async () => {
+    recording = await readRecording(release)
+    site = await Site.open(recording.expected.unixMs)
+  })
+
   it('an open round ends with what was accepted, and nodes train on from what they kept', async () => {
     const { collecting, expected } = recording
     await unpack(collecting, site.folder)
@@ -50,7 +51,7 @@ describe(`folders of release ${RELEASED}`, { timeout: TIMEOUT_MS }, () => {
 
     await site.roundDone(OPEN_ROUND)
     await site.apply(planOf(OPEN_ROUND + 1, WITH_FINISHED_UPDATE))
-    const next = await site.blob(await site.merged(OPEN_ROUND + 1))
+    const next = await site.blob(await site.merged(OPEN_ROUND + 1), 'edge-f')
     const parameters = new Float32Array(Uint8Array.from(next).buffer)
     expect(relativeDistance(Float32Array.from(expected.next), parameters)).toBeLessThan(TRAINED_ALIKE)
   })
@@ -62,7 +63,7 @@ describe(`folders of release ${RELEASED}`, { timeout: TIMEOUT_MS }, () => {
     expect(await site.merged(OPEN_ROUND)).toBe(expected.merged)
     const { versions } = await site.model()
     expect(versions.map(({ version, digest }) => ({ version, digest }))).toEqual(expected.versions)
-    for (const { digest } of versions) expect(digestOf(await site.blob(digest))).toBe(digest)
+    for (const { digest } of versions) expect(digestOf(await site.blob(digest, 'agent'))).toBe(digest)
   })
 
   it('an agent without a hub serves the version that was installed', async () => {

@@ -100,7 +100,7 @@ async function finish(): Promise<Omit<Expected, 'unixMs'>> {
   const { versions } = await site.model()
   return {
     merged,
-    next: [...new Float32Array(Uint8Array.from(await site.blob(next)).buffer)],
+    next: [...new Float32Array(Uint8Array.from(await site.blob(next, 'edge-f')).buffer)],
     versions: versions.map(({ version, digest }) => ({ version, digest })),
     signingKey: site.signingKey,
   }

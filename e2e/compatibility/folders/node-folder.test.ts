@@ -9,28 +9,35 @@ import { afterEach, beforeEach, expect, it } from 'vitest'
 import { ClientState } from '#edge-agent/train/client-state.ts'
 import { UnsettledUpdates } from '#edge-agent/train/unsettled.ts'
 
-import { RELEASED } from '../release.ts'
+import { RELEASES } from '../release.ts'
 import { CAMPAIGN, OPEN_ROUND } from '../testing/campaign.ts'
 import { unpack } from './packed.ts'
 import { readRecording } from './recording.ts'
 
 let folder: string
-let work: string
 beforeEach(async () => {
   folder = await mkdtemp(join(tmpdir(), 'tributary-node-'))
-  await unpack((await readRecording(RELEASED)).collecting, folder)
-  work = join(folder, 'node-edge-d', 'work')
 })
 afterEach(async () => {
   await rm(folder, { recursive: true, force: true })
 })
 
-it('what a node kept of the round before is found: its own parameters, and what encoding left out', async () => {
-  const kept = await new ClientState(join(work, 'state'), CAMPAIGN).vectors()
-  expect(Object.keys(kept).sort()).toEqual(['localParameters', 'residual'])
-})
+async function unpackWorkFolder(release: string): Promise<string> {
+  await unpack((await readRecording(release)).collecting, folder)
+  return join(folder, 'node-edge-d', 'work')
+}
 
-it('an update that a node kept for a lost edge controller is found', async () => {
+it.each(RELEASES)(
+  '%s: the local parameters and the residual of the round before are found',
+  async (release) => {
+    const work = await unpackWorkFolder(release)
+    const kept = await new ClientState(join(work, 'state'), CAMPAIGN).vectors()
+    expect(Object.keys(kept).sort()).toEqual(['localParameters', 'residual'])
+  },
+)
+
+it.each(RELEASES)('%s: an update that a node kept for a lost edge controller is found', async (release) => {
+  const work = await unpackWorkFolder(release)
   const kept = join(work, 'unsettled')
   // The release keeps it under these names, with the record of its outbox.
   await rename(join(work, 'outbox', 'update.json'), join(kept, `${OPEN_ROUND}.json`))

@@ -32,6 +32,8 @@ import { Program, type ProgramStart } from './program.ts'
 
 const SYSTEM = 'tributary-system'
 const MODEL_FILE = new URL('../../../training/testdata/regression.onnx', import.meta.url)
+const AGENT_POD = { node: 'edge-a', pod: 'agent', namespace: SYSTEM, serviceAccount: 'tributary-agent' }
+const trainingPod = (node: NodeName) => ({ node, pod: nodePod(node) })
 const POLL_MS = 50
 const PATIENCE_MS = 300_000
 
@@ -139,7 +141,7 @@ export class Site {
     const path = join(data, 'samples.csv')
     await mkdir(data, { recursive: true })
     await writeFile(path, samplesOf(node))
-    const token = await this.#tokenFile(`node-${node}`, { node, pod: nodePod(node) })
+    const token = await this.#tokenFile(`node-${node}`, trainingPod(node))
     return await this.#start(`node-${node}`, {
       ...{ sources, entry: 'edge-agent/main.ts', preloads },
       args: ['train', '--token-file', token, '--data-folder', data, '--work-folder', work],
@@ -154,8 +156,7 @@ export class Site {
 
   /** @param keys of versions that it may serve, besides those of this site's hub */
   async startAgent(sources: string, port: number, keys = ''): Promise<Program> {
-    const pod = { node: 'edge-a', pod: 'agent', namespace: SYSTEM, serviceAccount: 'tributary-agent' }
-    const token = await this.#tokenFile('agent', pod)
+    const token = await this.#tokenFile('agent', AGENT_POD)
     const state = join(this.folder, 'agent')
     return await this.#start('agent', {
       ...{ sources, entry: 'edge-agent/main.ts' },
@@ -223,12 +224,13 @@ export class Site {
     }, `round ${round} is done`)
   }
 
-  async blob(digest: string): Promise<Buffer> {
+  /** @param reader the agent, or the training pod of a node */
+  async blob(digest: string, reader: NodeName | 'agent'): Promise<Buffer> {
     const { port, certificate } = this.#parts
     const endpoint = { port, authority: certificate.authority }
     const { status, body } = await http(endpoint, {
       path: blobPath(digest),
-      token: await this.#operatorToken(),
+      token: await this.#parts.issuer.token(reader === 'agent' ? AGENT_POD : trainingPod(reader)),
     })
     if (status !== 200) throw new Error(`the hub answers ${status} for ${digest}`)
     return body

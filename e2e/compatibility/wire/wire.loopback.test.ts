@@ -5,7 +5,7 @@ import { afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest'
 import { type CampaignPlan, ModelState_Phase } from '#federation/wire/generated/tributary.ts'
 import { lastingPort } from '#federation/wire/testing/lasting-port.ts'
 
-import { hasCommit, PRESENT, RELEASED, sourcesOf } from '../release.ts'
+import { hasCommit, PRESENT, RELEASED, RELEASES, sourcesOf } from '../release.ts'
 import { type NodeName, planOf } from '../testing/campaign.ts'
 import { Site } from '../testing/site.ts'
 
@@ -13,11 +13,6 @@ const [OF_ZONE, OF_HUB] = ['edge-a', 'edge-e'] as const
 const MEMBERS: readonly NodeName[] = [OF_ZONE, OF_HUB]
 /** Packages may have to be installed, and a dozen programs started on a busy machine. */
 const TIMEOUT_MS = 15 * 60_000
-
-let released: string
-beforeAll(async () => {
-  if (await hasCommit(RELEASED)) released = await sourcesOf(RELEASED)
-}, TIMEOUT_MS)
 
 let site: Site
 beforeEach(async () => {
@@ -53,20 +48,26 @@ async function publishTo(sources: string, round: number): Promise<void> {
 }
 
 // A clone of limited depth does not have the release's sources; messages.test.ts and the recorded folders hold there, too.
-describe.skipIf(!(await hasCommit(RELEASED)))(
-  `a campaign with programs of release ${RELEASED}`,
+describe.skipIf(!(await hasCommit(RELEASED))).each(RELEASES)(
+  'a campaign with programs of release %s',
   { timeout: TIMEOUT_MS },
-  () => {
+  (release) => {
+    let released: string
+    beforeAll(async () => {
+      released = await sourcesOf(release)
+    }, TIMEOUT_MS)
+
     it('an older hub and newer nodes understand each other', async () => {
       await begin(released, PRESENT)
       for (const node of MEMBERS) await site.startPod(PRESENT, node)
       await site.apply(plan(1))
       expect(await finish(1)).toBe(MEMBERS.length)
 
-      // It would send a version to all nodes at once.
+      // The hub of the first release knows no rollouts, and would send a version to all nodes at once.
       await site.applyModel({})
       const outdated = { rolledOut: 'HubOutdated', progressing: 'HubOutdated', publishes: false }
-      expect(await site.decisions({})).toEqual(outdated)
+      const current = { progressing: 'RoundRunning', publishes: true }
+      expect(await site.decisions({})).toMatchObject(release === RELEASED ? outdated : current)
       await site.applyModel()
       expect(await site.decisions()).toMatchObject({ progressing: 'RoundRunning', publishes: true })
       await publishTo(PRESENT, 1)
