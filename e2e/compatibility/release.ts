@@ -59,6 +59,11 @@ export async function sourcesOf(commit: string): Promise<string> {
   return folder
 }
 
+/** A module of a release, or of this checkout. The caller states which part of its interface it relies on. */
+export async function importFrom<Module>(sources: string, path: string): Promise<Module> {
+  return (await import(join(sources, path))) as Module
+}
+
 /** A file of the commit, as text. */
 export async function fileOf(commit: string, path: string): Promise<string> {
   return await git('show', `${commit}:${path}`)

@@ -1,4 +1,4 @@
-// What a hub asks of a cluster's API server: who a token belongs to, the keys of tokens, and a ConfigMap with a model. The kubeconfig
+// What a hub asks of a cluster's API server: who a token belongs to, the keys of tokens, and ConfigMaps with models. The kubeconfig
 // leads a hub here.
 import { once } from 'node:events'
 import { writeFile } from 'node:fs/promises'
@@ -11,6 +11,8 @@ import { decodeJwt } from 'jose'
 import type { TestIssuer } from '#federation/coordinator/testing/issuer.ts'
 
 export interface ClusterApi {
+  /** As the key `model.onnx` of a ConfigMap in the namespace `city`. */
+  addModel(configMap: string, onnx: Uint8Array): void
   close(): void
 }
 
@@ -18,19 +20,12 @@ interface TokenReview {
   readonly spec: { readonly token: string; readonly audiences: string[] }
 }
 
-export async function startClusterApi(
-  kubeconfig: string,
-  { keys }: TestIssuer,
-  model: Uint8Array,
-): Promise<ClusterApi> {
+export async function startClusterApi(kubeconfig: string, { keys }: TestIssuer): Promise<ClusterApi> {
   const answers: Record<string, (request: IncomingMessage) => Promise<object> | object> = {
     '/apis/authentication.k8s.io/v1/tokenreviews': async (request) =>
       review(JSON.parse(await text(request)) as TokenReview),
     '/.well-known/openid-configuration': () => ({ issuer: keys.issuer }),
     '/openid/v1/jwks': () => JSON.parse(keys.keySet) as object,
-    '/api/v1/namespaces/city/configmaps/model': () => ({
-      binaryData: { 'model.onnx': Buffer.from(model).toString('base64') },
-    }),
   }
   const server = createServer((request, response) => {
     const answer = answers[request.url ?? '']
@@ -44,6 +39,10 @@ export async function startClusterApi(
   const { port } = server.address() as AddressInfo
   await writeFile(kubeconfig, JSON.stringify(kubeconfigFor(`http://127.0.0.1:${port}`)))
   return {
+    addModel: (configMap, onnx) => {
+      const binaryData = { 'model.onnx': Buffer.from(onnx).toString('base64') }
+      answers[`/api/v1/namespaces/city/configmaps/${configMap}`] = () => ({ binaryData })
+    },
     close: () => {
       server.close()
       server.closeAllConnections()

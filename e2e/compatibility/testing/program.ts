@@ -55,10 +55,10 @@ export class Program {
     return this.#log.slice(-LAST_CHARACTERS)
   }
 
-  /** Without warning, as a power cut does. */
-  async kill(): Promise<void> {
+  /** Without warning, as a power cut does, unless another signal is given. */
+  async kill(signal: NodeJS.Signals = 'SIGKILL'): Promise<void> {
     if (!this.isRunning) return
-    this.#child.kill('SIGKILL')
+    this.#child.kill(signal)
     await this.ended
   }
 }

@@ -1,15 +1,12 @@
 // An installation on one machine, without Kubernetes: hub, edge controllers, training pods and an agent, each a program of whatever
 // release the test wants. Everything that they keep lies in one folder:
 //   hub/  zone-<zone>/  node-<node>/data  node-<node>/work  agent/
-import { generateKeyPairSync } from 'node:crypto'
-import { once } from 'node:events'
-import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
-import { connect } from 'node:net'
+import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 
-import { type TestIssuer, testIssuer } from '#federation/coordinator/testing/issuer.ts'
+import type { TestIssuer } from '#federation/coordinator/testing/issuer.ts'
 import {
   type CampaignPlan,
   type CampaignState,
@@ -19,32 +16,34 @@ import {
   RoundState_Phase,
 } from '#federation/wire/generated/tributary.ts'
 import { blobPath } from '#federation/wire/names.ts'
-import { type TestCertificate, testCertificate } from '#federation/wire/testing/certificate.ts'
 import { lastingPort } from '#federation/wire/testing/lasting-port.ts'
 import { createControlClient, type HubClient } from '#operator/hub-client/hub-client.ts'
 import { http } from '#operator/hub/testing/clients.ts'
 
-import { type ClusterApi, startClusterApi } from './api-server.ts'
 import { CAMPAIGN, MODEL, type NodeName, type ZoneName, nodePod, samplesOf, zonePod } from './campaign.ts'
 import { clockAt } from './clock-at.ts'
+import { type Cluster, startCluster } from './cluster.ts'
+import { isOpen } from './is-open.ts'
 import { type Decisions, decisionsOn } from './operator.ts'
 import { Program, type ProgramStart } from './program.ts'
 
 const SYSTEM = 'tributary-system'
-const MODEL_FILE = new URL('../../../training/testdata/regression.onnx', import.meta.url)
 const AGENT_POD = { node: 'edge-a', pod: 'agent', namespace: SYSTEM, serviceAccount: 'tributary-agent' }
-const trainingPod = (node: NodeName) => ({ node, pod: nodePod(node) })
+const trainingPod = (node: string) => ({ node, pod: nodePod(node) })
 const POLL_MS = 50
 const PATIENCE_MS = 300_000
 
-interface Parts {
+/** What a training pod works on. */
+interface Job {
+  readonly campaign: string
+  readonly csv: string
+  readonly labelColumns: readonly string[]
+  readonly preloads?: readonly URL[]
+}
+
+interface Parts extends Cluster {
   readonly folder: string
-  /** Tokens, keys and certificates: what a cluster brings, and no program keeps. */
-  readonly secrets: string
-  readonly issuer: TestIssuer
-  readonly certificate: TestCertificate
   readonly port: number
-  readonly api: ClusterApi
   /** Modules that every program loads first. */
   readonly preloads: readonly URL[]
 }
@@ -59,10 +58,10 @@ export class Site {
   /** By its folder: whoever starts there takes the place of the one before. */
   readonly #programs = new Map<string, Program>()
 
-  private constructor(parts: Parts, signingKey: string) {
+  private constructor(parts: Parts) {
     this.#parts = parts
     this.folder = parts.folder
-    this.signingKey = signingKey
+    this.signingKey = parts.signingKey
     this.#operator = this.#newOperator()
   }
 
@@ -71,17 +70,9 @@ export class Site {
     const root = await mkdtemp(join(tmpdir(), 'tributary-site-'))
     const [folder, secrets] = [join(root, 'kept'), join(root, 'secrets')]
     for (const each of [folder, secrets]) await mkdir(each)
-    const [issuer, certificate, port] = await Promise.all([testIssuer(), testCertificate(), lastingPort()])
-    const { publicKey, privateKey } = generateKeyPairSync('ed25519', {
-      publicKeyEncoding: { type: 'spki', format: 'pem' },
-      privateKeyEncoding: { type: 'pkcs8', format: 'pem' },
-    })
-    await writeFile(join(secrets, 'signing.key'), privateKey)
-    await writeFile(join(secrets, 'tls.key'), certificate.key)
-    await writeFile(join(secrets, 'tls.crt'), certificate.certificate)
-    const api = await startClusterApi(join(secrets, 'kubeconfig'), issuer, await readFile(MODEL_FILE))
+    const [cluster, port] = await Promise.all([startCluster(secrets), lastingPort()])
     const preloads = unixMs === undefined ? [] : [clockAt(unixMs)]
-    return new Site({ folder, secrets, issuer, certificate, port, api, preloads }, publicKey)
+    return new Site({ ...cluster, folder, port, preloads })
   }
 
   /** Whatever still runs ends without warning. */
@@ -97,7 +88,7 @@ export class Site {
   }
 
   /** Fulfilled once it answers the operator. */
-  async startHub(sources: string, preloads: readonly URL[] = []): Promise<Program> {
+  async startHub(sources: string, preloads: readonly URL[] = [], environment = {}): Promise<Program> {
     const { secrets, port } = this.#parts
     const program = await this.#start('hub', {
       ...{ sources, entry: 'operator/main.ts', args: ['hub'], preloads },
@@ -109,6 +100,7 @@ export class Site {
         TRIBUTARY_DATA_FOLDER: join(this.folder, 'hub'),
         TRIBUTARY_LISTEN_PORT: String(port),
         TRIBUTARY_HEALTH_PORT: '0',
+        ...environment,
       },
     })
     await this.until(async () => !program.isRunning || (await isOpen(port)), 'the hub listens')
@@ -134,22 +126,26 @@ export class Site {
   }
 
   async startPod(sources: string, node: NodeName, preloads: readonly URL[] = []): Promise<Program> {
-    const [data, work] = ['data', 'work'].map((part) => join(this.folder, `node-${node}`, part)) as [
-      string,
-      string,
-    ]
+    const job = { campaign: CAMPAIGN, csv: samplesOf(node), labelColumns: ['target', 'other'], preloads }
+    return await this.startTraining(sources, node, job)
+  }
+
+  async startTraining(sources: string, node: string, job: Job): Promise<Program> {
+    const { campaign, csv, labelColumns, preloads = [] } = job
+    const data = join(this.folder, `node-${node}`, 'data')
+    const work = join(this.folder, `node-${node}`, 'work')
     const path = join(data, 'samples.csv')
     await mkdir(data, { recursive: true })
-    await writeFile(path, samplesOf(node))
+    await writeFile(path, csv)
     const token = await this.#tokenFile(`node-${node}`, trainingPod(node))
     return await this.#start(`node-${node}`, {
       ...{ sources, entry: 'edge-agent/main.ts', preloads },
       args: ['train', '--token-file', token, '--data-folder', data, '--work-folder', work],
       environment: {
         ...this.#hubEnvironment(),
-        TRIBUTARY_CAMPAIGN: CAMPAIGN,
+        TRIBUTARY_CAMPAIGN: campaign,
         TRIBUTARY_NODE_NAME: node,
-        TRIBUTARY_DATASET: JSON.stringify({ path, labelColumns: ['target', 'other'] }),
+        TRIBUTARY_DATASET: JSON.stringify({ path, labelColumns }),
       },
     })
   }
@@ -165,6 +161,17 @@ export class Site {
     })
   }
 
+  /** For calls about other models and campaigns than those of campaign.ts. */
+  get operator(): HubClient {
+    return this.#operator
+  }
+
+  /** @returns the `storageUri` under which the hub finds the file */
+  offerModel(name: string, onnx: Uint8Array): string {
+    this.#parts.api.addModel(name, onnx)
+    return `configmap://${name}/model.onnx`
+  }
+
   async apply(plan: CampaignPlan): Promise<void> {
     await this.#operator.applyCampaign(plan)
   }
@@ -174,7 +181,7 @@ export class Site {
   }
 
   /** @param rollout of the EdgeModel's spec; without it a new version goes to all nodes at once */
-  async applyModel(rollout?: { readonly version?: number }): Promise<void> {
+  async applyModel(rollout?: object, changes: Partial<ModelPlan> = {}): Promise<void> {
     const place = { storageUri: 'configmap://model/model.onnx', digest: '' }
     const plan: ModelPlan = {
       uid: MODEL,
@@ -184,6 +191,7 @@ export class Site {
       data: '',
       rollout: rollout && { rollout: JSON.stringify(rollout), steps: [], heldNodes: [] },
       ...place,
+      ...changes,
     }
     await this.#operator.applyModel(plan)
   }
@@ -281,14 +289,4 @@ export class Site {
     await writeFile(path, await this.#parts.issuer.token(pod))
     return path
   }
-}
-
-async function isOpen(port: number): Promise<boolean> {
-  const socket = connect({ host: '127.0.0.1', port })
-  return await once(socket, 'connect')
-    .then(
-      () => true,
-      () => false,
-    )
-    .finally(() => socket.destroy())
 }

@@ -1,0 +1,13 @@
+// Whether a program of a test listens on its port yet.
+import { once } from 'node:events'
+import { connect } from 'node:net'
+
+export async function isOpen(port: number): Promise<boolean> {
+  const socket = connect({ host: '127.0.0.1', port })
+  return await once(socket, 'connect')
+    .then(
+      () => true,
+      () => false,
+    )
+    .finally(() => socket.destroy())
+}
