@@ -58,7 +58,7 @@ export const PROFILE_REASONS = {
   AgentUnreachable: {
     conditions: ['Collecting'],
     meaning:
-      "The agent of a node does not answer an actuator, or has not loaded the model. See the EdgeModel's `serving`, and the value `agent.hostNetwork`.",
+      "The agent of a node does not answer an actuator, has not loaded the model, rejects the collector's token, or has an untrusted certificate. See the EdgeModel's `serving`, and the values `agent.hostNetwork`, `agent.tokens` and `agent.tls`.",
   },
   HubUnreachable: {
     conditions: ['Collecting'],

@@ -78,6 +78,8 @@ export type Actuator = z.infer<typeof Actuator>
 export const CollectionConfiguration = z.strictObject({
   sensors: z.array(Sensor).min(1).max(16),
   actuators: z.array(Actuator).max(16).default([]),
+  /** Present if the agent's port is protected. The folder `secret` has its certificates and tokens. */
+  agent: z.strictObject({ secret: z.string().min(1).max(253), tls: z.boolean() }).optional(),
 })
 export type CollectionConfiguration = z.infer<typeof CollectionConfiguration>
 

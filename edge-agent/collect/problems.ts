@@ -13,7 +13,7 @@ export const PROBLEMS = [
   'StoreFailed',
   // The database was broken and has been set aside.
   'StoreReplaced',
-  // The node's agent does not answer, or has not loaded the model.
+  // The node's agent does not answer, has not loaded the model, rejects the token, or has an untrusted certificate.
   'AgentUnreachable',
   // The agent refuses what it is asked.
   'ModelMismatch',

@@ -1,4 +1,6 @@
 // What a collector tells devices: every actuator of a DeviceProfile hears the rows of its sensor, asks the node's agent, and sends.
+import { join } from 'node:path'
+
 import type { ActuatorReport } from '#federation/wire/generated/tributary.ts'
 
 import type { Actuator, CollectionConfiguration, Sensor } from '../configuration.ts'
@@ -15,6 +17,8 @@ export interface ActuatorsOptions {
   readonly node: string
   /** Of the node's agent, such as http://192.0.2.7:8000 */
   readonly agent: string
+  /** Holds a folder for each Secret. */
+  readonly secretsFolder: string
   readonly targetOf: (actuator: Actuator) => Target
   /** The database of a sensor. */
   readonly fileOf: (sensor: Sensor) => string
@@ -33,7 +37,11 @@ export class Actuators {
   /** Reads what the sensors have heard before, which may take a second. */
   constructor(options: ActuatorsOptions) {
     const { configuration, targetOf, signal } = options
-    const agent = new Agent(options.agent, signal)
+    const protection = configuration.agent && {
+      folder: join(options.secretsFolder, configuration.agent.secret),
+      tls: configuration.agent.tls,
+    }
+    const agent = new Agent(options.agent, signal, protection)
     this.#now = options.now
     this.#loops = configuration.actuators.flatMap((actuator) => {
       const sensor = configuration.sensors.find(({ name }) => name === actuator.sensor)

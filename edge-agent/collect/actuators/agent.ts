@@ -1,7 +1,5 @@
 // Asks the node's agent what a model says of a sample. What comes back is a class or a value, or else why there is none: never the agent's
 // own words, as they may quote the sample.
-import { once } from 'node:events'
-import { type IncomingMessage, Agent as Sockets, request } from 'node:http'
 import { setTimeout as delay } from 'node:timers/promises'
 
 import { z } from 'zod'
@@ -10,6 +8,7 @@ import { readBounded } from '#federation/wire/http.ts'
 
 import type { GivenTensor } from '../../agent/inference-request.ts'
 import type { Problem, Trouble } from '../problems.ts'
+import { AgentAccessError, AgentConnection, type AgentProtection } from './agent-connection.ts'
 import type { Answer } from './decide.ts'
 import type { SampleRow } from './samples.ts'
 
@@ -55,28 +54,30 @@ interface Classes {
 }
 
 export class Agent {
-  readonly #address: string
+  readonly #connection: AgentConnection
   readonly #signal: AbortSignal
-  readonly #sockets = new Sockets({ keepAlive: true })
   /** Of each model, for as long as it has one version. */
   readonly #classes = new Map<string, Classes>()
 
   /** @param address such as http://192.0.2.7:8000  @param signal ends all questions */
-  constructor(address: string, signal: AbortSignal) {
-    this.#address = address
+  constructor(address: string, signal: AbortSignal, protection?: AgentProtection) {
+    this.#connection = new AgentConnection(address, protection)
     this.#signal = signal
   }
 
   /** Why there is no answer is known when the sample is refused, or the patience over. */
   async ask(question: Question): Promise<Answer | Trouble> {
     const over = AbortSignal.any([this.#signal, AbortSignal.timeout(question.patienceMs)])
+    let failure: Unanswered | undefined
     for (;;) {
       try {
         return await this.#askOnce(question, over)
       } catch (error) {
         // It may be another model by now.
         this.#classes.delete(question.model)
-        const { reason, message } = error instanceof Unanswered ? error : this.#unreachable('does not answer')
+        // An attempt that the timeout cut short must not hide why the earlier ones failed.
+        failure = over.aborted && failure ? failure : this.#failureOf(error)
+        const { reason, message } = failure
         if (reason !== 'AgentUnreachable') return { reason, message }
         await delay(RETRY_MS, undefined, { signal: over }).catch(() => {})
         if (over.aborted) return { reason, message }
@@ -103,12 +104,7 @@ export class Agent {
   }
 
   async #send(path: string, question: Question, { body, signal }: { body?: string; signal: AbortSignal }) {
-    const method = body === undefined ? 'GET' : 'POST'
-    const outgoing = request(`${this.#address}${path}`, { method, agent: this.#sockets, signal })
-    // Whoever reads the answer hears of what happens after its beginning.
-    outgoing.on('error', () => {})
-    outgoing.end(body)
-    const [response] = (await once(outgoing, 'response')) as [IncomingMessage]
+    const response = await this.#connection.send(path, body, signal)
     const text = await readBounded(response, MAXIMUM_ANSWER_BYTES)
     if (response.statusCode === 200) return JSON.parse(text.toString()) as unknown
     if (response.statusCode === 404) throw this.#unreachable(`has not loaded ${question.model}`)
@@ -117,8 +113,13 @@ export class Agent {
     throw new Unanswered('ModelMismatch', refusalOf(question))
   }
 
+  #failureOf(error: unknown): Unanswered {
+    if (error instanceof Unanswered) return error
+    return this.#unreachable(error instanceof AgentAccessError ? error.message : 'does not answer')
+  }
+
   #unreachable(what: string): Unanswered {
-    return new Unanswered('AgentUnreachable', `the agent at ${this.#address} ${what}`)
+    return new Unanswered('AgentUnreachable', `the agent at ${this.#connection.address} ${what}`)
   }
 }
 

@@ -14,7 +14,7 @@ export interface Secret {
 /** Undefined when it has none of the keys: there is no such Secret. @param folder of its files */
 export async function readSecret(folder: string): Promise<Secret | undefined> {
   const keys = ['username', 'password', 'ca.crt', 'tls.crt', 'tls.key']
-  const texts = await Promise.all(keys.map(async (key) => await textOf(join(folder, key))))
+  const texts = await Promise.all(keys.map(async (key) => await readOptional(join(folder, key))))
   if (texts.every((text) => text === undefined)) return undefined
   const [username, password, authority, certificate, key] = texts
   // Whoever makes a Secret of files has a line's end there.
@@ -27,7 +27,7 @@ export async function readSecret(folder: string): Promise<Secret | undefined> {
   }
 }
 
-async function textOf(file: string): Promise<string | undefined> {
+export async function readOptional(file: string): Promise<string | undefined> {
   try {
     return await readFile(file, 'utf8')
   } catch {

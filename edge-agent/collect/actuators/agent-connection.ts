@@ -1,0 +1,142 @@
+// Requests to the node's agent, with TLS and a bearer token if its port is protected. Certificates and tokens come from a
+// mounted Secret and are re-read, so rotating them needs no restart. With TLS, nothing is sent to an unverified server.
+import { X509Certificate } from 'node:crypto'
+import { once } from 'node:events'
+import { type IncomingMessage, Agent as Sockets, request } from 'node:http'
+import { Agent as TlsSockets } from 'node:https'
+import { join } from 'node:path'
+import { getCACertificates, type PeerCertificate, type TLSSocket } from 'node:tls'
+
+import { readOptional } from '../sources/secret.ts'
+
+export interface AgentProtection {
+  /** Has the files `tls.crt`, `ca.crt` and `inference`, each optional. */
+  readonly folder: string
+  readonly tls: boolean
+}
+
+/** Its message continues "the agent at ADDRESS", and never contains a token. */
+export class AgentAccessError extends Error {
+  override readonly name = 'AgentAccessError'
+}
+
+interface Files {
+  /** The agent's certificate chain, PEM. */
+  readonly chain: string
+  readonly authorities: string
+  readonly tokens: readonly string[]
+}
+
+const NO_FILES: Files = { chain: '', authorities: '', tokens: [] }
+const REREAD_MS = 1_000
+const CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g
+/** The agent ignores other lines too. */
+const TOKEN = /^[!-~]+$/
+
+export class AgentConnection {
+  readonly address: string
+  readonly #protection: AgentProtection | undefined
+  #files = { readMs: -Infinity, content: Promise.resolve(NO_FILES) }
+  #pool = { trusted: '', sockets: new Sockets({ keepAlive: true }) }
+  /** Used until the agent rejects it or it leaves the file. */
+  #token: string | undefined
+
+  /** @param address such as http://192.0.2.7:8000 */
+  constructor(address: string, protection?: AgentProtection) {
+    this.address = protection?.tls ? address.replace(/^http:/, 'https:') : address
+    this.#protection = protection
+  }
+
+  /** A POST if there is a body, otherwise a GET. */
+  async send(path: string, body: string | undefined, signal: AbortSignal): Promise<IncomingMessage> {
+    const files = await this.#read()
+    const token = (this.#token = files.tokens.find((each) => each === this.#token) ?? files.tokens[0])
+    const outgoing = request(`${this.address}${path}`, {
+      method: body === undefined ? 'GET' : 'POST',
+      headers: token === undefined ? {} : { authorization: `Bearer ${token}` },
+      agent: this.#socketsFor(files),
+      signal,
+    })
+    // Errors after the response has begun reach its reader.
+    outgoing.on('error', () => {})
+    outgoing.end(body)
+    const [response] = (await once(outgoing, 'response').catch((error: unknown) => {
+      throw tlsErrorOf(error, outgoing.socket as TLSSocket | null) ?? error
+    })) as [IncomingMessage]
+    if (response.statusCode !== 401) return response
+    response.resume()
+    throw this.#rejected(token, files)
+  }
+
+  /** During a rotation the agent may know only some of the tokens, so the next request tries the next one. */
+  #rejected(token: string | undefined, { tokens }: Files): AgentAccessError {
+    if (token === undefined)
+      return new AgentAccessError(
+        'requires a token, and the collector has none: see the chart value agent.tokens',
+      )
+    if (this.#token === token) this.#token = tokens[tokens.indexOf(token) + 1]
+    return new AgentAccessError("rejects the collector's token: see the chart value agent.tokens")
+  }
+
+  async #read(): Promise<Files> {
+    const nowMs = performance.now()
+    if (this.#protection && nowMs - this.#files.readMs >= REREAD_MS)
+      this.#files = { readMs: nowMs, content: readFiles(this.#protection.folder) }
+    return await this.#files.content
+  }
+
+  #socketsFor(files: Files): Sockets {
+    if (!this.#protection?.tls) return this.#pool.sockets
+    const trusted = files.chain + files.authorities
+    if (files.chain === '')
+      throw new AgentAccessError(
+        'cannot be verified: the collector has no certificate from the chart value agent.tls',
+      )
+    if (trusted !== this.#pool.trusted) {
+      const sockets = verifyingSockets(files)
+      // Open connections and cached sessions were verified against the previous certificates.
+      this.#pool.sockets.destroy()
+      this.#pool = { trusted, sockets }
+    }
+    return this.#pool.sockets
+  }
+}
+
+async function readFiles(folder: string): Promise<Files> {
+  const names = ['tls.crt', 'ca.crt', 'inference']
+  const [chain = '', authorities = '', tokens = ''] = await Promise.all(
+    names.map(async (name) => await readOptional(join(folder, name))),
+  )
+  const lines = new Set(tokens.split('\n').map((line) => line.trim()))
+  return { chain, authorities, tokens: [...lines].filter((line) => TOKEN.test(line)) }
+}
+
+/**
+ * One certificate serves all nodes, so it rarely names this node's address. Accepted are the certificates in the files,
+ * and a renewed one: from a trusted issuer, and with a name of the current one. Without `ca.crt`, public issuers are trusted.
+ */
+function verifyingSockets({ chain, authorities }: Files): Sockets {
+  const given = [...(chain + authorities).matchAll(CERTIFICATE)].map(([pem]) => pem)
+  const known = given.map((pem) => new X509Certificate(pem))
+  const names = known[0]?.subjectAltName?.split(', ') ?? []
+  const isAgent = ({ raw, subjectaltname }: PeerCertificate) =>
+    known.some((each) => each.raw.equals(raw)) ||
+    (subjectaltname?.split(', ') ?? []).some((name) => names.includes(name))
+  return new TlsSockets({
+    keepAlive: true,
+    ca: [...given, ...(authorities === '' ? getCACertificates('bundled') : [])],
+    allowPartialTrustChain: true,
+    checkServerIdentity: (_host, peer) => (isAgent(peer) ? undefined : new Error('issued for other names')),
+  })
+}
+
+function tlsErrorOf(error: unknown, socket: TLSSocket | null): AgentAccessError | undefined {
+  const remedy = 'see the chart value agent.tls'
+  // A code such as CERT_HAS_EXPIRED, although Node.js declares an Error.
+  const failure: unknown = socket?.authorizationError
+  if (typeof failure === 'string')
+    return new AgentAccessError(`has a certificate that the collector rejects (${failure}): ${remedy}`)
+  const { code = '' } = error as { code?: string }
+  const isHandshake = /^(EPROTO$|ERR_SSL_)/.test(code)
+  return isHandshake ? new AgentAccessError(`fails the TLS handshake (${code}): ${remedy}`) : undefined
+}
