@@ -4,6 +4,7 @@
 // Root without capabilities: a folder that the kubelet makes belongs to root.
 import { k8s } from 'cdk8s-plus-27'
 import type { Construct } from 'constructs'
+import { agentProtection, HAS_TLS } from './agent-protection.ts'
 import {
   fromPod,
   imageOf,
@@ -86,7 +87,10 @@ export class AgentChart extends TemplateChart {
         variable('TRIBUTARY_GPU', 'true'),
       ),
       '/spec/template/spec/containers/0/ports/0/containerPort': plain('agent.port'),
+      '/spec/template/spec/containers/0/livenessProbe/httpGet/scheme': onlyIf(HAS_TLS, 'HTTPS'),
+      '/spec/template/spec/containers/0/readinessProbe/httpGet/scheme': onlyIf(HAS_TLS, 'HTTPS'),
     })
+    this.append(serves, agentProtection)
     const fetches = this.addDaemonSet('agent-fetcher', fetching, [tokenVolume])
     this.fill(fetches, {
       ...perNode,

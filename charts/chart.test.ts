@@ -136,8 +136,9 @@ describe('the roles', () => {
     expect(everything).not.toContain('*')
   })
 
-  it('let secrets be read by name only, and only in the namespace of installation', () => {
+  it('name every secret that may be read or changed', () => {
     expect(granted.filter((grant) => grant.includes('secrets'))).toEqual([
+      'ClusterRole tributary-operator secrets tributary-agent-access create patch delete',
       'Role tributary-operator secrets create',
       'Role tributary-operator secrets tributary-hub-tls tributary-signing-key get',
     ])
@@ -165,6 +166,6 @@ describe('the roles', () => {
   })
 
   it('give agents nothing', () => {
-    expect(granted.filter((grant) => grant.includes('agent'))).toEqual([])
+    expect(granted.filter((grant) => grant.includes('Role tributary-agent'))).toEqual([])
   })
 })

@@ -1,6 +1,7 @@
 // The operator: one leader and, with more replicas, others that wait for its Lease.
 import { k8s } from 'cdk8s-plus-27'
 import type { Construct } from 'constructs'
+import { operatorProtection } from './agent-protection.ts'
 import { action, plain, text } from './helm.ts'
 import {
   fromPod,
@@ -76,5 +77,6 @@ export class OperatorChart extends TemplateChart {
       },
     })
     this.fill(deployment, { '/spec/replicas': plain('operator.replicas'), ...podValues('operator') })
+    this.append(deployment, operatorProtection)
   }
 }

@@ -4,8 +4,10 @@ import { k8s } from 'cdk8s-plus-27'
 import type { Construct } from 'constructs'
 import { GROUP } from '#crds/names.ts'
 import { KINDS } from '#crds/definition.ts'
+import { AGENT_ACCESS_SECRET } from '#operator/device-profile/agent-access.ts'
+import { IS_PROTECTED } from './agent-protection.ts'
 import { clusterMetadata, labels, MADE_BY_OPERATOR, metadata, nameOf, type Component } from './common.ts'
-import { action, block } from './helm.ts'
+import { action, block, onlyIf } from './helm.ts'
 import { TemplateChart } from './template-chart.ts'
 
 const RBAC = 'rbac.authorization.k8s.io'
@@ -32,6 +34,14 @@ const operatorClusterRules: Rule[] = [
   // get and patch count up an Event that is said again.
   { apiGroups: ['events.k8s.io'], resources: ['events'], verbs: ['create', 'get', 'patch'] },
 ]
+
+/** The copy for collectors. Server-side apply creates by name, so here `create` can be limited to one. */
+const agentAccessRule: Rule = {
+  apiGroups: [''],
+  resources: ['secrets'],
+  resourceNames: [AGENT_ACCESS_SECRET],
+  verbs: ['create', 'patch', 'delete'],
+}
 
 const { hubTls, signingKey, trust, deletedCampaigns, lease } = MADE_BY_OPERATOR
 
@@ -85,7 +95,8 @@ export class RbacChart extends TemplateChart {
     this.addServiceAccount('operator')
     this.addServiceAccount('hub')
     this.addServiceAccount('agent')
-    this.addClusterRole('operator', operatorClusterRules)
+    const operator = this.addClusterRole('operator', operatorClusterRules)
+    this.append(operator, { '/rules': [onlyIf(IS_PROTECTED, agentAccessRule)] })
     this.addClusterRole('hub', hubClusterRules)
     this.addRole('operator', operatorRules)
     for (const role of userRoles) this.addUserRole(role)
@@ -111,8 +122,8 @@ export class RbacChart extends TemplateChart {
     this.fill(account, { '/metadata/annotations': block(`${component}.serviceAccount.annotations`) })
   }
 
-  private addClusterRole(component: Component, rules: Rule[]): void {
-    new k8s.KubeClusterRole(this, `${component}-cluster-role`, {
+  private addClusterRole(component: Component, rules: Rule[]): k8s.KubeClusterRole {
+    const role = new k8s.KubeClusterRole(this, `${component}-cluster-role`, {
       metadata: clusterMetadata(component),
       rules,
     })
@@ -121,6 +132,7 @@ export class RbacChart extends TemplateChart {
       roleRef: { apiGroup: RBAC, kind: 'ClusterRole', name: nameOf(component) },
       subjects: [this.subject(component)],
     })
+    return role
   }
 
   private addRole(component: Component, rules: Rule[]): void {

@@ -6,6 +6,7 @@ import { templateOf } from './helm.ts'
 
 export class TemplateChart extends Chart {
   readonly #fields = new Map<ApiObject, Record<string, unknown>>()
+  readonly #items = new Map<ApiObject, Record<string, unknown[]>>()
 
   constructor(scope: Construct, id: string) {
     super(scope, id, { disableResourceNameHashes: true })
@@ -16,6 +17,11 @@ export class TemplateChart extends Chart {
     this.#fields.set(object, fields)
   }
 
+  /** @param lists items to append after `fill`, by the JSON pointer of their list */
+  protected append(object: ApiObject, lists: Record<string, unknown[]>): void {
+    this.#items.set(object, lists)
+  }
+
   /** The chart's objects as YAML documents of a Helm template. */
   templates(): string {
     return this.apiObjects.map((object) => templateOf(this.#filled(object))).join('---\n')
@@ -24,6 +30,9 @@ export class TemplateChart extends Chart {
   #filled(object: ApiObject): object {
     const fields = Object.entries(this.#fields.get(object) ?? {})
     const patches = fields.map(([path, value]) => JsonPatch.add(path, value))
-    return JsonPatch.apply(object.toJson(), ...patches) as object
+    const appended = Object.entries(this.#items.get(object) ?? {}).flatMap(([path, items]) =>
+      items.map((item) => JsonPatch.add(`${path}/-`, item)),
+    )
+    return JsonPatch.apply(object.toJson(), ...patches, ...appended) as object
   }
 }

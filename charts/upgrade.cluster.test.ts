@@ -62,7 +62,7 @@ describe.skipIf(!hasReleases).each(RELEASES)('helm upgrade --reuse-values from %
   it('accepts a part of a newer group of values, and keeps it in the next upgrade', async () => {
     const added = {
       operator: { leaderElection: { leaseDurationSeconds: 90 } },
-      agent: { fetcher: { resources: { limits: { memory: '99Mi' } } } },
+      agent: { tls: { secretName: 'agent-tls' }, fetcher: { resources: { limits: { memory: '99Mi' } } } },
       collector: { hostNetwork: false },
       proxy: { edge: 'http://site:3128' },
     }

@@ -4,6 +4,7 @@ import { z } from 'zod'
 import { HOST_PATH, ResourceRequirements } from '#crds/kubernetes.ts'
 import { CollectorSettings } from '#operator/collector-settings.ts'
 import { DEFAULT_ORPHAN_GRACE_SECONDS, LONGEST_ORPHAN_GRACE_SECONDS } from '#operator/settings.ts'
+import { protectionValues } from './agent-protection.ts'
 import { AllowedSources, Authorities, NetworkPolicy, Proxy, Publish } from './network-values.ts'
 import { Annotations, cloud, edge, NodeLabels, pod } from './pod-values.ts'
 
@@ -156,6 +157,7 @@ const Agent = z
       .max(65535)
       .default(8000)
       .describe('Port of the Open Inference Protocol on the node.'),
+    ...protectionValues,
     gpu: z
       .boolean()
       .default(false)

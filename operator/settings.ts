@@ -51,6 +51,10 @@ const OperatorSettings = z.object({
     .default('/var/lib/tributary-campaigns'),
   /** Of the agents, on their nodes. */
   TRIBUTARY_AGENT_PORT: port.default(8000),
+  /** Set if the agents use TLS: holds their tls.crt and ca.crt, for collectors. */
+  TRIBUTARY_AGENT_TLS_FOLDER: z.string().min(1).optional(),
+  /** Set if the agents require tokens: holds the file inference, for collectors. */
+  TRIBUTARY_AGENT_TOKENS_FOLDER: z.string().min(1).optional(),
   /** The chart's values `collector`. */
   TRIBUTARY_COLLECTOR: z.string().default('{}').transform(jsonOf).pipe(CollectorSettings),
   TRIBUTARY_DEPLOYMENT_NAME: z.string().default('tributary-operator'),

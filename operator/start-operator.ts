@@ -78,10 +78,7 @@ export async function startOperator(
     instance: environment.POD_NAME,
     installation: { namespace, ownerReferences: trust.owner },
     podSettings: podSettings(environment, trust.hubAuthority),
-    collectors: {
-      collector: environment.TRIBUTARY_COLLECTOR,
-      agentPort: environment.TRIBUTARY_AGENT_PORT,
-    },
+    collectors: collectorSettings(environment),
   }
   const watches = startCaches(options)
   known.caches = watches.caches
@@ -137,6 +134,15 @@ async function elect(
       options.hub.close()
       client.close()
     },
+  }
+}
+
+function collectorSettings(environment: OperatorEnvironment): OperatorOptions['collectors'] {
+  const { TRIBUTARY_AGENT_TLS_FOLDER: tlsFolder, TRIBUTARY_AGENT_TOKENS_FOLDER: tokensFolder } = environment
+  return {
+    collector: environment.TRIBUTARY_COLLECTOR,
+    agentPort: environment.TRIBUTARY_AGENT_PORT,
+    agentProtection: (tlsFolder ?? tokensFolder) ? { tlsFolder, tokensFolder } : undefined,
   }
 }
 

@@ -161,6 +161,16 @@ agent:
   hostNetwork: true
   # Port of the Open Inference Protocol on the node.
   port: 8000
+  # TLS on the agents' port. Collectors get what they need of it from the operator.
+  tls:
+    # Secret in the namespace of installation. It has tls.crt and tls.key, and should have ca.crt. Empty:
+    # plain HTTP.
+    secretName: ""
+  # Bearer tokens on the agents' port. Collectors get what they need of it from the operator.
+  tokens:
+    # Secret in the namespace of installation. It has the keys inference, feedback or both, with one token
+    # per line. Without feedback, /feedback takes an inference token. Empty: no authentication.
+    secretName: ""
   # True: models answer on the node's GPU where the pod has one that gives the CPU's answers. The log says
   # where each answers.
   gpu: false

@@ -30,7 +30,8 @@ export function collecting(
 ): Verdict {
   if (nodes.length === 0)
     return no('NoNodesMatched', 'no node has the labels that spec.nodeSelector asks for')
-  const unfit = startTrouble(profile, textOfCollection(profile, collection.models))
+  const text = textOfCollection(profile, collection.models, collection.settings.agentProtection)
+  const unfit = startTrouble(profile, text)
   if (unfit !== undefined) return no('CollectorsFailing', unfit)
   return (
     actuatorTrouble(profile, collection.models) ??

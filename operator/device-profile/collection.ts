@@ -4,6 +4,8 @@ import type { EdgeModelSpec } from '#crds/edge-model.ts'
 import { parseQuantity } from '#crds/quantity.ts'
 import type { Sensor } from '#crds/sensors.ts'
 import type { DeviceProfile } from '#operator/objects.ts'
+import { AGENT_ACCESS_SECRET, callsAgent } from './agent-access.ts'
+import type { AgentProtection } from './agent-access.ts'
 
 /** EdgeModels in the namespace of the profile, by name. */
 export type Models = ReadonlyMap<string, Pick<EdgeModelSpec, 'inputs'>>
@@ -32,13 +34,19 @@ function columnTrouble({ name, properties }: Sensor): string | undefined {
 }
 
 /** The same profile and models give the same text: another one starts all collectors anew. */
-export function textOfCollection({ namespace, spec }: DeviceProfile, models: Models): string {
+export function textOfCollection(
+  { namespace, spec }: DeviceProfile,
+  models: Models,
+  protection?: AgentProtection,
+): string {
   const { sensors = [], actuators = [], datasets } = spec
   const told = actuators.map((actuator) => {
     const sensor = sensorOf(actuator, { sensors, datasets })
     return actuatorPart(actuator, { namespace, sensor, model: models.get(actuator.model) })
   })
-  return JSON.stringify({ sensors: sensors.map(sensorPart), actuators: told })
+  const access = protection && { secret: AGENT_ACCESS_SECRET, tls: protection.tlsFolder !== undefined }
+  const agent = callsAgent({ spec }) ? access : undefined
+  return JSON.stringify({ sensors: sensors.map(sensorPart), actuators: told, agent })
 }
 
 /** Whose rows the actuator sees. */

@@ -16,12 +16,16 @@ import type { EdgePodSettings } from '#operator/edge-pod.ts'
 import type { Container, DaemonSet, PodSpec, Volume } from '#operator/kube/resources.ts'
 import type { Applied } from '#operator/kube/types.ts'
 import type { DeviceProfile } from '#operator/objects.ts'
+import { AGENT_ACCESS_SECRET, callsAgent } from './agent-access.ts'
+import type { AgentProtection } from './agent-access.ts'
 
 export interface CollectorPods {
   readonly pods: EdgePodSettings
   readonly collector: CollectorSettings
   /** Of the agents, on their nodes. */
   readonly agentPort: number
+  /** Absent: the agents' port has neither TLS nor tokens. */
+  readonly agentProtection?: AgentProtection | undefined
 }
 
 const READINGS = { name: 'readings', mountPath: '/readings' }
@@ -64,7 +68,7 @@ export function daemonSet(
 function podSpec(profile: DeviceProfile, collection: string, settings: CollectorPods): PodSpec {
   const { hostNetwork, imagePullSecrets, priorityClassName, resources, storePath, tolerations } =
     settings.collector
-  const secrets = secretVolumes(profile)
+  const secrets = secretVolumes(profile, settings)
   const folders = foldersOf(profile, storePath)
   return {
     serviceAccountName: 'default',
@@ -147,8 +151,9 @@ function container(
 }
 
 /** Optional, so that one that is missing stops neither the pod nor its other sensors: the collector reports it by name. */
-function secretVolumes(profile: DeviceProfile): Volume[] {
+function secretVolumes(profile: DeviceProfile, { agentProtection }: CollectorPods): Volume[] {
   const names = partsOf(profile).flatMap(({ mqtt, opcua }) => (mqtt ?? opcua)?.secretRef?.name ?? [])
+  if (agentProtection && callsAgent(profile)) names.push(AGENT_ACCESS_SECRET)
   return [...new Set(names)].map((secretName, place) => ({
     ...{ name: `secret-${place}`, secret: { secretName, optional: true } },
   }))

@@ -1,11 +1,13 @@
 import { describe, expect, it } from 'vitest'
+import { readCollection } from '#edge-agent/collect/configuration.ts'
 import { PROBLEMS } from '#edge-agent/collect/problems.ts'
 import type { CollectorProblem } from '#federation/wire/generated/tributary.ts'
 import type { DaemonSet } from '#operator/kube/resources.ts'
 import { aNode, aPod, aProfile, SECOND, T0 } from '#operator/testing/builders.ts'
+import type { AgentProtection } from './agent-access.ts'
 import { decide, transitions } from './decide.ts'
 import type { Observation } from './observe.ts'
-import { aCollection, aListeningProfile, modelOf } from './testing/listening.ts'
+import { aCollection, aListeningProfile, modelOf, settings } from './testing/listening.ts'
 
 describe('decide on a DeviceProfile', () => {
   it('counts the nodes that match and those that are Ready', () => {
@@ -161,5 +163,37 @@ describe('the collectors of a DeviceProfile', () => {
     const silent = aCollection({}, { hub: { kind: 'unreachable', message: 'UNAVAILABLE' } })
     const later = decide(seen({ profile: aListeningProfile({}, { status }), collection: silent }))
     expect(later.status).toMatchObject({ collectors: 1, devices: 3 })
+  })
+})
+
+describe('with a protected agent', () => {
+  const decideWith = (agentProtection: AgentProtection | undefined, spec = {}) => {
+    const collection = aCollection({}, { settings: { ...settings, agentProtection } })
+    const profile = aListeningProfile(spec)
+    const { actions, requeueAfterMs } = decide({ now: T0, profile, nodes: [aNode('a')], collection })
+    const pod = actions.find((action) => action.kind === 'apply')?.desired.spec?.template?.spec
+    const told = pod?.containers?.[0]?.env?.find(({ name }) => name === 'TRIBUTARY_COLLECTION')?.value
+    const { agent } = readCollection(told ?? '')
+    return { kinds: actions.map(({ kind }) => kind), requeueAfterMs, pod, agent }
+  }
+
+  it.each([
+    { protection: { tlsFolder: '/tls' }, tls: true },
+    { protection: { tokensFolder: '/tokens' }, tls: false },
+  ])('collectors get its Secret first, and rotation is polled: $protection', ({ protection, tls }) => {
+    const { pod, ...decision } = decideWith(protection)
+    const secret = 'tributary-agent-access'
+    expect(decision).toEqual({
+      kinds: ['syncAgentAccess', 'apply'],
+      requeueAfterMs: 30_000,
+      agent: { secret, tls },
+    })
+    expect(pod?.volumes?.at(-1)?.secret).toEqual({ secretName: secret, optional: true })
+  })
+
+  it('collectors without actuators get nothing and are not restarted', () => {
+    const spec = { actuators: undefined }
+    const { pod, requeueAfterMs } = decideWith({ tlsFolder: '/tls' }, spec)
+    expect([pod, requeueAfterMs]).toEqual([decideWith(undefined, spec).pod, undefined])
   })
 })

@@ -8,18 +8,25 @@ import type { Applied } from '#operator/kube/types.ts'
 import { selectedNodes } from '#operator/nodes.ts'
 import { isReady } from '#operator/objects.ts'
 import type { DeviceProfile, NodeView } from '#operator/objects.ts'
+import { callsAgent } from './agent-access.ts'
 import { collecting } from './collecting.ts'
 import { startTrouble, textOfCollection } from './collection.ts'
 import { daemonSet } from './daemon-set.ts'
 import type { Collection, Observation } from './observe.ts'
 
 export type Action =
-  { kind: 'apply'; desired: Applied<DaemonSet> } | { kind: 'delete'; name: string; uid: string | undefined }
+  | { kind: 'apply'; desired: Applied<DaemonSet> }
+  | { kind: 'delete'; name: string; uid: string | undefined }
+  | { kind: 'syncAgentAccess' }
 
 export interface Decision {
   status: DeviceProfileStatus
   actions: Action[]
+  requeueAfterMs?: number
 }
+
+/** No event announces that the kubelet has updated the agents' Secrets in the operator's pod. */
+const ROTATION_POLL_MS = 30_000
 
 export function decide(seen: Observation): Decision {
   const { now, profile, nodes } = seen
@@ -27,6 +34,7 @@ export function decide(seen: Observation): Decision {
   const wanted = wantedCollection(seen)
   const conditions: ConditionFacts[] = [{ type: 'Ready', ...matched(matching) }]
   if (wanted) conditions.push({ type: 'Collecting', ...collecting(profile, matching, wanted) })
+  const isProtected = seen.collection?.settings.agentProtection !== undefined
   return {
     status: {
       ...commonStatus(profile, conditions, now),
@@ -34,7 +42,9 @@ export function decide(seen: Observation): Decision {
       readyNodes: matching.filter(isReady).length,
       ...(wanted && heard(profile, wanted)),
     },
-    actions: actionsFor(seen),
+    // The Secret comes first, so that new pods start with it.
+    actions: isProtected ? [{ kind: 'syncAgentAccess' }, ...actionsFor(seen)] : actionsFor(seen),
+    ...(isProtected && callsAgent(profile) && { requeueAfterMs: ROTATION_POLL_MS }),
   }
 }
 
@@ -73,7 +83,7 @@ function actionsFor(seen: Observation): Action[] {
     return [{ kind: 'delete', name, uid }]
   }
   if (!wanted) return []
-  const collected = textOfCollection(profile, wanted.models)
+  const collected = textOfCollection(profile, wanted.models, wanted.settings.agentProtection)
   // What runs goes on.
   if (startTrouble(profile, collected) !== undefined) return []
   return [{ kind: 'apply', desired: daemonSet(profile, collected, wanted.settings) }]

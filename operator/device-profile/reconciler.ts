@@ -5,6 +5,7 @@ import { ensureObject } from '#operator/kube/apply.ts'
 import { daemonSets } from '#operator/kube/resources.ts'
 import type { Reconciler } from '#operator/reconcile.ts'
 import { deviceProfiles } from '#operator/resources.ts'
+import { AgentAccess } from './agent-access.ts'
 import type { CollectorPods } from './daemon-set.ts'
 import { decide, transitions } from './decide.ts'
 import type { Action } from './decide.ts'
@@ -21,13 +22,21 @@ export function deviceProfileReconciler(
   sources: Sources,
   { client, collectors }: ActContext,
 ): Reconciler<Observation, DeviceProfileStatus, Action> {
+  const protection = collectors?.agentProtection
+  const access = protection && new AgentAccess({ ...sources, client, protection })
   return {
     type: deviceProfiles,
     observe: (ref) => observe(sources, collectors, ref),
     subject: (seen) => seen.profile,
     decide,
     transitions,
+    // Sensors are collected even if a quota rejects the Secret.
+    isOptional: ({ kind }) => kind === 'syncAgentAccess',
     act: async (action, { profile: { namespace }, collection }) => {
+      if (action.kind === 'syncAgentAccess') {
+        await access?.sync(namespace)
+        return
+      }
       if (action.kind === 'apply') {
         await ensureObject(client, daemonSets, { desired: action.desired, observed: collection?.daemonSet })
         return

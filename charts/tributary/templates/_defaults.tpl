@@ -16,6 +16,10 @@ hub:
   orphanGraceSeconds: 3600
   priorityClassName: ""
 agent:
+  tls:
+    secretName: ""
+  tokens:
+    secretName: ""
   gpu: false
   runtimeClassName: ""
   updateStrategy: RollingUpdate

@@ -37,6 +37,12 @@ spec:
             - --state-folder=/var/lib/tributary
             - --port
             - {{ .Values.agent.port | quote }}
+            {{- if .Values.agent.tls.secretName }}
+            - --tls-folder=/etc/tributary/agent-tls
+            {{- end }}
+            {{- if .Values.agent.tokens.secretName }}
+            - --tokens-folder=/etc/tributary/agent-tokens
+            {{- end }}
           env:
             - name: TRIBUTARY_SIGNING_PUBLIC_KEY
               valueFrom:
@@ -58,6 +64,9 @@ spec:
             httpGet:
               path: /v2/health/live
               port: predict
+              {{- if .Values.agent.tls.secretName }}
+              scheme: HTTPS
+              {{- end }}
             periodSeconds: 10
           name: agent
           ports:
@@ -68,6 +77,9 @@ spec:
             httpGet:
               path: /v2/health/ready
               port: predict
+              {{- if .Values.agent.tls.secretName }}
+              scheme: HTTPS
+              {{- end }}
             periodSeconds: 10
           securityContext:
             allowPrivilegeEscalation: false
@@ -80,6 +92,16 @@ spec:
           volumeMounts:
             - mountPath: /var/lib/tributary
               name: store
+            {{- if .Values.agent.tls.secretName }}
+            - name: agent-tls
+              mountPath: /etc/tributary/agent-tls
+              readOnly: true
+            {{- end }}
+            {{- if .Values.agent.tokens.secretName }}
+            - name: agent-tokens
+              mountPath: /etc/tributary/agent-tokens
+              readOnly: true
+            {{- end }}
           {{- with .Values.agent.resources }}
           resources:
             {{- toYaml . | nindent 12 }}
@@ -96,6 +118,18 @@ spec:
             path: {{ .Values.agent.storePath | quote }}
             type: DirectoryOrCreate
           name: store
+        {{- if .Values.agent.tls.secretName }}
+        - name: agent-tls
+          secret:
+            secretName: {{ .Values.agent.tls.secretName | quote }}
+            defaultMode: 288
+        {{- end }}
+        {{- if .Values.agent.tokens.secretName }}
+        - name: agent-tokens
+          secret:
+            secretName: {{ .Values.agent.tokens.secretName | quote }}
+            defaultMode: 288
+        {{- end }}
       {{- if .Values.agent.hostNetwork }}
       hostNetwork: true
       {{- end }}

@@ -70,6 +70,14 @@ spec:
               value: {{ include "tributary.renewDeadline" . | quote }}
             - name: TRIBUTARY_LEASE_RETRY_PERIOD_SECONDS
               value: {{ .Values.operator.leaderElection.retryPeriodSeconds | quote }}
+            {{- if .Values.agent.tls.secretName }}
+            - name: TRIBUTARY_AGENT_TLS_FOLDER
+              value: /etc/tributary/agent-tls
+            {{- end }}
+            {{- if .Values.agent.tokens.secretName }}
+            - name: TRIBUTARY_AGENT_TOKENS_FOLDER
+              value: /etc/tributary/agent-tokens
+            {{- end }}
           image: {{ include "tributary.image" (list .Values.image.operator .Chart.AppVersion) | quote }}
           imagePullPolicy: {{ .Values.image.operator.pullPolicy }}
           livenessProbe:
@@ -98,6 +106,16 @@ spec:
             - mountPath: /var/run/secrets/tributary
               name: token
               readOnly: true
+            {{- if .Values.agent.tls.secretName }}
+            - name: agent-tls
+              mountPath: /etc/tributary/agent-tls
+              readOnly: true
+            {{- end }}
+            {{- if .Values.agent.tokens.secretName }}
+            - name: agent-tokens
+              mountPath: /etc/tributary/agent-tokens
+              readOnly: true
+            {{- end }}
           {{- with .Values.operator.resources }}
           resources:
             {{- toYaml . | nindent 12 }}
@@ -120,6 +138,28 @@ spec:
                   audience: tributary-hub
                   expirationSeconds: 3600
                   path: token
+        {{- if .Values.agent.tls.secretName }}
+        - name: agent-tls
+          secret:
+            secretName: {{ .Values.agent.tls.secretName | quote }}
+            defaultMode: 288
+            optional: true
+            items:
+              - key: tls.crt
+                path: tls.crt
+              - key: ca.crt
+                path: ca.crt
+        {{- end }}
+        {{- if .Values.agent.tokens.secretName }}
+        - name: agent-tokens
+          secret:
+            secretName: {{ .Values.agent.tokens.secretName | quote }}
+            defaultMode: 288
+            optional: true
+            items:
+              - key: inference
+                path: inference
+        {{- end }}
       {{- with .Values.imagePullSecrets }}
       imagePullSecrets:
         {{- toYaml . | nindent 8 }}

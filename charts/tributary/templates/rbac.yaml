@@ -132,6 +132,18 @@ rules:
       - create
       - get
       - patch
+  {{- if or .Values.agent.tls.secretName .Values.agent.tokens.secretName }}
+  - apiGroups:
+      - ""
+    resources:
+      - secrets
+    resourceNames:
+      - tributary-agent-access
+    verbs:
+      - create
+      - patch
+      - delete
+  {{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding

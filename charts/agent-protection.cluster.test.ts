@@ -1,0 +1,150 @@
+// TLS and tokens on the agent's port: what the chart mounts where, and what the operator copies for collectors under the
+// chart's rights on a real API server.
+import { mkdirSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { Registry } from 'prom-client'
+import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { kubectlOf, refusalOf, type Kubectl } from '#crds/testing/cluster.ts'
+import { listeningProfile } from '#crds/testing/manifests.ts'
+import { startApiServer, type ApiServer } from '#e2e/cluster/api-server.ts'
+import { testCertificate, type TestCertificate } from '#federation/wire/testing/certificate.ts'
+import { lastingPort } from '#federation/wire/testing/lasting-port.ts'
+import { createHarness } from '#operator/kube/testing/harness.ts'
+import { operatorEnvironment } from '#operator/settings.ts'
+import { startOperator, type RunningOperator } from '#operator/start-operator.ts'
+import { ADDRESS, CHART, environmentOf, find, helm, NAMESPACE, podOf, rendered } from './testing/helm.ts'
+
+const hub = { address: ADDRESS }
+const tls = { secretName: 'our-tls' }
+const tokens = { secretName: 'our-tokens' }
+const ACCOUNT = `system:serviceaccount:${NAMESPACE}:tributary-operator`
+const COPY = 'tributary-agent-access'
+
+describe('the chart', () => {
+  it('has no trace of protection by default', async () => {
+    const objects = (await rendered()).filter(({ kind }) => kind !== 'CustomResourceDefinition')
+    expect(JSON.stringify(objects)).not.toMatch(/agent-(tls|tokens|access)|"HTTPS"/)
+  })
+
+  it.each([
+    { name: 'tls', agent: { tls }, scheme: 'HTTPS', keys: ['tls.crt', 'ca.crt'] },
+    { name: 'tokens', agent: { tokens }, scheme: undefined, keys: ['inference'] },
+  ])(
+    'mounts $name into the agent, and only $keys into the operator',
+    async ({ name, agent, scheme, keys }) => {
+      const objects = await rendered({ hub, agent })
+      const volume = { name: `agent-${name}`, secret: { secretName: `our-${name}`, defaultMode: 0o440 } }
+      const mountPath = `/etc/tributary/agent-${name}`
+      const { volumes, containers } = podOf(objects, 'agent')
+      expect(volumes.slice(1)).toEqual([volume])
+      expect(containers[0]?.args.at(-1)).toBe(`--${name}-folder=${mountPath}`)
+      expect(containers[0]).toHaveProperty('volumeMounts.1', { name: volume.name, mountPath, readOnly: true })
+      for (const probe of ['livenessProbe', 'readinessProbe'])
+        expect(containers[0]).toHaveProperty([probe, 'httpGet'], {
+          path: expect.any(String) as string,
+          port: 'predict',
+          scheme,
+        })
+      const operator = podOf(objects, 'operator')
+      const items = keys.map((key) => ({ key, path: key }))
+      expect(operator.volumes.slice(1)).toEqual([
+        { ...volume, secret: { ...volume.secret, optional: true, items } },
+      ])
+      expect(operator.containers[0]).toHaveProperty('volumeMounts.1.mountPath', mountPath)
+      expect(environmentOf(operator, {})[`TRIBUTARY_AGENT_${name.toUpperCase()}_FOLDER`]).toBe(mountPath)
+      expect(JSON.stringify(find(objects, 'ClusterRole', 'tributary-operator'))).toContain(COPY)
+      expect(JSON.stringify(podOf(objects, 'agent-fetcher'))).not.toContain(volume.name)
+    },
+  )
+})
+
+describe('the operator', () => {
+  let server: ApiServer
+  let kubectl: Kubectl
+  let operator: RunningOperator | undefined
+  let folder: string
+  let made: TestCertificate
+
+  beforeAll(async () => {
+    server = await startApiServer()
+    kubectl = kubectlOf(server)
+    const values = { hub, agent: { tls, tokens } }
+    const target = [`--namespace=${NAMESPACE}`, '--create-namespace', `--kubeconfig=${server.kubeconfig}`]
+    await helm(['install', 'tributary', CHART, ...target], values)
+    folder = join(server.folder, 'mounted')
+    mkdirSync(folder)
+    made = await testCertificate('agent.example')
+    const files = {
+      'tls.crt': `${made.certificate}\n${made.key}`,
+      'ca.crt': made.authority,
+      inference: 'one\n',
+    }
+    for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, name), text)
+    const provided = { POD_NAME: 'tributary-operator-0', POD_NAMESPACE: NAMESPACE }
+    const environment = operatorEnvironment({
+      ...environmentOf(podOf(await rendered(values), 'operator'), provided),
+      TRIBUTARY_AGENT_TLS_FOLDER: folder,
+      TRIBUTARY_AGENT_TOKENS_FOLDER: folder,
+      // No hub runs here.
+      TRIBUTARY_HUB_ADDRESS: `127.0.0.1:${String(await lastingPort())}`,
+      TRIBUTARY_HEALTH_PORT: '0',
+      KUBECONFIG: await server.kubeconfigFor(ACCOUNT, ['system:authenticated', 'system:serviceaccounts']),
+    })
+    operator = await startOperator(environment, { ...createHarness(), registry: new Registry() })
+  }, 240_000)
+
+  afterAll(async () => {
+    await operator?.stop()
+    await server.stop()
+  })
+
+  const patiently = { timeout: 90_000, interval: 500 }
+  const apply = (name: string, spec = {}) => kubectl(['apply', '--filename=-'], listeningProfile(spec, name))
+
+  async function copy(): Promise<{ owners: string[]; files: Record<string, string> } | undefined> {
+    const text = await kubectl(['get', 'secret', COPY, '--ignore-not-found', '--output=json'])
+    if (text === '') return undefined
+    const { metadata, data } = JSON.parse(text) as {
+      metadata: { ownerReferences: { name: string }[] }
+      data: Record<string, string>
+    }
+    return {
+      owners: metadata.ownerReferences.map(({ name }) => name).sort(),
+      files: Object.fromEntries(Object.entries(data).map(([key, value]) => [key, atob(value).trim()])),
+    }
+  }
+
+  it('copies certificates and tokens for collectors, but no key', async () => {
+    await apply('first')
+    const files = { 'tls.crt': made.certificate, 'ca.crt': made.authority, inference: 'one' }
+    await expect.poll(copy, patiently).toEqual({ owners: ['first'], files })
+    const pod = () => kubectl(['get', 'daemonsets', '--output=jsonpath={.items[*].spec.template.spec}'])
+    await expect.poll(pod, patiently).toContain(`"mountPath":"/secrets/${COPY}"`)
+  })
+
+  it('updates the copy, which the profiles of a namespace share', async () => {
+    writeFileSync(join(folder, 'inference'), 'one\ntwo\n')
+    await apply('second')
+    await expect
+      .poll(copy, patiently)
+      .toMatchObject({ owners: ['first', 'second'], files: { inference: 'one\ntwo' } })
+  })
+
+  it('deletes the copy when no profile has actuators', async () => {
+    await apply('first', { actuators: undefined })
+    await expect.poll(copy, patiently).toMatchObject({ owners: ['second'] })
+    await apply('second', { actuators: undefined })
+    await expect.poll(copy, patiently).toBeUndefined()
+  })
+
+  it('may neither create another Secret there nor read those of the agents', async () => {
+    const other = { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'other' } }
+    const as = `--as=${ACCOUNT}`
+    for (const refusal of [
+      await refusalOf(kubectl(['create', '--filename=-', as], other)),
+      await refusalOf(kubectl(['apply', '--server-side', '--filename=-', as], other)),
+      await refusalOf(kubectl(['get', 'secret', tls.secretName, `--namespace=${NAMESPACE}`, as])),
+    ])
+      expect(refusal).toContain('forbidden')
+  })
+})

@@ -1,0 +1,65 @@
+// TLS and bearer tokens on the agent's port: the values, and how their Secrets reach the agent and, in part, the operator.
+import { z } from 'zod'
+import { variable } from './common.ts'
+import { onlyIf, text } from './helm.ts'
+
+const secret = (what: string, description: string) =>
+  z
+    .strictObject({
+      secretName: z
+        .string()
+        .max(253)
+        .regex(/^$|^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$/)
+        .default('')
+        .describe(`Secret in the namespace of installation. ${description}`),
+    })
+    .prefault({})
+    .describe(`${what} on the agents' port. Collectors get what they need of it from the operator.`)
+
+export const protectionValues = {
+  tls: secret('TLS', 'It has tls.crt and tls.key, and should have ca.crt. Empty: plain HTTP.'),
+  tokens: secret(
+    'Bearer tokens',
+    'It has the keys inference, feedback or both, with one token per line. Without feedback, /feedback takes an inference token. Empty: no authentication.',
+  ),
+}
+
+const PARTS = [
+  { name: 'tls', variable: 'TRIBUTARY_AGENT_TLS_FOLDER', forCollectors: ['tls.crt', 'ca.crt'] },
+  { name: 'tokens', variable: 'TRIBUTARY_AGENT_TOKENS_FOLDER', forCollectors: ['inference'] },
+] as const
+type Part = (typeof PARTS)[number]
+
+const condition = ({ name }: Part): string => `.Values.agent.${name}.secretName`
+const folder = ({ name }: Part): string => `/etc/tributary/agent-${name}`
+
+export const HAS_TLS = condition(PARTS[0])
+export const IS_PROTECTED = `or ${PARTS.map(condition).join(' ')}`
+
+const each = (make: (part: Part) => unknown): string[] =>
+  PARTS.map((part) => onlyIf(condition(part), make(part)))
+
+const volumes = (options: (part: Part) => object): string[] =>
+  each((part) => ({
+    name: `agent-${part.name}`,
+    secret: { secretName: text(`agent.${part.name}.secretName`), defaultMode: 0o440, ...options(part) },
+  }))
+
+const mounts = each((part) => ({ name: `agent-${part.name}`, mountPath: folder(part), readOnly: true }))
+
+/** Not optional: without its Secret an agent does not start, rather than serve unprotected. */
+export const agentProtection = {
+  '/spec/template/spec/volumes': volumes(() => ({})),
+  '/spec/template/spec/containers/0/volumeMounts': mounts,
+  '/spec/template/spec/containers/0/args': each((part) => `--${part.name}-folder=${folder(part)}`),
+}
+
+/** Only the keys that collectors need. Optional, because some may be absent and the operator must start regardless. */
+export const operatorProtection = {
+  '/spec/template/spec/volumes': volumes(({ forCollectors }) => ({
+    optional: true,
+    items: forCollectors.map((key) => ({ key, path: key })),
+  })),
+  '/spec/template/spec/containers/0/volumeMounts': mounts,
+  '/spec/template/spec/containers/0/env': each((part) => variable(part.variable, folder(part))),
+}

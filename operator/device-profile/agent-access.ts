@@ -1,0 +1,106 @@
+// Gives collectors what they need to reach a protected agent. A pod can mount only Secrets of its own namespace, so the
+// operator copies the certificates and the inference tokens there. The kubelet mounts just those into the operator: it
+// has no right to read the agents' Secrets, and sees neither the private key nor the feedback tokens.
+import { readFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { API_VERSION, COMPONENTS, LABELS } from '#crds/names.ts'
+import type { KubeClient } from '#operator/kube/api.ts'
+import type { ReadonlyCache } from '#operator/kube/cache.ts'
+import { secrets } from '#operator/kube/resources.ts'
+import type { Secret } from '#operator/kube/resources.ts'
+import type { Applied } from '#operator/kube/types.ts'
+import type { DeviceProfileResource } from '#operator/resources.ts'
+
+/** The only Secret that the operator may write outside its own namespace. */
+export const AGENT_ACCESS_SECRET = 'tributary-agent-access'
+
+/** Where the operator finds parts of the agents' Secrets. At least one is set. */
+export interface AgentProtection {
+  readonly tlsFolder?: string | undefined
+  readonly tokensFolder?: string | undefined
+}
+
+/** Only actuators call the agent. */
+export const callsAgent = ({ spec }: Pick<DeviceProfileResource, 'spec'>): boolean => !!spec.actuators?.length
+
+/** The operator does not watch Secrets, so this is how a deleted or edited copy is repaired. */
+const REAPPLY_MS = 5 * 60_000
+
+const CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g
+
+interface Options {
+  readonly client: KubeClient
+  readonly profiles: ReadonlyCache<DeviceProfileResource>
+  readonly protection: AgentProtection
+  readonly now: () => number
+}
+
+export class AgentAccess {
+  readonly #options: Options
+  /** By namespace. */
+  readonly #written = new Map<string, { content: string; atMs: number }>()
+  #last: Promise<unknown> = Promise.resolve()
+
+  constructor(options: Options) {
+    this.#options = options
+  }
+
+  /** Creates, updates or deletes the namespace's copy. Calls run in turn, because its profiles share it. */
+  sync(namespace: string): Promise<void> {
+    const done = this.#last.then(() => this.#sync(namespace))
+    this.#last = done.catch(() => undefined)
+    return done
+  }
+
+  async #sync(namespace: string): Promise<void> {
+    const { client, now } = this.#options
+    const desired = await this.#desired(namespace)
+    const content = JSON.stringify(desired ?? null)
+    const written = this.#written.get(namespace)
+    if (written?.content === content && (!desired || now() - written.atMs < REAPPLY_MS)) return
+    this.#written.delete(namespace)
+    if (desired) await client.apply(secrets, desired)
+    else await client.delete(secrets, { namespace, name: AGENT_ACCESS_SECRET })
+    this.#written.set(namespace, { content, atMs: now() })
+  }
+
+  async #desired(namespace: string): Promise<Applied<Secret> | undefined> {
+    const { profiles, protection } = this.#options
+    const ownerReferences = profiles
+      .list((profile) => profile.metadata.namespace === namespace && callsAgent(profile))
+      .map(({ metadata: { name, uid = '' } }) => ({
+        apiVersion: API_VERSION,
+        kind: 'DeviceProfile',
+        name,
+        uid,
+      }))
+    if (ownerReferences.length === 0) return undefined
+    const labels = { [LABELS.managedBy]: 'tributary', [LABELS.component]: COMPONENTS.collector }
+    const metadata = { name: AGENT_ACCESS_SECRET, namespace, labels, ownerReferences }
+    return { apiVersion: 'v1', kind: 'Secret', metadata, type: 'Opaque', data: await readData(protection) }
+  }
+}
+
+async function readData({ tlsFolder, tokensFolder }: AgentProtection): Promise<Record<string, string>> {
+  // Some tools put the private key into the certificate's file.
+  const certificates = async (name: string) =>
+    [...(await read(tlsFolder, name)).matchAll(CERTIFICATE)].map(([pem]) => `${pem}\n`).join('')
+  const files = {
+    'tls.crt': await certificates('tls.crt'),
+    'ca.crt': await certificates('ca.crt'),
+    inference: await read(tokensFolder, 'inference'),
+  }
+  const present = Object.entries(files).filter(([, text]) => text !== '')
+  return Object.fromEntries(present.map(([name, text]) => [name, Buffer.from(text).toString('base64')]))
+}
+
+/** Empty if the Secret has no such key. */
+async function read(folder: string | undefined, name: string): Promise<string> {
+  if (folder === undefined) return ''
+  try {
+    return await readFile(join(folder, name), 'utf8')
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return ''
+    throw error
+  }
+}
