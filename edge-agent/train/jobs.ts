@@ -129,6 +129,7 @@ export interface DataRead {
   readonly rows: number
   /** Lines of its files that are no rows, if any. */
   readonly leftOut?: string | undefined
+  readonly warnings?: readonly string[] | undefined
 }
 
 export type ThreadReply =

@@ -149,7 +149,7 @@ describe('refused until a setting decides', () => {
     },
     {
       name: 'points between thousands',
-      content: 'bar,temp,open\n1.234,950,0\n987,1.250,1\n',
+      content: 'bar\ttemp\topen\n1.234\t950\t0\n987\t1.250\t1\n',
       says: "line 2 has a number like 1.234, which may mean 1234 or 1.234; name the decimal mark in the data set's csv.decimal",
       settings: { csv: { decimal: ',' } },
       want: [
@@ -167,12 +167,6 @@ describe('refused until a setting decides', () => {
         [4.5, 20, 0],
         [NaN, 21, 1],
       ],
-    },
-    {
-      name: 'a time that float32 does not see',
-      content: 'ms,bar,temp,open\n1772434800000,4.5,20,0\n1772434800100,5.25,21,1\n',
-      says: "line 3, column 1 counts in steps that float32, with its 7 digits, does not see; leave the column out of the EdgeModel's inputs",
-      settings: NAMED,
     },
     {
       name: 'labels in words',

@@ -157,7 +157,7 @@ describe('a data set', () => {
   it.each<{ name: string; content: string; settings: Given; says: string }>([
     {
       name: 'thousands that may be decimals',
-      content: 'a,b,y\n987,2,0\n1.234,2,0\n',
+      content: 'a|b|y\n987|2|0\n1.234|2|0\n',
       settings: {},
       says: "line 3 has a number like 1.234, which may mean 1234 or 1.234; name the decimal mark in the data set's csv.decimal",
     },

@@ -74,8 +74,9 @@ if (parentPort && settings?.role === 'trainer') {
   const port = parentPort
   const readData = async (_device: string | undefined, again?: Extent) => {
     const table = await readDataset(readDatasetConfiguration(dataset, dataFolder), again)
+    const { rows, warnings } = table
     const leftOut = inWords(table.leftOut ?? {})
-    port.postMessage({ kind: 'read', rows: table.rows, leftOut } satisfies ThreadReply)
+    port.postMessage({ kind: 'read', rows, leftOut, warnings } satisfies ThreadReply)
     return table
   }
   serveJobs(port, new Workbench({ shardEntry, readData, samplesFile, gpuFolder: dirname(samplesFile) }))

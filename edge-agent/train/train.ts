@@ -13,6 +13,7 @@ import { HubHttp } from '#federation/wire/http.ts'
 import { Pacer } from '#federation/wire/pacer.ts'
 import { VerifiedFiles } from '#federation/wire/verified-files.ts'
 
+import { logDataRead } from './data-log.ts'
 import { ClientState } from './client-state.ts'
 import { JournaledTrainer } from './journaled-trainer.ts'
 import { LostUpdates } from './lost-updates.ts'
@@ -62,8 +63,8 @@ export async function runTraining(options: TrainOptions): Promise<string> {
   const samplesFile = join(options.workFolder, 'samples.json')
   const settings = { role: 'trainer', dataset, dataFolder, samplesFile, shardEntry } as const
   const thread = new TrainerThread(options.threadEntry, settings, {
-    onRead: ({ rows, leftOut }) => {
-      log.info({ rows, linesLeftOut: leftOut }, 'the data set has been read')
+    onRead: (read) => {
+      logDataRead(log, read)
     },
   })
   const trainer = new JournaledTrainer(thread, journal, {

@@ -21,11 +21,43 @@ afterAll(async () => {
 
 it.each([
   { name: 'a Parquet file in gzip', content: gzipSync('PAR1'), want: 'only text may be compressed' },
-  { name: 'bzip2', content: 'BZh', want: 'it is compressed with bzip2' },
+  { name: 'bzip2', content: 'BZh91AY&SY', want: 'it is compressed with bzip2' },
 ])('refuses $name', async ({ content, want }) => {
   const path = join(folder, 'wrong')
   await writeFile(path, content)
   await expect(readTable(path, ['y'], LIMITS)).rejects.toThrow(want)
+})
+
+it.each(['{a}', '{', '{}', ' {a', '[{a', 'PAR1', 'PAR1_mean', 'BZh', 'BZh9'])(
+  'reads a CSV file whose first column is named %j, also compressed',
+  async (name) => {
+    const [path, text] = [join(folder, 'named'), `${name},b,y\n1,2,0\n`]
+    for (const content of [text, gzipSync(text)]) {
+      await writeFile(path, content)
+      expect((await readTable(path, ['y'], LIMITS)).features).toEqual(Float32Array.of(1, 2))
+    }
+  },
+)
+
+it('reads CSV files from Windows that were pasted side by side', async () => {
+  const path = join(folder, 'pasted')
+  await writeFile(path, 'a,b\r,y\r\n1,2\r,0\r\n3,4\r,1\r\n')
+  expect(await readTable(path, ['y'], LIMITS)).toMatchObject({
+    features: Float32Array.of(1, 2, 3, 4),
+    labels: Float32Array.of(0, 1),
+  })
+})
+
+it('reads 1.234 between commas with a decimal point, and warns if it may mean 1234', async () => {
+  await writeFile(join(folder, 'part-1'), 'a,y\n1.5,0\n')
+  await writeFile(join(folder, 'part-2'), 'a,y\n987,0\n7.125,1\n')
+  expect(await readTable(join(folder, 'part-*'), ['y'], LIMITS)).toMatchObject({
+    features: Float32Array.of(1.5, 987, 7.125),
+    warnings: [
+      'file 2 of 2 by name: line 3 has a number like 1.234, which may mean 1234 or 1.234, and is read with a decimal point; ' +
+        "name the decimal mark in the data set's csv.decimal",
+    ],
+  })
 })
 
 describe.each(Object.entries(FORMATS))('%s', (name, write) => {
@@ -78,9 +110,12 @@ describe.each(Object.entries(FORMATS))('%s', (name, write) => {
     expect(message).not.toMatch(/hot|mild/)
   })
 
-  it('refuses times that float32 would make one', async () => {
+  it('reads times that float32 makes equal, with a warning that quotes no cell', async () => {
     const columns = { at: [1772434800100, 1772434800200, 1772434800300], y: [0, 1, 0] }
-    expect(await messageFor(columns)).toContain('column 1 counts in steps that float32')
+    const { rows, warnings } = await read(columns)
+    expect(rows).toBe(3)
+    expect(warnings).toEqual([expect.stringContaining('column 1 counts in steps that float32')])
+    expect(warnings?.join()).not.toContain('177')
   })
 
   it('takes declared numbers and words for missing values', async () => {

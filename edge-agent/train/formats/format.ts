@@ -2,6 +2,7 @@
 import { open } from 'node:fs/promises'
 
 import { contentOf } from '../table/content.ts'
+import { Mismatch } from '../table/header.ts'
 import type { Rows } from '../table/rows.ts'
 import { TableReader } from '../table/table-reader.ts'
 import { Unreadable } from '../table/unreadable.ts'
@@ -23,6 +24,7 @@ const BINARY: readonly (readonly [start: string, read: Read])[] = [
   ['SQLite format 3\0', readSqlite],
 ]
 const START_BYTES = 16
+const CONTROL = /[^\t\n\r -\u00FF]/
 const PACKED = 'only text may be compressed with gzip or zstd; unpack it'
 
 export async function readRows(path: string, settings: TableSettings, limits: Limits): Promise<Rows> {
@@ -39,12 +41,34 @@ async function startOf(path: string): Promise<string> {
 }
 
 async function readText(path: string, settings: TableSettings, limits: Limits): Promise<Rows> {
-  let reader: JsonLinesReader | TableReader | undefined
-  for await (const { chunk, total } of contentOf(path, limits.maximumBytes, settings.csv?.encoding)) {
-    reader ??= textReader(chunk, settings, limits)
-    reader.read(chunk, total)
+  const read = async (prepare: (chunk: Buffer) => Buffer): Promise<Rows> => {
+    let reader: JsonLinesReader | TableReader | undefined
+    for await (const { chunk, total } of contentOf(path, limits.maximumBytes, settings.csv?.encoding)) {
+      reader ??= textReader(chunk, settings, limits)
+      reader.read(prepare(chunk), total)
+    }
+    return await (reader ?? new TableReader(settings, limits.maximumRows)).end()
   }
-  return await (reader ?? new TableReader(settings, limits.maximumRows)).end()
+  const start: { text?: string } = {}
+  try {
+    return await read((chunk) => {
+      start.text ??= chunk.toString('latin1')
+      return chunk
+    })
+  } catch (error) {
+    const isInvalid = error instanceof Unreadable || error instanceof Mismatch
+    if (!isInvalid || !hasReturnsInLines(start.text ?? '')) throw error
+    return await read(withReturnsAsSpaces).catch(() => Promise.reject(error))
+  }
+}
+
+/** `paste` leaves a CR before a comma when it joins files from Windows. There it is white space, and only LF ends a line. */
+function hasReturnsInLines(text: string): boolean {
+  return text.includes('\n') && /\r[^\n]/.test(text)
+}
+
+function withReturnsAsSpaces(chunk: Buffer): Buffer {
+  return Buffer.from(chunk.toString('latin1').replaceAll('\r', ' '), 'latin1')
 }
 
 function textReader(start: Buffer, settings: TableSettings, limits: Limits): JsonLinesReader | TableReader {
@@ -54,5 +78,7 @@ function textReader(start: Buffer, settings: TableSettings, limits: Limits): Jso
 }
 
 function binaryReader(start: string): Read | undefined {
+  // A column name may begin with PAR1. These formats have a control character in their first bytes, unless cut off.
+  if (start !== 'PAR1' && !CONTROL.test(start)) return undefined
   return BINARY.find(([first]) => start.startsWith(first))?.[1]
 }

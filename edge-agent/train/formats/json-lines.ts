@@ -28,8 +28,11 @@ interface Line {
   readonly share: number | undefined
 }
 
+/** A column name may begin with a brace, too. In JSON the brace is followed by a key, or by the end of the object or line. */
 export function looksLikeJson(start: Buffer): boolean {
-  return /^\uFEFF?[\s\0]*(?:\{|\[\s*\{)/.test(start.toString('utf8', 0, 1024))
+  return /^\uFEFF?[\s\0]*(?:\[\s*)?\{[ \t]*(?:["\0]|\}?[ \t]*(?:[\r\n]|$))/.test(
+    start.toString('utf8', 0, 1024),
+  )
 }
 
 export class JsonLinesReader {

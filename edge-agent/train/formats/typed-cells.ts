@@ -57,9 +57,9 @@ export class TypedCells {
     this.#cells.endLine(place)
   }
 
-  /** Throws when anything was wrong. */
-  check(): void {
-    this.#cells.check(true, AS_NUMBERS)
+  /** Throws when anything was wrong, and returns the warnings. */
+  check(): ReturnType<CellReader['check']> {
+    return this.#cells.check('usual', AS_NUMBERS)
   }
 
   checkLabels(labels: Float32Array): void {

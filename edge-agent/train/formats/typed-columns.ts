@@ -63,7 +63,7 @@ export class TypedColumns {
   }
 
   end(): Rows {
-    this.#cells.check()
-    return this.#layout.rowsOf(this.#rows, this.#parts)
+    const checked = this.#cells.check()
+    return { ...this.#layout.rowsOf(this.#rows, this.#parts), ...checked }
   }
 }

@@ -52,9 +52,9 @@ export class TypedRows {
   }
 
   async end(): Promise<Rows> {
-    this.cells.check()
+    const checked = this.cells.check()
     const parts = await this.#matrix.split()
     this.cells.checkLabels(parts.labels)
-    return this.#layout.rowsOf(this.#matrix.rows, parts)
+    return { ...this.#layout.rowsOf(this.#matrix.rows, parts), ...checked }
   }
 }

@@ -6,7 +6,14 @@ import { DeclaredMissing } from './missing.ts'
 import { LOST_IN_FLOAT32, Precision } from './precision.ts'
 import { Problems, type Unit } from './problems.ts'
 import type { TableSettings } from './settings.ts'
+import { warningsOf } from './warnings.ts'
 import { COLUMNS, DECLARED_MISSING, TEXT_LABEL, type Trouble, notAmong, troubleWith } from './wording.ts'
+
+/**
+ * How a lone point, as in 1.234, is read in a file without decimal commas. `decimal`: always as the decimal mark, with a
+ * warning if it may separate thousands. `usual`: as the decimal mark unless it may. `unknown`: other numbers must show it.
+ */
+export type PointMeaning = 'decimal' | 'usual' | 'unknown'
 
 export class CellReader {
   readonly form: CellForm
@@ -36,8 +43,7 @@ export class CellReader {
   /** Call endLine after the last one of a line. */
   complain({ what, remedies, kind = what }: Trouble, place: number, role?: Role): void {
     const useful = this.#areFeaturesNamed ? remedies.filter((remedy) => remedy !== COLUMNS) : remedies
-    const where = role ? `${this.#unit} ${place}, ${role.title}` : `${this.#unit} ${place}`
-    this.#problems.add(keyOf(kind, role), `${where} ${what}`, useful)
+    this.#problems.add(keyOf(kind, role), `${this.#where(place, role)} ${what}`, useful)
   }
 
   /** Takes out lines that are wrong in one way, where they are few and nothing else is wrong; gives back how many. */
@@ -50,15 +56,29 @@ export class CellReader {
   }
 
   /**
-   * Throws when anything was wrong.
-   * @param isPointUsual whether a lone point is a decimal mark where no number speaks against it
+   * Throws when anything was wrong. Returns warnings about values that were read, but may not be what the user means.
+   * Like errors, they quote no cell.
    * @param remedy where numbers may mean two
    */
-  check(isPointUsual: boolean, remedy: string): void {
-    for (const { role, place } of this.precision.losses()) this.complain(LOST_IN_FLOAT32, place, role)
-    const ambiguous = this.form.decimal ? undefined : this.marks.problem(isPointUsual)
-    if (ambiguous) this.complain({ what: ambiguous.what, remedies: [remedy] }, ambiguous.line)
+  check(point: PointMeaning, remedy: string): { readonly warnings?: readonly string[] } {
+    const warnings = this.precision
+      .losses()
+      .map(({ role, place }) => this.#warning(LOST_IN_FLOAT32, place, role))
+    const ambiguous = this.form.decimal ? undefined : this.marks.problem(point !== 'unknown')
+    if (ambiguous && point === 'decimal' && !this.marks.hasCommas) {
+      const what = `${ambiguous.what}, and is read with a decimal point`
+      warnings.push(this.#warning({ what, remedies: [remedy] }, ambiguous.line))
+    } else if (ambiguous) this.complain({ what: ambiguous.what, remedies: [remedy] }, ambiguous.line)
     this.#problems.check()
+    return warningsOf(warnings)
+  }
+
+  #warning({ what, remedies }: Trouble, place: number, role?: Role): string {
+    return [`${this.#where(place, role)} ${what}`, ...remedies].join('; ')
+  }
+
+  #where(place: number, role?: Role): string {
+    return role ? `${this.#unit} ${place}, ${role.title}` : `${this.#unit} ${place}`
   }
 
   #troubleWith(cell: string, { classes, key, isLabel }: Role): Trouble {

@@ -15,11 +15,12 @@ const GZIP = '\u001F\u008B'
 const ZSTD = '(\u00B5/\u00FD'
 
 /** What people also call a table, by its first bytes. */
-const OTHER_FILES: readonly (readonly [start: string, name: string])[] = [
-  ['\u00D0\u00CF\u0011\u00E0', 'a spreadsheet of an old form'],
-  ['BZh', 'compressed with bzip2'],
-  ['\u00FD7zXZ', 'compressed with xz'],
-  ['\u0089HDF', 'an HDF5 file'],
+const OTHER_FILES: readonly (readonly [start: RegExp, name: string])[] = [
+  [/^\u00D0\u00CF\cQ\u00E0/, 'a spreadsheet of an old form'],
+  // With the magic number of the first block, or of the end of an empty file: a column name may begin with BZh.
+  [/^BZh[1-9](?:1AY&SY|\cWrE8P)/, 'compressed with bzip2'],
+  [/^\u00FD7zXZ/, 'compressed with xz'],
+  [/^\u0089HDF/, 'an HDF5 file'],
 ]
 
 export interface Content {
@@ -57,7 +58,7 @@ async function unpackerOf(
   const start = buffer.toString('latin1', 0, bytesRead)
   if (start.startsWith(GZIP)) return gunzipped
   if (start.startsWith(ZSTD)) return unzstd
-  const other = OTHER_FILES.find(([first]) => start.startsWith(first))
+  const other = OTHER_FILES.find(([first]) => first.test(start))
   if (other) throw new Unreadable(`it is ${other[1]}; save it as CSV, plain or compressed with gzip or zstd`)
   return undefined
 }

@@ -1,5 +1,5 @@
 // Which mark the numbers of a file have before their decimals. Most numbers say it themselves (1.25, 1,25, 1.234,5). One like
-// 1.234 may be 1234 as well; then the others of the file decide, or nobody does, and the file is refused.
+// 1.234 may be 1234 as well; then the others of the file decide, or the reader warns or rejects the file.
 
 /** How a number shows its decimal mark: bits, as those of a row are put together. */
 export const CERTAIN = 1
@@ -52,6 +52,10 @@ export class DecimalMarks {
     return (
       this.#grouped.size > 0 && this.#rows < ENOUGH_ROWS && !this.#isDecimal('.') && !this.#isDecimal(',')
     )
+  }
+
+  get hasCommas(): boolean {
+    return this.uses(',') !== 0
   }
 
   /** How the numbers so far use this mark. */

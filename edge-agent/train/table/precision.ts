@@ -1,5 +1,5 @@
 // Finds times and counters whose differences float32 would lose: it holds 7 digits, so that 1772434800100 and 1772434800200 become one
-// number. Measurements with many digits may lose the last ones, as they always did.
+// number. The reader warns about them. Measurements with many digits may lose the last ones, as they always did.
 import type { Role } from './columns.ts'
 import type { Trouble } from './wording.ts'
 

@@ -1,7 +1,7 @@
 // Reads the rows below a header: plain ones at once, from their bytes, all others with care, as text.
 import type { RowKeyReader, RowKeys } from '../windows/row-keys.ts'
 import { type Delimiter, type Reading, isBlank, isNumber, splitCells } from './cells.ts'
-import { CellReader } from './cell-reader.ts'
+import { CellReader, type PointMeaning } from './cell-reader.ts'
 import type { Role } from './columns.ts'
 import type { Header } from './header.ts'
 import { type Layout, layoutFor } from './layout.ts'
@@ -18,6 +18,8 @@ const QUOTE: Trouble = { what: 'has a double quote that does not enclose a whole
 const DECIMAL_MARK = "name the decimal mark in the data set's csv.decimal"
 const DECIMAL_COMMAS = 'a number with a decimal comma needs quotes where commas separate cells'
 
+const POINTS: Partial<Record<Delimiter, PointMeaning>> = { ',': 'decimal', ';': 'unknown' }
+
 /** How much of the rows is looked at once more. */
 const [FIRST_LOOK_BYTES, LOOK_BYTES, LOOK_SHARE] = [16_384, 2048, 0.01]
 const LONG_NUMBER = /\d[\d.,]{7}/
@@ -30,6 +32,8 @@ export interface Rows extends Parts, RowKeys {
   readonly featureColumns: readonly string[]
   /** Lines that are no rows. */
   readonly leftOut?: LeftOut
+  /** About values that were read, but may not be what the user means. */
+  readonly warnings?: readonly string[]
   /** With this number in the settings the same rows are read again, whatever came meanwhile. */
   readonly lastRow?: number
 }
@@ -122,8 +126,9 @@ export class RowReader {
     const { columns, features, matrix } = (this.#layout ??= this.#layoutFor([]))
     const torn = this.#cells.forgive('torn', Math.ceil(matrix.rows * TORN_SHARE))
     if (torn > 0) leaveOut(this.#leftOut, 'torn', torn)
-    this.#cells.check(this.#header.delimiter !== ';', DECIMAL_MARK)
+    const checked = this.#cells.check(POINTS[this.#header.delimiter] ?? 'usual', DECIMAL_MARK)
     return {
+      ...checked,
       rows: matrix.rows,
       leftOut: this.#leftOut,
       ...this.#keys.keys(matrix.rows),

@@ -7,6 +7,7 @@ import { added } from './left-out.ts'
 import type { Rows } from './rows.ts'
 import type { TableSettings } from './settings.ts'
 import { Unreadable } from './unreadable.ts'
+import { warningsOf } from './warnings.ts'
 
 export interface Limits {
   /** Of a file once decompressed, and of the numbers of all files. */
@@ -28,11 +29,13 @@ export async function readTogether(
   const groupNumbers = new GroupNumbers()
   const tables: Rows[] = []
   const failures: string[] = []
+  const warnings: string[] = []
   let isMismatch = false
   let { maximumBytes, maximumRows } = limits
   for (const file of await filesOf(path)) {
     try {
       const rows = await read(file.path, { ...settings, groupNumbers }, { maximumBytes, maximumRows })
+      warnings.push(...titled(file.title, rows))
       maximumRows -= rows.rows
       maximumBytes -= rows.features.byteLength + rows.labels.byteLength
       if (failures.length === 0) tables.push(inOrderOf(tables[0] ?? rows, rows))
@@ -41,10 +44,14 @@ export async function readTogether(
       failures.push(`${file.title}: ${reasonOf(error)}`)
     }
   }
-  if (failures.length === 0) return firstOf(joined(tables), settings)
+  if (failures.length === 0) return firstOf({ ...joined(tables), ...warningsOf(warnings) }, settings)
   const more = failures.length - MOST_SHOWN
   const shown = [...failures.slice(0, MOST_SHOWN), ...(more > 0 ? [`${more} more files cannot be read`] : [])]
   throw new (isMismatch ? Mismatch : Unreadable)(shown.join('; '))
+}
+
+function titled(title: string, { warnings = [] }: Rows): string[] {
+  return warnings.map((warning) => `${title}: ${warning}`)
 }
 
 /** Those that were there before: files grow at their end. What numbers its rows itself has left out the others already. */
