@@ -3,7 +3,7 @@
  * everything that would refuse it.
  */
 import type { ValueInfo } from '#training/model/graph.ts'
-import { problemsOf } from '#training/compiler/examination.ts'
+import { examine } from '#training/compiler/examination.ts'
 import { freezingsOf, hintsOf, type Freezing } from '#training/compiler/hints.ts'
 import { elementCount } from '#training/manifest.ts'
 import type { Model } from '#training/model/model.ts'
@@ -45,7 +45,7 @@ interface Choices {
 
 export async function inspect(model: Model, { frozen = [], output }: Choices): Promise<Inspection> {
   const trained = withOutput(model, output)
-  const problems = await problemsOf(trained, frozen)
+  const { problems, warnings } = await examine(trained, frozen)
   const found = parametersOf(trained, frozen)
   const parameters = describeParameters(trained, found)
   const total = (part: Part): number =>
@@ -65,7 +65,7 @@ export async function inspect(model: Model, { frozen = [], output }: Choices): P
     parameters,
     elements: { learns: total('learns'), state: total('state'), constant: total('constant') },
     frozen: problems.length === 0 ? freezingsOf(frozen, found.frozen) : [],
-    hints: hintsOf(trained, found),
+    hints: [...warnings, ...hintsOf(trained, found)],
   }
 }
 

@@ -29,6 +29,8 @@ export interface CompiledTraining {
   readonly localRanges?: readonly Range[]
   /** The model that each node trains for itself, when it does. */
   readonly personal?: { readonly manifest: Made; readonly trainingStep: Made; readonly gpuStep?: Made }
+  /** For the user: the model trains, but probably not as intended. */
+  readonly warnings?: readonly string[]
   /** The model with the scales that the survey gave, if there was one. */
   readonly model?: Made
 }
@@ -53,7 +55,7 @@ export interface ModelCompiler {
   /** What a job may take now. */
   readonly memoryBytes: number
   /**
-   * Reads a model and checks that it can be trained. Rejects with ModelRefused.
+   * Reads a model and checks that it can be served. Rejects with ModelRefused.
    * @param data JSON, as of a model's plan; empty for none
    */
   admit(model: string, signal?: AbortSignal, data?: string): Promise<Admitted>

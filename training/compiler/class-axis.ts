@@ -6,7 +6,6 @@
 import type { Shape } from './builder.ts'
 import type { Discovered } from './discover.ts'
 import { type Ending, MOVES } from '../model/ending.ts'
-import { ModelError } from '../errors.ts'
 import { describeNode, intsOf, type Node } from '../model/graph.ts'
 import { elementCount } from '../manifest.ts'
 import { positiveAxis } from '../operators/operator.ts'
@@ -36,7 +35,12 @@ const KEEPS: ReadonlySet<string> = new Set(
 /** 'joined': the classes share an axis with something else, and cannot be told apart. */
 type Axis = number | 'joined'
 
-export function classAxisOf(prepared: Prepared, { shapes }: Discovered, ending?: Ending): number {
+/** The axis, or why the classes have none of their own. */
+export function classAxisOf(
+  prepared: Prepared,
+  { shapes }: Discovered,
+  ending?: Ending,
+): number | { problem: string } {
   const shape = shapes.get(prepared.output) ?? []
   const axes = new Map<string, Axis>()
   for (const node of prepared.nodes) {
@@ -50,10 +54,11 @@ export function classAxisOf(prepared: Prepared, { shapes }: Discovered, ending?:
   if (!ending && found !== 'joined') return 1
   const maker = ending?.node ?? prepared.nodes.findLast(({ outputs }) => outputs[0] === prepared.output)
   const wrong = found === 0 ? 'its axis is the first, the batch,' : 'the classes are joined with other axes'
-  throw new ModelError(
-    `${maker ? describeNode(maker) : 'the output'}: ${wrong} in the output [${['batch', ...shape.slice(1)].join(', ')}]; ` +
+  return {
+    problem:
+      `${maker ? describeNode(maker) : 'the output'}: ${wrong} in the output [${['batch', ...shape.slice(1)].join(', ')}]; ` +
       'loss SoftmaxCrossEntropy needs the classes on an axis of their own',
-  )
+  }
 }
 
 function axisOf(

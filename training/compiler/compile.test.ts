@@ -488,7 +488,7 @@ describe('the loss', () => {
     const parts = { ...MLP, nodes: [...MLP.nodes.slice(0, 2), node('Gemm', ['r', 'w2', 'b2'], 'z')] }
     const ended = { ...parts, nodes: [...parts.nodes, node('Softmax', ['z'], 'y', { axis: int(0) })] }
     await expect(compiled(ended, { loss: { type: 'SoftmaxCrossEntropy' } })).rejects.toThrow(
-      /what the model gives for one row of "x" depends on the other rows/,
+      /its axis is the first, the batch,/,
     )
   })
 
@@ -513,9 +513,7 @@ describe('the loss', () => {
       node('Mul', ['s', 's'], 'square'),
       node('Reshape', ['square', 'target'], 'y'),
     ]
-    await expect(operators({ ...parts, nodes: reused })).rejects.toThrow(
-      /made of the probabilities of Sigmoid "s"/,
-    )
+    expect(await operators({ ...parts, nodes: reused })).toContain('Sigmoid')
   })
 
   it('SoftmaxCrossEntropy takes classes at many positions, along axis 1', async () => {

@@ -15,8 +15,8 @@ import {
 import { shardsFor } from '../runtime/data-parallel/shares.ts'
 import { discover, type Discovered } from './discover.ts'
 import { emitForward } from './emit.ts'
+import { ModelError } from '../errors.ts'
 import type { Graph, ValueInfo } from '../model/graph.ts'
-import { withLogits } from './head.ts'
 import { metricsFor, type SampleMetric } from './losses.ts'
 import { elementCount, type TrainingManifest } from '../manifest.ts'
 import { arenaBytes, heldElements, trainingBytes } from '../memory/memory-estimate.ts'
@@ -26,8 +26,8 @@ import { frameworkNamesOf, type ModelParameter } from './parameters.ts'
 import { prepare, type Prepared, withOutput } from './prepare.ts'
 import { prune } from './prune.ts'
 import { type CompileReport, reportOf } from './report.ts'
-import { assertRowsApart } from './rows.ts'
 import { addLoss } from './step.ts'
+import { analyze, type Subject } from './subject.ts'
 import { type CompiledStep, compileGpuStep, compileStep } from './training-step.ts'
 import { COMPILED_OPSET, writeModel } from '../model/write.ts'
 
@@ -44,6 +44,8 @@ export interface CompiledModel {
   /** The model's own parameters: float32 little-endian, in manifest order. */
   initialParameters: Uint8Array
   report: CompileReport
+  /** The model trains, but probably not as intended. The report lists these first among its hints. */
+  warnings: string[]
 }
 
 export async function compileTraining(
@@ -53,10 +55,8 @@ export async function compileTraining(
   const settings = readConfiguration(configuration)
   const plain = prepare(withOutput(model, settings.output), settings.frozen)
   const whole = settings.adapters ? withAdapters(plain, settings.adapters, frameworkNamesOf(model)) : plain
-  const discovered = await discover(whole, settings.batchSize)
-  await assertRowsApart(whole, discovered)
-  const prepared = withLogits(whole, settings.loss, discovered)
-  const subject = { whole, prepared, discovered, settings }
+  const { warnings, ...subject } = await analyze(whole, settings)
+  const { prepared, discovered } = subject
   const asAWhole = await compileWithin(settings.memoryLimitBytes, subject)
   const graphs = (await compileInShards(subject, asAWhole)) ?? { ...asAWhole, shards: 1 }
   const { training, evaluation, memory, shards } = graphs
@@ -88,7 +88,9 @@ export async function compileTraining(
     ...(gpu && { gpuStep: gpu.bytes }),
     manifest,
     initialParameters: flatParameters(prepared.parameters),
+    warnings,
     report: reportOf({
+      warnings,
       model,
       plain,
       prepared,
@@ -102,14 +104,6 @@ export async function compileTraining(
       memoryLimit: settings.memoryLimitBytes,
     }),
   }
-}
-
-interface Subject {
-  /** With the ending that the loss takes off: `discover` runs the whole model. */
-  whole: Prepared
-  prepared: Prepared
-  discovered: Discovered
-  settings: TrainingConfiguration
 }
 
 interface Graphs {
@@ -170,7 +164,12 @@ async function compileInShards(
   const shards = shardsFor(settings, { mixesRows: mixesRows(prepared), microseconds, parameters })
   if (shards === 1) return undefined
   const batchSize = Math.ceil(settings.batchSize / shards)
-  const discovered = await discover(whole, batchSize)
+  const discovered = await discover(whole, batchSize).catch((error: unknown) => {
+    // The model runs with whole batches only.
+    if (error instanceof ModelError) return undefined
+    throw error
+  })
+  if (!discovered) return undefined
   const ofShard = {
     whole,
     prepared,

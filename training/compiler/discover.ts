@@ -49,9 +49,12 @@ async function discoverAt(prepared: Prepared, model: Model, batchSize: number): 
   assertSameSoftmax(model, discovered.shapes)
   const made = discovered.shapes.get(prepared.output)?.[0]
   if (made !== batchSize) {
+    const found =
+      made === undefined
+        ? 'is a single number for the whole batch, and training needs a result for each sample'
+        : `has a first dimension of ${made} for a batch of ${batchSize}`
     throw new ModelError(
-      `graph output ${quoted(prepared.output)} has a first dimension of ${made} for a batch of ${batchSize}; ` +
-        'it must be the batch: export the model with a dynamic batch dimension',
+      `graph output ${quoted(prepared.output)} ${found}; its first dimension must be the batch`,
     )
   }
   return discovered
@@ -244,7 +247,7 @@ function isElementType(type: string): type is ElementType {
 const FAILED_NODE = /^.* running (\w+) node\. Name:'([^']*)' Status Message: (?:\/\S+:\d+ .*?\) )?/
 
 /** Leaves out where the runtime was, and keeps what is wrong. */
-function messageOf(error: unknown): string {
+export function messageOf(error: unknown): string {
   const said = error instanceof Error ? error.message : String(error)
   const text = said.replace(FAILED_NODE, 'node "$2" ($1): ').trim()
   return text.length > 500 ? `${text.slice(0, 200)} ... ${text.slice(-295)}` : text

@@ -1,9 +1,9 @@
-/* `inspect` and the hub say the same of a model as compiling it does, also of unusual graphs. */
+/* `inspect` says the same of a model as compiling it does, also of unusual graphs. */
 import { expect, it } from 'vitest'
 
 import { compileTraining } from './compile.ts'
 import { ModelError } from '../errors.ts'
-import { problemsOf } from './examination.ts'
+import { examine } from './examination.ts'
 import { int, int64Tensor, ints, type Node } from '../model/graph.ts'
 import { readModel } from '../model/model.ts'
 import { Random } from '../runtime/random.ts'
@@ -41,19 +41,30 @@ it('inspecting a random model and compiling it agree', async () => {
     const settings = {
       loss: { type: 'MeanSquaredError' },
       optimizer: { type: 'Adam' },
-      batchSize: 4,
     } as const
-    const refusal = await compileTraining(model, settings).then(
+    const { problems, warnings } = await examine(model)
+    const batchSize = Number(/set batchSize to (\d+)/.exec(warnings.join())?.[1] ?? 4)
+    const refusal = await compileTraining(model, { ...settings, batchSize }).then(
       () => undefined,
       (error: unknown) => {
         if (error instanceof ModelError) return error.message
         throw error
       },
     )
-    const problems = await problemsOf(model)
     const what = model.nodes.map(({ op }) => op).join(' ')
     expect({ what, trains: problems.length === 0 }).toEqual({ what, trains: refusal === undefined })
     answers[refusal === undefined ? 'yes' : 'no'] += 1
   }
   expect(Math.min(answers.yes, answers.no)).toBeGreaterThan(10)
+})
+
+it.each([
+  { ending: node('ArgMax', ['z'], 'y', { axis: int(1) }), want: /no gradient reaches a weight, as ArgMax/ },
+  {
+    ending: node('ReduceMean', ['z'], 'y', { keepdims: int(0) }),
+    want: /a single number for the whole batch/,
+  },
+])('explains why a model that ends in $ending.op cannot be trained', async ({ ending, want }) => {
+  const parts = { nodes: [node('MatMul', ['x', 'w'], 'z'), ending], initializers: { w: weight(3, 2) } }
+  expect((await examine(readModel(modelBytes(parts)))).problems).toEqual([expect.stringMatching(want)])
 })

@@ -1,27 +1,47 @@
 /*
- * Whether a model can be trained, before anybody says how. `inspect` and the hub give this one answer. If the graph
- * itself shows no problem, the model is compiled, so that no campaign finds one later.
+ * Whether a model can be trained, before a campaign's settings are known. If the graph itself shows no problem, the model
+ * is compiled with a batch size that it runs with.
  */
+import { BatchSizeError } from './batch-size.ts'
 import { compileTraining } from './compile.ts'
 import { ModelError } from '../errors.ts'
 import { quoted } from '../model/graph.ts'
 import type { Model } from '../model/model.ts'
 import { findProblems, listedProblems, withOutput } from './prepare.ts'
 
-/** Everything that keeps the model's one output from being trained, a sentence each. */
-export async function problemsOf(model: Model, frozen: readonly string[] = []): Promise<string[]> {
+export interface Examination {
+  /** Everything that keeps the model's one output from being trained, a sentence each. */
+  readonly problems: string[]
+  readonly warnings: string[]
+}
+
+export async function examine(model: Model, frozen: readonly string[] = []): Promise<Examination> {
   const problems = findProblems(model, frozen)
-  if (problems.length > 0) return problems
+  if (problems.length > 0) return { problems, warnings: [] }
   const fixed = model.inputs[0]?.shape[0]
-  const batchSize = typeof fixed === 'number' && fixed > 0 ? fixed : 2
   try {
+    return { problems, warnings: await compileOnce(model, frozen, typeof fixed === 'number' ? fixed : 2) }
+  } catch (error) {
+    if (error instanceof ModelError) return { problems: [error.message], warnings: [] }
+    throw error
+  }
+}
+
+/** Returns the warnings. */
+async function compileOnce(model: Model, frozen: readonly string[], size: number): Promise<string[]> {
+  const compile = async (batchSize: number): Promise<string[]> => {
     // A loss that takes an output of any form.
     const loss = { type: 'MeanSquaredError' } as const
-    await compileTraining(model, { loss, optimizer: { type: 'SGD' }, batchSize, frozen: [...frozen] })
-    return []
+    const settings = { loss, optimizer: { type: 'SGD' } as const, batchSize, frozen: [...frozen] }
+    return (await compileTraining(model, settings)).warnings
+  }
+  try {
+    return await compile(size)
   } catch (error) {
-    if (error instanceof ModelError) return [error.message]
-    throw error
+    if (!(error instanceof BatchSizeError)) throw error
+    const { workingSize } = error
+    const warning = `the model does not run with every batch size: set batchSize to ${workingSize}`
+    return [warning, ...(await compile(workingSize))]
   }
 }
 
@@ -32,7 +52,7 @@ export async function problemsOf(model: Model, frozen: readonly string[] = []): 
 export async function assertTrainable(model: Model): Promise<void> {
   const refusals: { name: string; count: number; text: string }[] = []
   for (const { name } of model.outputs) {
-    const problems = await problemsOf(model.outputs.length > 1 ? withOutput(model, name) : model)
+    const { problems } = await examine(model.outputs.length > 1 ? withOutput(model, name) : model)
     if (problems.length === 0) return
     refusals.push({ name, count: problems.length, text: listedProblems(problems) })
   }

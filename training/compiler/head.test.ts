@@ -1,12 +1,11 @@
 /*
  * A classifier may end in logits, in probabilities or in their logarithms, as operators or written out. The classes may be on any axis,
- * and be moved afterwards. The loss is that of the plain form, or the model is refused.
+ * and be moved afterwards. The loss is that of the plain form, or the compiler warns.
  */
 import { describe, expect, it } from 'vitest'
 
 import { compileTraining } from './compile.ts'
 import type { TrainingConfigurationInput } from '../configuration.ts'
-import { ModelError } from '../errors.ts'
 import { floatTensor, int, int64Tensor, ints, type Node, type TensorValue } from '../model/graph.ts'
 import { readModel } from '../model/model.ts'
 import { Random } from '../runtime/random.ts'
@@ -36,7 +35,7 @@ async function judged(parts: ModelParts, type: 'SoftmaxCrossEntropy' | 'BinaryCr
     },
   })
   await trainer.close()
-  return metrics
+  return { ...metrics, warnings: compiled.warnings }
 }
 
 /** Ways to write what a classifier gives, from logits `z` to `y`. */
@@ -143,20 +142,12 @@ describe('SoftmaxCrossEntropy', () => {
   it('is the same of every way to write a classifier, with its classes on any axis', async () => {
     const want = await judged({ ...POSITIONS, output: 'z' }, 'SoftmaxCrossEntropy')
     const random = new Random(1, 0)
-    let refused = 0
-    let joined = 0
     for (let index = 0; index < 60; index++) {
       const { parts, joins, ...how } = randomCase(random)
-      joined += joins ? 1 : 0
-      const got = await judged(parts, 'SoftmaxCrossEntropy').catch((error: unknown) => {
-        if (error instanceof ModelError) return undefined
-        throw error
-      })
-      refused += got ? 0 : 1
-      if (got) expect({ ...how, loss: got.loss?.toFixed(5) }).toEqual({ ...how, loss: want.loss?.toFixed(5) })
+      const { loss, warnings } = await judged(parts, 'SoftmaxCrossEntropy')
+      expect({ ...how, warns: warnings.length > 0 }).toEqual({ ...how, warns: joins })
+      if (!joins) expect({ ...how, loss: loss?.toFixed(5) }).toEqual({ ...how, loss: want.loss?.toFixed(5) })
     }
-    // Those that join the classes with positions, and no others.
-    expect(refused).toBe(joined)
   })
 
   it('takes classes behind the positions', async () => {
@@ -172,22 +163,37 @@ describe('SoftmaxCrossEntropy', () => {
   })
 
   it.each(['hundred', 'half'])(
-    'refuses probabilities that were changed otherwise: times %s',
+    'warns about probabilities that were changed otherwise: times %s',
     async (factor) => {
       const nodes = [
         ...POSITIONS.nodes,
         node('Softmax', ['z'], 'p', { axis: int(1) }),
         node('Mul', ['p', factor], 'y'),
       ]
-      await expect(judged({ ...POSITIONS, nodes }, 'SoftmaxCrossEntropy')).rejects.toThrow(
+      expect((await judged({ ...POSITIONS, nodes }, 'SoftmaxCrossEntropy')).warnings.join()).toMatch(
         /output "y" is made of the probabilities of Softmax "p".*let the model end in Softmax/,
       )
     },
   )
 })
 
+describe('an activation that does not fit the loss', () => {
+  const nodes = [...POSITIONS.nodes, node('Sigmoid', ['z'], 'p')]
+
+  it('is an error at the end of the model', async () => {
+    await expect(judged({ ...POSITIONS, nodes, output: 'p' }, 'SoftmaxCrossEntropy')).rejects.toThrow(
+      /use BinaryCrossEntropy/,
+    )
+  })
+
+  it('gets a warning before other operators', async () => {
+    const flat = { ...POSITIONS, nodes: [...nodes, node('Flatten', ['p'], 'y')] }
+    expect((await judged(flat, 'SoftmaxCrossEntropy')).warnings.join()).toMatch(/use BinaryCrossEntropy/)
+  })
+})
+
 describe("scikit-learn's linear models of several classes", () => {
-  it('are refused: they decide about each class by itself, and divide by the sum', async () => {
+  it('get a warning: they decide about each class by itself, and divide by the sum', async () => {
     const nodes = [
       ...POSITIONS.nodes,
       node('Sigmoid', ['z'], 'p'),
@@ -198,7 +204,7 @@ describe("scikit-learn's linear models of several classes", () => {
       node('Add', ['s', 'n'], 't'),
       node('Div', ['p', 't'], 'y'),
     ]
-    await expect(judged({ ...POSITIONS, nodes }, 'SoftmaxCrossEntropy')).rejects.toThrow(
+    expect((await judged({ ...POSITIONS, nodes }, 'SoftmaxCrossEntropy')).warnings.join()).toMatch(
       /output "y" is made of the probabilities of Sigmoid "p"/,
     )
   })

@@ -149,7 +149,7 @@ function differentiatedNodes({ nodes, outputs }: Model): Set<number> {
   return found
 }
 
-function isWithoutGradient(node: Node): boolean {
+export function isWithoutGradient(node: Node): boolean {
   if (node.op === 'Cast') return intOf(node, 'to', FLOAT) !== FLOAT
   return WITHOUT_GRADIENT.has(node.op)
 }

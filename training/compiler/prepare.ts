@@ -16,6 +16,7 @@ import {
   findParameters,
   type FoundParameters,
   type FrozenParameter,
+  isWithoutGradient,
   type ModelParameter,
 } from './parameters.ts'
 import { unreadable, withoutGradient } from './refusals.ts'
@@ -148,16 +149,27 @@ function madeBy(model: Model, parameters: readonly ModelParameter[], nodes: read
   ])
 }
 
-function graphProblems(model: Model, { live, parameters, nodes }: Analysis): string[] {
+function graphProblems(model: Model, analysis: Analysis): string[] {
+  const { live, parameters, nodes } = analysis
   const problems = operatorProblems(model, live, nodes)
   if (!parameters.some(({ trainable }) => trainable)) {
-    problems.push('the model has no parameter to train: no float32 initializer is used as a weight')
+    problems.push(`the model has no parameter to train: ${whyNoParameter(analysis)}`)
   }
   const made = madeBy(model, parameters, nodes)
   for (const { name } of model.outputs) {
     if (!made.has(name)) problems.push(`graph output ${quoted(name)} does not depend on the input`)
   }
   return problems
+}
+
+function whyNoParameter({ frozen, nodes }: Analysis): string {
+  if (frozen.some(({ trainable }) => trainable)) return '`frozen` names all of its weights'
+  const blocking = nodes.findLast(isWithoutGradient)
+  if (!blocking) return 'no float32 initializer is used as a weight'
+  return (
+    `no gradient reaches a weight, as ${describeNode(blocking)} passes none back; ` +
+    'export the value before it as an output, and train that'
+  )
 }
 
 function liveNodes(model: Model): Set<number> {

@@ -169,7 +169,7 @@ describe('a recurrent layer that was exported for one batch size', () => {
     const given = parts([5, 4, 2], 5)
     const bytes = modelBytes({ ...given, initializers: { ...given.initializers, state: weight(1, 5, 3) } })
     await expect(compileTraining(readModel(bytes), CONFIGURATION)).rejects.toThrow(
-      /^GRU "cell" .*: each of 5 samples starts from a state of its own, .*; make the state an input$/,
+      /set batchSize to 5, .* GRU "cell" .*: each of 5 samples starts from a state of its own, .*; make the state an input$/,
     )
   })
 })

@@ -101,6 +101,7 @@ export interface Compilation {
   >
   evaluation: { graph: Graph; bytes: Uint8Array }
   isActivationInLoss: boolean
+  warnings: readonly string[]
   /** Bytes, estimated. */
   memory: number
   memoryLimit: number | undefined
@@ -132,7 +133,7 @@ export function reportOf(compilation: Compilation): CompileReport {
     ],
     parameters,
     frozen: freezingsOf(compilation.frozen, prepared.frozen),
-    hints: hintsOf(model, plain),
+    hints: [...compilation.warnings, ...hintsOf(model, plain)],
     elements,
     memory: memoryOf(compilation, elements),
     plan: {

@@ -42,10 +42,20 @@ const MIXED: Record<string, ModelParts> = {
 }
 
 describe('rows of the batch', () => {
-  it.each(Object.keys(MIXED))('must be apart: %s is refused', async (name) => {
-    await expect(compiled(MIXED[name] ?? MLP)).rejects.toThrow(
-      /for one row of "x" depends on the other rows; the first dimension must be the batch/,
-    )
+  it.each(Object.keys(MIXED))('should be apart: %s trains with a warning', async (name) => {
+    const { warnings, report } = await compiled(MIXED[name] ?? MLP)
+    expect(warnings).toEqual([expect.stringContaining('for one row of "x" depends on the other rows')])
+    expect(report.hints).toEqual(warnings)
+  })
+
+  it('may hold indices that random numbers would exceed', async () => {
+    const nodes = [
+      node('Mul', ['x', 'nine'], 's'),
+      node('Cast', ['s'], 'i', { to: int(7) }),
+      node('Gather', ['w', 'i'], 'y'),
+    ]
+    const { warnings } = await compiled({ nodes, initializers: { w: weight(10, 2), nine: filled(9) } })
+    expect(warnings).toEqual([])
   })
 
   it('may have random numbers', async () => {
@@ -54,7 +64,7 @@ describe('rows of the batch', () => {
       node('Add', ['x', 'n'], 's'),
       node('MatMul', ['s', 'w'], 'y'),
     ]
-    expect((await compiled({ nodes, initializers: { w: weight(3, 2) } })).manifest.parameterCount).toBe(6)
+    expect((await compiled({ nodes, initializers: { w: weight(3, 2) } })).warnings).toEqual([])
   })
 
   it('may share statistics in training alone', async () => {
@@ -78,6 +88,6 @@ describe('rows of the batch', () => {
       variance: variance!,
       yes,
     }
-    expect((await compiled({ nodes, initializers })).manifest.parameterCount).toBe(18)
+    expect((await compiled({ nodes, initializers })).warnings).toEqual([])
   })
 })

@@ -1,9 +1,9 @@
 /*
- * The first dimension must be the batch, and its rows must not influence each other. In a file with fixed sizes it may
- * be time, and some models mix their rows. So this is tried: new rows in one half of a batch must not change the output
- * of the other half.
+ * The first dimension must be the batch, and its rows should not influence each other. In a file with fixed sizes it may
+ * be time, and some models mix their rows. So this is tested: new rows in one half of a batch must not change the output
+ * of the other half. A model that fails the test still trains, with a warning.
  */
-import { discover, type Discovered } from './discover.ts'
+import { discover, type Discovered, messageOf } from './discover.ts'
 import { emitForward } from './emit.ts'
 import { ModelError } from '../errors.ts'
 import { floatTensor, quoted, type TensorValue } from '../model/graph.ts'
@@ -18,57 +18,72 @@ import { COMPILED_OPSET, writeModel } from '../model/write.ts'
 /** Of the largest element. Rows that are apart give the same bits. */
 const TOLERANCE = 1e-4
 
-/** @param discovered at the batch size that is compiled */
-export async function assertRowsApart(prepared: Prepared, discovered: Discovered): Promise<void> {
-  const several = await withSeveralRows(prepared, discovered)
-  if (!several || (await areApart(prepared, several))) return
-  const names = prepared.inputs.map(({ name }) => quoted(name)).join(', ')
-  throw new ModelError(
-    `what the model gives for one row of ${names} depends on the other rows; the first dimension must be the batch, whose rows are ` +
-      'apart: export the model with the batch first, and without operators that go over it',
+export interface RowProbe {
+  /** False also if the test could not tell. */
+  readonly mixesRows: boolean
+  /** The runtime's error, if the model does not run on a batch of zeros. */
+  readonly failure?: string
+}
+
+export function mixedRowsWarning({ inputs }: Prepared): string {
+  const names = inputs.map(({ name }) => quoted(name)).join(', ')
+  return (
+    `the model's output for one row of ${names} depends on the other rows, so results vary with the batch; export the model with ` +
+    'the batch first, and without operators that work across it'
   )
 }
 
-/** Undefined if the file allows only one row. */
-async function withSeveralRows(prepared: Prepared, discovered: Discovered): Promise<Discovered | undefined> {
-  if ((discovered.shapes.get(prepared.output)?.[0] ?? 0) > 1) return discovered
-  return discover(prepared, 2).catch((error: unknown) => {
-    if (error instanceof ModelError) return undefined
+/** For training with batches of one row: requests may have more. */
+export async function mixesTwoRows(prepared: Prepared): Promise<boolean> {
+  try {
+    return (await probeRows(prepared, await discover(prepared, 2))).mixesRows
+  } catch (error) {
+    if (error instanceof ModelError) return false
     throw error
-  })
+  }
 }
 
-async function areApart(prepared: Prepared, discovered: Discovered): Promise<boolean> {
+/** Runs the forward pass at the discovered batch size. */
+export async function probeRows(prepared: Prepared, discovered: Discovered): Promise<RowProbe> {
   const { builder, input, sampleWeight, batchSize } = emitForward(prepared, discovered, 'evaluation')
   const file = writeModel(prune(builder, [{ name: prepared.output }]), 'rows', COMPILED_OPSET)
-  const session = await ort.InferenceSession.create(file, sessionOptions(1))
+  const session = await ort.InferenceSession.create(file, { ...sessionOptions(1), logSeverityLevel: 4 })
   const parameters = [...prepared.parameters, ...prepared.base].map(
     ({ name, value }) => [name, tensorOf(value)] as const,
   )
   const ones = floatTensor(new Float32Array(batchSize).fill(1), [batchSize])
   const given = { ...Object.fromEntries(parameters), [sampleWeight]: tensorOf(ones) }
-  const outputs = async (samples: Float32Array): Promise<number[]> => {
+  const outputs: Forward = async (samples) => {
     const feeds = { ...given, [input.name]: tensorOf(floatTensor(samples, input.shape)) }
     return Array.from((await session.run(feeds))[prepared.output]?.data ?? [], Number)
   }
   try {
-    const random = new Random(1)
-    const [samples, others] = [someSamples(input, random), someSamples(input, random)]
-    const asTheyAre = await outputs(samples)
-    const part = Math.floor(batchSize / 2) / batchSize
-    return (
-      (areClose(asTheyAre, await outputs(joined(samples, others, part)), [0, part]) &&
-        areClose(asTheyAre, await outputs(joined(others, samples, part)), [part, 1])) ||
-      // If the model draws random numbers, its outputs differ each time, and the test says nothing.
-      !areClose(asTheyAre, await outputs(samples), [0, 1])
+    return { mixesRows: !(await areApart(outputs, input, batchSize)) }
+  } catch {
+    // Random samples may be out of range, as indices for example. Zeros rarely are.
+    return await outputs(new Float32Array(elementCount(input.shape))).then(
+      () => ({ mixesRows: false }),
+      (error: unknown) => ({ mixesRows: false, failure: messageOf(error) }),
     )
-  } catch (error) {
-    // A model that took zeros may refuse other indices. Then the test says nothing.
-    if (input.integers) return true
-    throw error
   } finally {
     await session.release()
   }
+}
+
+type Forward = (samples: Float32Array) => Promise<number[]>
+
+async function areApart(outputs: Forward, input: TrainingManifest['input'], rows: number): Promise<boolean> {
+  const random = new Random(1)
+  const [samples, others] = [someSamples(input, random), someSamples(input, random)]
+  const asTheyAre = await outputs(samples)
+  if (rows === 1) return true
+  const part = Math.floor(rows / 2) / rows
+  return (
+    (areClose(asTheyAre, await outputs(joined(samples, others, part)), [0, part]) &&
+      areClose(asTheyAre, await outputs(joined(others, samples, part)), [part, 1])) ||
+    // If the model draws random numbers, its outputs differ each time, and the test says nothing.
+    !areClose(asTheyAre, await outputs(samples), [0, 1])
+  )
 }
 
 function tensorOf({ data, shape }: TensorValue): ort.Tensor {

@@ -75,7 +75,12 @@ async function trainedBy(plan: MemoryPlan, { file, configuration, classes }: Sub
   const settings = readConfiguration(given)
   const whole = prepare(model, settings.frozen)
   const discovered = await discover(whole, 4)
-  const step = await compileStep(withLogits(whole, settings.loss, discovered), discovered, settings, plan)
+  const step = await compileStep(
+    withLogits(whole, settings.loss, discovered).prepared,
+    discovered,
+    settings,
+    plan,
+  )
   if (!step) return undefined
   const { evaluation, manifest: asItIs, initialParameters } = compiled
   const manifest = { ...asItIs, ...step.interface }

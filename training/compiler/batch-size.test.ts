@@ -1,0 +1,77 @@
+import { describe, expect, it } from 'vitest'
+
+import { compileTraining } from './compile.ts'
+import { examine } from './examination.ts'
+import { int, int64Tensor, ints } from '../model/graph.ts'
+import { readModel } from '../model/model.ts'
+import { LocalTrainer } from '../runtime/session.ts'
+import { modelBytes, type ModelParts, node, someNumbers, weight, x } from '../testdata/models.ts'
+
+const SETTINGS = { loss: { type: 'MeanSquaredError' }, optimizer: { type: 'SGD' } } as const
+
+const CASES: { name: string; size: number; width: number; parts: ModelParts }[] = [
+  {
+    name: 'a dynamic batch that a Reshape fixes',
+    size: 32,
+    width: 4,
+    parts: {
+      inputs: [x('N', 2, 2)],
+      nodes: [node('Reshape', ['x', 'shape'], 'r'), node('MatMul', ['r', 'w'], 'y')],
+      initializers: { shape: int64Tensor([32, 4]), w: weight(4, 3) },
+    },
+  },
+  {
+    name: 'a constant with a row for each sample',
+    size: 8,
+    width: 3,
+    parts: { nodes: [node('Add', ['x', 'w'], 'y')], initializers: { w: weight(8, 3) } },
+  },
+  {
+    name: 'an LSTM whose states are inputs',
+    size: 1,
+    width: 26,
+    parts: {
+      inputs: [x(1, 5, 4), { ...x(1, 1, 3), name: 'h0' }, { ...x(1, 1, 3), name: 'c0' }],
+      nodes: [
+        node('Transpose', ['x'], 't', { perm: ints([1, 0, 2]) }),
+        {
+          ...node('LSTM', ['t', 'w', 'r', '', '', 'h0', 'c0'], 'all', { hidden_size: int(3) }),
+          outputs: ['all', 'last'],
+        },
+        node('Squeeze', ['last', 'zero'], 'y'),
+      ],
+      initializers: { w: weight(1, 12, 4), r: weight(1, 12, 3), zero: int64Tensor([0]) },
+    },
+  },
+]
+
+describe.each(CASES)('a model with $name', ({ size, width, parts }) => {
+  const model = readModel(modelBytes(parts))
+
+  it(`trains and evaluates with batchSize ${size}`, async () => {
+    const compiled = await compileTraining(model, { ...SETTINGS, batchSize: size })
+    const count = 2 * size
+    const samples = {
+      x: Float32Array.from(someNumbers(count * width)),
+      y: new Float32Array(count * 3),
+      count,
+    }
+    const parameters = new Float32Array(compiled.initialParameters.buffer)
+    const trainer = await LocalTrainer.load(compiled)
+    const before = await trainer.evaluate({ parameters, samples })
+    const trained = await trainer.trainEpochs({ parameters, samples, epochs: 3, learningRate: 0.1, seed: 1 })
+    const after = await trainer.evaluate({ parameters: trained.parameters, samples })
+    await trainer.close()
+    expect(after.metrics.loss).toBeLessThan(before.metrics.loss ?? 0)
+  })
+
+  it.each(['batchSize', 'evaluationBatchSize'])('names %s and its remedy for another size', async (field) => {
+    await expect(compileTraining(model, { ...SETTINGS, batchSize: size, [field]: 16 })).rejects.toThrow(
+      new RegExp(`^${field} is 16, .*: set ${field} to ${size}, `),
+    )
+  })
+
+  it('is trainable when inspected', async () => {
+    expect((await examine(model)).problems).toEqual([])
+  })
+})

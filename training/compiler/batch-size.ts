@@ -1,0 +1,81 @@
+/*
+ * Some models run with one batch size only: it is a constant in their graph, or a recurrent layer takes its state as an
+ * input. This module finds that size, so that an error can name it.
+ */
+import { discover, type Discovered } from './discover.ts'
+import { ModelError } from '../errors.ts'
+import { batchAxesOf } from '../model/batch-axis.ts'
+import { constantsOf } from '../model/fixed-batch.ts'
+import type { Prepared } from './prepare.ts'
+import { probeRows } from './rows.ts'
+
+/** Each candidate costs a discovery run. */
+const MAX_CANDIDATES = 4
+const MAX_CANDIDATE_SIZE = 4096
+
+/** Operators whose constant operands may have a row for each sample. */
+const ROW_WISE: ReadonlySet<string> = new Set(['Add', 'Sub', 'Mul', 'Div', 'Concat', 'Where'])
+
+type Field = 'batchSize' | 'evaluationBatchSize'
+
+/** The model does not run with the configured batch size, but with another one. */
+export class BatchSizeError extends ModelError {
+  readonly workingSize: number
+
+  constructor(field: Field, size: number, workingSize: number, cause: string) {
+    super(
+      `${field} is ${size}, but the model does not run with that batch size: set ${field} to ${workingSize}, or export the model ` +
+        `so that it takes a batch of any size. Cause: ${cause}`,
+    )
+    this.workingSize = workingSize
+  }
+}
+
+export interface Probed {
+  readonly discovered: Discovered
+  /** Whether the output for one row depends on other rows. */
+  readonly mixesRows: boolean
+}
+
+/** Runs the model at this batch size. Throws a BatchSizeError if only another size works. */
+export async function probeBatchSize(prepared: Prepared, size: number, field: Field): Promise<Probed> {
+  const assertNoOtherSize = async (cause: string): Promise<void> => {
+    const other = await findWorkingSize(prepared, size)
+    if (other !== undefined) throw new BatchSizeError(field, size, other, cause)
+  }
+  const discovered = await discover(prepared, size).catch(async (error: unknown) => {
+    if (error instanceof ModelError) await assertNoOtherSize(error.message)
+    throw error
+  })
+  const { failure, mixesRows } = await probeRows(prepared, discovered)
+  // A model that fails at every size may only reject the made-up samples, as indices for example.
+  if (failure !== undefined) await assertNoOtherSize(failure)
+  return { discovered, mixesRows }
+}
+
+async function findWorkingSize(prepared: Prepared, failed: number): Promise<number | undefined> {
+  const sizes = [...new Set(candidateSizes(prepared))].filter(
+    (size) => size !== failed && size >= 1 && size <= MAX_CANDIDATE_SIZE,
+  )
+  for (const size of sizes.slice(0, MAX_CANDIDATES)) {
+    try {
+      const { failure } = await probeRows(prepared, await discover(prepared, size))
+      if (failure === undefined) return size
+    } catch (error) {
+      if (!(error instanceof ModelError)) throw error
+    }
+  }
+  return undefined
+}
+
+/** Most likely first: the size of the export, sizes in constants, and 1. */
+function candidateSizes({ model, inputs }: Prepared): number[] {
+  const exported = inputs[0]?.shape[batchAxesOf(inputs)[0] ?? 0]
+  const constants = constantsOf(model)
+  const inConstants = model.nodes.flatMap(({ op, inputs: operands }) => {
+    if (op === 'Reshape' || op === 'Expand') return [Number(constants.get(operands[1] ?? '')?.data[0] ?? 0)]
+    if (!ROW_WISE.has(op)) return []
+    return operands.flatMap((name) => constants.get(name)?.shape.slice(0, -1).slice(0, 1) ?? [])
+  })
+  return [...(typeof exported === 'number' ? [exported] : []), ...inConstants, 1]
+}
