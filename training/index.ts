@@ -41,7 +41,7 @@ export type {
   TrainResult,
 } from './runtime/requests.ts'
 export type { Samples } from './runtime/samples.ts'
-export { assertServable } from './model/servable.ts'
+export { assertLoadable, assertServable, countParameters } from './model/servable.ts'
 export type { TrainerOptions } from './runtime/cpu-engine.ts'
 export type { TrainingArtifacts } from './runtime/engine.ts'
 export { LocalTrainer } from './runtime/session.ts'

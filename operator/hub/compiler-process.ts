@@ -2,9 +2,11 @@
 // nothing.
 import { readFile, writeFile } from 'node:fs/promises'
 import {
+  assertLoadable,
   assertServable,
-  assertTrainable,
   compilePersonalized,
+  countParameters,
+  ModelError,
   Personalization,
   type Model,
   publishModel,
@@ -43,7 +45,7 @@ async function run({ job, results }: CompilerWork): Promise<CompilerResults[keyo
   }
   switch (job.kind) {
     case 'admit':
-      return admit(job, make)
+      return admit(job, make).catch(rejectModel)
     case 'compile':
       return compile(job, make)
     case 'publish': {
@@ -117,18 +119,26 @@ async function admit(
   return { parameterCount: await examine(described.path), described }
 }
 
+/** Admission checks only that nodes can serve the model. Compilation reports whether a campaign can train it. */
 async function examine(path: string): Promise<number> {
-  const parameterCount = await countParameters(path)
+  const parameterCount = await validateFile(path)
   globalThis.gc?.()
   await assertServable(path)
   return parameterCount
 }
 
-async function countParameters(path: string): Promise<number> {
-  const model = readModel(await readFile(path))
-  await assertTrainable(model)
-  const weights = [...model.initializers.values()].filter(({ type }) => type === 'float32')
-  return weights.reduce((sum, { data }) => sum + data.length, 0)
+/** Returns the number of parameters. */
+async function validateFile(path: string): Promise<number> {
+  const bytes = await readFile(path)
+  assertLoadable(bytes)
+  globalThis.gc?.()
+  return countParameters(bytes)
+}
+
+/** Only a failed system call, such as a write to a full disk, is worth a retry. The same bytes would repeat any other error. */
+function rejectModel(error: unknown): never {
+  if (!(error instanceof Error) || 'syscall' in error || error instanceof ModelError) throw error
+  throw new ModelError(`the model cannot be read: ${error.message}`)
 }
 
 /** The file's bytes are garbage when it returns, and are collected: the runtime's memory is no reason for V8 to do so. */
@@ -164,6 +174,7 @@ async function compileAsItIs(
     ...(shared.base && { base: await make(shared.base) }),
     ...(shared.gpuStep && { gpuStep: await make(shared.gpuStep) }),
     parameters: await make(shared.initialParameters),
+    warnings: shared.warnings,
     trainableCount: shared.manifest.trainableCount,
     tensors: shared.manifest.parameters.map(({ shape, trainable }) => ({ shape, trainable })),
     localRanges: localRanges(shared.manifest),

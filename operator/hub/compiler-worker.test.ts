@@ -135,8 +135,25 @@ describe('the compiler', () => {
   it('refuses what is not a model, by name and for good', async () => {
     await expect(compiler.admit(await fileOf(Buffer.from('not a model')))).rejects.toMatchObject({
       name: 'ModelRefused',
-      reason: 'ModelNotTrainable',
+      reason: 'ModelNotServable',
     })
+  })
+
+  it.each([
+    { op: 'ArgMax', attributes: { axis: int(1) }, why: 'no gradient reaches a weight' },
+    { op: 'ReduceMean', attributes: { keepdims: int(0) }, why: 'a single number for the whole batch' },
+  ])('admits a model that ends in $op, and rejects only its training', async ({ op, attributes, why }) => {
+    const nodes = [node('MatMul', ['x', 'w'], 'z'), node(op, ['z'], 'y', attributes)]
+    const model = await fileOf(modelBytes({ nodes, initializers: { w: weight(3, 2) } }))
+    expect(await compiler.admit(model)).toEqual({ parameterCount: 6 })
+    await expect(compiler.compile(model, { configuration })).rejects.toMatchObject({
+      reason: 'TrainingNotPossible',
+      message: expect.stringContaining(why) as string,
+    })
+  })
+
+  it('rejects a model for good if examining it fails unexpectedly', async () => {
+    await expect(compiler.admit(mlp, undefined, 'no JSON')).rejects.toMatchObject({ name: 'ModelRefused' })
   })
 
   it('refuses a model that trains and that no node could serve', async () => {
@@ -144,7 +161,7 @@ describe('the compiler', () => {
     await expect(
       compiler.admit(await fileOf(modelBytes({ ...MLP, nodes, outputs: ['y', 'second'] }))),
     ).rejects.toMatchObject({
-      reason: 'ModelNotTrainable',
+      reason: 'ModelNotServable',
       message: expect.stringContaining('No Op registered for Nonsense') as string,
     })
   })
@@ -238,7 +255,7 @@ describe('the compiler', () => {
     const journal = { run: async () => Promise.reject(new SetAside(2)) }
     const hub = startModelCompiler({ folder, journal, memoryBytes: () => 300 * MIB })
     await expect(hub.admit(mlp)).rejects.toMatchObject({
-      reason: 'ModelNotTrainable',
+      reason: 'ModelNotServable',
       message:
         'looking into the model has ended the hub 2 times; raise hub.resources.limits.memory, of which 300 MiB are ' +
         'for such work; the hub then tries again',

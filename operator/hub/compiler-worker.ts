@@ -36,7 +36,7 @@ const FASTER =
   'a smaller model takes less, and so does a hub with more of the processor (hub.resources.requests.cpu)'
 
 const DEFECTS = {
-  admit: { reason: 'ModelNotTrainable', doing: 'looking into the model' },
+  admit: { reason: 'ModelNotServable', doing: 'looking into the model' },
   compile: { reason: 'TrainingNotPossible', doing: 'compiling the model' },
   publish: { reason: 'PublicationNotPossible', doing: 'putting the parameters into the model' },
   delta: { reason: 'DeltaNotPossible', doing: 'making a difference of parameters' },

@@ -15,7 +15,7 @@ beforeEach(async () => {
 afterEach(async () => story.end())
 
 describe('a model', () => {
-  it('that cannot be trained is refused by name, for good', async () => {
+  it('that the compiler rejects is refused by name, for good', async () => {
     story.test.files.set('configmap://bad/model.onnx', Buffer.from('BAD'))
     await story.applyModel(modelPlan({ storageUri: 'configmap://bad/model.onnx' }))
     await until(async () => (await story.model()).phase === ModelState_Phase.REFUSED)

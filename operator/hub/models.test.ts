@@ -38,7 +38,7 @@ function openModels(blobs: BlobStore, changes: Partial<ModelsContext>): Models {
 /** What a hub says of the model whose compiler has so much memory. */
 async function admissionWith(memoryBytes: number): Promise<string | undefined> {
   const admit: ModelCompiler['admit'] = async (model) => {
-    if (memoryBytes < 200) throw new ModelRefused('ModelNotTrainable', `${memoryBytes}`, memoryBytes)
+    if (memoryBytes < 200) throw new ModelRefused('ModelNotServable', `${memoryBytes}`, memoryBytes)
     return tinyCompiler.admit(model)
   }
   const blobs = new BlobStore(directory)

@@ -8,7 +8,7 @@ import { type GraphProto, ModelProtoSchema, type TensorProto, TensorProto_DataLo
 import { ModelError } from '../errors.ts'
 import { quoted } from './graph.ts'
 import { decodeModel, DEFAULT_LIMITS } from './model.ts'
-import { describeTensor, isExternal, sizeOf } from './tensor-proto.ts'
+import { describeTensor, externalDataError, isExternal, sizeOf } from './tensor-proto.ts'
 
 export interface DataPlace {
   /** A path relative to the model's folder, as the file has it: nobody checked where it leads. */
@@ -40,10 +40,20 @@ export async function selfContained(
   return toBinary(ModelProtoSchema, model)
 }
 
+/** Throws a ModelError if any tensor, also in a subgraph, is stored in another file. */
+export function assertSelfContained(graph: GraphProto): void {
+  const external = tensorsOf(graph).find(isExternal)
+  if (external) throw externalDataError(external, describeTensor(external.name))
+}
+
 function tensorsOf(graph: GraphProto | undefined): TensorProto[] {
   const attributes = graph?.node.flatMap(({ attribute }) => attribute) ?? []
   const inBodies = attributes.flatMap(({ g }) => (g ? tensorsOf(g) : []))
-  return [...(graph?.initializer ?? []), ...attributes.flatMap(({ t }) => t ?? []), ...inBodies]
+  return [
+    ...(graph?.initializer ?? []),
+    ...attributes.flatMap(({ t, tensors }) => [...(t ? [t] : []), ...tensors]),
+    ...inBodies,
+  ]
 }
 
 function placeOf(tensor: TensorProto): DataPlace {

@@ -1,12 +1,12 @@
 import { create, fromBinary, toBinary } from '@bufbuild/protobuf'
-import { ModelProtoSchema, OperatorSetIdProtoSchema } from 'onnx-buf'
+import { ModelProtoSchema, OperatorSetIdProtoSchema, TensorProto_DataLocation } from 'onnx-buf'
 import { describe, expect, it } from 'vitest'
 
 import { assertTrainable } from '../compiler/examination.ts'
 import { int, ints, type Node } from './graph.ts'
 import { readModel } from './model.ts'
-import { assertServable } from './servable.ts'
-import { MLP, modelBytes, node } from '../testdata/models.ts'
+import { assertLoadable, assertServable, countParameters } from './servable.ts'
+import { MLP, modelBytes, node, weight } from '../testdata/models.ts'
 
 /** Its output y trains. */
 function withSecondOutput(second: Node): Uint8Array {
@@ -47,4 +47,23 @@ describe('a model of which one output can be trained', () => {
   it('is served if ONNX Runtime has the others, with a gradient or without', async () => {
     await expect(assertServable(withSecondOutput(node('Sinh', ['y'], 'second')))).resolves.toBeUndefined()
   })
+})
+
+it('a model that the compiler cannot read may still be served', async () => {
+  const parts = { nodes: [node('MatMul', ['x', 'w'], 'y')], initializers: { w: weight(3, 2) }, opset: 9 }
+  const bytes = modelBytes(parts)
+  expect(() => readModel(bytes)).toThrow(/opset is 9/)
+  assertLoadable(bytes)
+  await assertServable(bytes)
+  expect(countParameters(bytes)).toBe(6)
+})
+
+it('a model whose Constant node refers to another file never reaches ONNX Runtime', () => {
+  const constant = node('Constant', [], 'second', { value: { kind: 'tensor', value: weight(2) } })
+  const model = fromBinary(ModelProtoSchema, withSecondOutput(constant))
+  const tensor = model.graph?.node.at(-1)?.attribute[0]?.t
+  if (tensor) tensor.dataLocation = TensorProto_DataLocation.EXTERNAL
+  expect(() => {
+    assertLoadable(toBinary(ModelProtoSchema, model))
+  }).toThrow(/is external data/)
 })

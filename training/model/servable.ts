@@ -1,32 +1,67 @@
 /*
- * Whether nodes can serve a model. They load the whole file and return every output, while the compiler looks at one.
+ * Whether nodes can serve a model. This is all that admission checks: whether a model can be trained depends on a
+ * campaign's settings, and is reported there.
  */
+import { TensorProto_DataType } from 'onnx-buf'
+
 import { SERVED_TYPES } from './served-types.ts'
 import { load } from '../compiler/discover.ts'
 import { ModelError } from '../errors.ts'
+import { assertSelfContained } from './external-data.ts'
 import { quoted } from './graph.ts'
+import { elementCount } from '../manifest.ts'
+import { decodeModel, readModel } from './model.ts'
+import type * as ort from '../runtime/onnx-runtime.ts'
+
+const FLOAT: number = TensorProto_DataType.FLOAT
 
 /**
- * Throws a ModelError that names what ONNX Runtime does not know, or an output that is not served. Loads the model, and runs
+ * Throws a ModelError unless the bytes are an ONNX file within the limits that refers to no other file. Call it before
+ * ONNX Runtime gets a path, because the runtime would open those files.
+ */
+export function assertLoadable(bytes: Uint8Array): void {
+  const { graph } = decodeModel(bytes)
+  if (!graph) throw new ModelError('the model has no graph; expected an ONNX inference model')
+  assertSelfContained(graph)
+  const initializers = new Set(graph.initializer.map(({ name }) => name))
+  for (const { name, type } of graph.input) {
+    if (initializers.has(name) || type?.value.case !== 'tensorType' || type.value.value.shape) continue
+    throw new ModelError(`input ${quoted(name)} has no shape; export with a shape, batch first`)
+  }
+}
+
+/** Counts the elements of all float32 weights, also in a model that the compiler cannot read. */
+export function countParameters(bytes: Uint8Array): number {
+  const sum = (counts: readonly number[]): number => counts.reduce((total, count) => total + count, 0)
+  try {
+    const weights = [...readModel(bytes).initializers.values()].filter(({ type }) => type === 'float32')
+    return sum(weights.map(({ data }) => data.length))
+  } catch (error) {
+    if (!(error instanceof ModelError)) throw error
+    const weights = decodeModel(bytes).graph?.initializer.filter(({ dataType }) => dataType === FLOAT) ?? []
+    return sum(weights.map(({ dims }) => elementCount(dims.map(Number))))
+  }
+}
+
+/**
+ * Throws a ModelError that names what ONNX Runtime does not know, or an input or output that is not served. Loads the model, and runs
  * nothing.
- * @param file what `readModel` has accepted, or its path: then the bytes need not be in memory
+ * @param file what `assertLoadable` has accepted, or its path: then the bytes need not be in memory
  */
 export async function assertServable(file: Uint8Array | string): Promise<void> {
   const session = await load(file)
   try {
-    for (const output of session.outputMetadata) {
-      if (!output.isTensor) {
-        throw new ModelError(
-          `output ${quoted(output.name)} is not a tensor; nodes serve tensors only: leave it out, or export without ZipMap ` +
-            '(zipmap=False)',
-        )
-      }
-      if (SERVED_TYPES.some((type) => type === output.type)) continue
-      throw new ModelError(
-        `output ${quoted(output.name)} has elements of type ${output.type}; nodes serve ${SERVED_TYPES.join(', ')}`,
-      )
-    }
+    for (const input of session.inputMetadata) assertServed('input', input, 'export it as a tensor')
+    for (const output of session.outputMetadata)
+      assertServed('output', output, 'leave it out, or export without ZipMap (zipmap=False)')
   } finally {
     await session.release()
   }
+}
+
+function assertServed(role: string, value: ort.InferenceSession.ValueMetadata, remedy: string): void {
+  const what = `${role} ${quoted(value.name)}`
+  if (!value.isTensor) throw new ModelError(`${what} is not a tensor; nodes serve tensors only: ${remedy}`)
+  if (SERVED_TYPES.some((type) => type === value.type)) return
+  throw new ModelError(`${what} has elements of type ${value.type}; nodes serve ${SERVED_TYPES.join(', ')}`)
 }

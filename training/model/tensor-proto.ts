@@ -50,7 +50,7 @@ export function dataTypeOf(type: ElementType): number {
 }
 
 export function readTensor(proto: TensorProto, what: string, limits: TensorLimits): TensorValue {
-  if (isExternal(proto)) throw elsewhere(proto, what)
+  if (isExternal(proto)) throw externalDataError(proto, what)
   const type = elementType(proto.dataType, what)
   const shape = readShape(proto, what, limits)
   const count = shape.reduce((product, size) => product * size, 1)
@@ -68,7 +68,7 @@ export function isExternal({ dataLocation, externalData }: TensorProto): boolean
   return dataLocation === DataLocation.EXTERNAL || externalData.length > 0
 }
 
-function elsewhere({ externalData }: TensorProto, what: string): ModelError {
+export function externalDataError({ externalData }: TensorProto, what: string): ModelError {
   const file = externalData.find(({ key }) => key === 'location')?.value ?? ''
   return new ModelError(
     `${what} is external data: it lies in the file ${quoted(file)}, and a model must be one file. Export with ` +
