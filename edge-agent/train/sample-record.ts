@@ -3,7 +3,9 @@
 import { z } from 'zod'
 
 import { writeDurably } from '#federation/durable.ts'
+import { describeNewerFormat } from '#federation/format-version.ts'
 
+import { TrainingFailure } from './failures.ts'
 import { readRecord } from './record.ts'
 
 const Row = z.int().min(0)
@@ -25,6 +27,16 @@ const SampleRecord = z.strictObject({
 })
 export type SampleRecord = z.infer<typeof SampleRecord>
 
+const Marked = z.looseObject({ formatVersion: z.int().min(1).optional() })
+
+/** A damaged record counts as absent. One of a newer release does not: samples that were trained on would be held out. */
+async function readSampleRecord(file: string): Promise<SampleRecord> {
+  const { formatVersion = 1, ...record } = (await readRecord(file, Marked)) ?? {}
+  if (formatVersion > 1)
+    throw new TrainingFailure('DiskUnusable', `${file}: ${describeNewerFormat(formatVersion)}`)
+  return SampleRecord.safeParse(record).data ?? {}
+}
+
 export class SampleRecords {
   readonly #file: string | undefined
   readonly #known = new Map<string | undefined, SampleRecord>()
@@ -37,7 +49,7 @@ export class SampleRecords {
   async of(device: string | undefined): Promise<SampleRecord> {
     const known = this.#known.get(device)
     if (known || this.#file === undefined) return known ?? {}
-    return (await readRecord(this.#file, SampleRecord)) ?? {}
+    return await readSampleRecord(this.#file)
   }
 
   /** On the disk when it resolves, if it says anything. */

@@ -20,6 +20,7 @@ import { quantizationOf } from '#federation/tensors/codec.ts'
 import { encodeParameterDelta } from '#federation/tensors/parameter-delta.ts'
 import { quantizeForPublication } from '#federation/tensors/publication.ts'
 import { openFile } from '#federation/tensors/source.ts'
+import { descriptionIn } from '#training/data/data-description.ts'
 import { describedModel, withLearntScales } from '#training/data/described-model.ts'
 import { localRanges } from '#training/compiler/personalization.ts'
 import { ownRole } from '#federation/process/role.ts'
@@ -131,6 +132,8 @@ async function examine(path: string): Promise<number> {
 async function validateFile(path: string): Promise<number> {
   const bytes = await readFile(path)
   assertLoadable(bytes)
+  // Agents reject a description of a newer release.
+  descriptionIn(bytes)
   globalThis.gc?.()
   return countParameters(bytes)
 }

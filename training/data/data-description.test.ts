@@ -48,6 +48,16 @@ describe('what a model knows of its data', () => {
     )
   })
 
+  it('may have format version 1, which is not written, and no higher one', () => {
+    const marked = (formatVersion: number): Uint8Array => {
+      const metadataProps = [{ key: 'tributary.data', value: JSON.stringify({ formatVersion, ...data }) }]
+      return Buffer.concat([plain, toBinary(ModelProtoSchema, create(ModelProtoSchema, { metadataProps }))])
+    }
+    expect(descriptionIn(marked(1))).toEqual(data)
+    expect(() => descriptionIn(marked(2))).toThrow(/tributary.data: format version 2 .* newer release/)
+    expect(Buffer.from(withDescription(marked(1), data)).includes('formatVersion')).toBe(false)
+  })
+
   it.each(['no JSON', '{"columns": 3}'])('is ignored if another program wrote %s', (value) => {
     const entry = create(ModelProtoSchema, { metadataProps: [{ key: 'tributary.data', value }] })
     expect(descriptionIn(Buffer.concat([plain, toBinary(ModelProtoSchema, entry)]))).toBeUndefined()

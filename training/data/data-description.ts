@@ -7,6 +7,8 @@ import { BinaryReader } from '@bufbuild/protobuf/wire'
 import { ModelProtoSchema, StringStringEntryProtoSchema } from 'onnx-buf'
 import { z } from 'zod'
 
+import { ModelError } from '../errors.ts'
+
 /** Published files keep this form for ever. What it does not have is left out. */
 export const DataDescription = z.object({
   /** In the order of the input, or of each of its rows. */
@@ -32,6 +34,9 @@ export type DataDescription = z.infer<typeof DataDescription>
 export type DescribedColumn = NonNullable<DataDescription['columns']>[number]
 
 const KEY = 'tributary.data'
+/** Writers omit `formatVersion` while it is 1, so that no digest changes. */
+const FORMAT_VERSION = 1
+const Marked = z.object({ formatVersion: z.number() })
 const METADATA = ModelProtoSchema.field.metadataProps.number
 
 /** The same file with another description. */
@@ -43,11 +48,23 @@ export function withDescription(model: Uint8Array, description: DataDescription)
   return Buffer.concat([...others, toBinary(ModelProtoSchema, create(ModelProtoSchema, { metadataProps }))])
 }
 
-/** Undefined where the file has none that is understood. */
+/** Undefined where the file has none that is understood. Throws a ModelError if a newer release wrote it. */
 export function descriptionIn(model: Uint8Array): DataDescription | undefined {
   const entry = entriesIn(partsOf(model).metadata).find(({ key }) => key === KEY)
+  const stored = entry && parseJson(entry.value)
+  const version = Marked.safeParse(stored).data?.formatVersion ?? FORMAT_VERSION
+  if (version > FORMAT_VERSION) {
+    throw new ModelError(
+      `the model's metadata ${KEY}: format version ${version} was written by a newer release of Tributary; ` +
+        `this one reads version ${FORMAT_VERSION}. Upgrade it`,
+    )
+  }
+  return DataDescription.safeParse(stored).data
+}
+
+function parseJson(text: string): unknown {
   try {
-    return entry && DataDescription.safeParse(JSON.parse(entry.value)).data
+    return JSON.parse(text)
   } catch {
     return undefined
   }
