@@ -1,6 +1,8 @@
 import { describe, expect, it } from 'vitest'
 import { edgeControllerPod } from '#operator/federated-round/edge-controllers/manifest.ts'
-import { trainingPod } from '#operator/federated-round/pod.ts'
+import { TOKEN_FOLDER } from '#operator/edge-pod.ts'
+import { trainingPod, WORK_FOLDER } from '#operator/federated-round/pod.ts'
+import { DATA_FOLDER } from '#operator/federated-round/profile-part.ts'
 import type { Pod } from '#operator/kube/resources.ts'
 import { aCampaign } from '#operator/testing/builders.ts'
 import { commandOf } from './command.ts'
@@ -33,6 +35,18 @@ describe('the command of a pod', () => {
       TRIBUTARY_DATASET: '{"labelColumns":["label"],"path":"/run/a/disk/srv/digits/samples.csv"}',
     })
   })
+
+  it.each([DATA_FOLDER, WORK_FOLDER, TOKEN_FOLDER, '/tmp/a "b" \\ $&'])(
+    'has its data path rewritten once if the temporary folder is in %s',
+    (root) => {
+      const dataset = { hostPath: '/srv/digits/samples.csv', labelColumns: ['label'] }
+      const pod = trainingPod(aCampaign(), { name: 'digits-1', node: 'a', dataset }, SETTINGS)
+      const { environment } = commandOf(withUid(pod), { node: 'a', disk: `${root}/disk`, own: `${root}/pod` })
+      expect(JSON.parse(environment['TRIBUTARY_DATASET'] ?? '')).toMatchObject({
+        path: `${root}/disk/srv/digits/samples.csv`,
+      })
+    },
+  )
 
   it('of an edge controller listens on this machine alone', () => {
     const round = aCampaign({ hierarchy: { type: 'Zones', zones: { nodeLabel: 'zone' } } })

@@ -25,6 +25,11 @@ export interface Command {
   readonly tokenFile: string | undefined
 }
 
+interface Mount {
+  readonly mountPath: string
+  readonly folder: string
+}
+
 /** What the edge program is told of a folder, by the place where containers have it. */
 const FLAGS: Readonly<Record<string, (folder: string) => string>> = {
   [TOKEN_FOLDER]: (folder) => `--token-file=${join(folder, 'token')}`,
@@ -67,20 +72,27 @@ function environmentOf(
   { env = [] }: Container,
   { metadata }: Pod,
   { node }: Place,
-  mounts: readonly { mountPath: string; folder: string }[],
+  mounts: readonly Mount[],
 ): Record<string, string> {
   const fields: Readonly<Record<string, string | undefined>> = {
     'spec.nodeName': node,
     'status.hostIP': ADDRESS,
     'metadata.uid': metadata.uid,
   }
-  // Paths stand in JSON, too.
-  const moved = (value: string): string =>
-    mounts.reduce((text, { mountPath, folder }) => text.replaceAll(`"${mountPath}/`, `"${folder}/`), value)
   return Object.fromEntries(
     env.map(({ name, value, valueFrom }) => {
       const field = valueFrom?.fieldRef?.fieldPath
-      return [name, field === undefined ? moved(value ?? '') : (fields[field] ?? '')]
+      return [name, field === undefined ? rewritePaths(value ?? '', mounts) : (fields[field] ?? '')]
     }),
   )
+}
+
+/** Rewrites each path in a JSON text once, by its innermost mount: a folder may itself begin with a mount point. */
+function rewritePaths(json: string, mounts: readonly Mount[]): string {
+  const innermostFirst = mounts.toSorted((a, b) => b.mountPath.length - a.mountPath.length)
+  return json.replaceAll(/"((?:[^"\\]|\\.)*)"/g, (string, text: string) => {
+    const mount = innermostFirst.find(({ mountPath }) => text.startsWith(`${mountPath}/`))
+    if (!mount) return string
+    return `${JSON.stringify(mount.folder).slice(0, -1)}${text.slice(mount.mountPath.length)}"`
+  })
 }
