@@ -19,6 +19,7 @@ import {
   type Samples,
   type TrainingConfigurationInput,
 } from '#training/index.ts'
+import { BatchSizeError } from '#training/compiler/batch-size.ts'
 import { HoldoutSplit } from '#federation/wire/generated/tributary.ts'
 import type { DatasetPart } from '#operator/federated-round/model-part.ts'
 import { trainingConfiguration } from '#operator/federated-round/plan.ts'
@@ -61,9 +62,14 @@ export async function openCampaign(
     classWeights: _ofSurvey,
     ...configuration
   } = trainingConfiguration(spec) as Record<string, unknown>
-  const compiled = await compileTraining(readModel(model), {
-    ...(configuration as TrainingConfigurationInput),
-    evaluationBatchSize: EVALUATION_BATCH,
+  const compile = (evaluationBatchSize: number): Promise<CompiledModel> =>
+    compileTraining(readModel(model), {
+      ...(configuration as TrainingConfigurationInput),
+      evaluationBatchSize,
+    })
+  const compiled = await compile(EVALUATION_BATCH).catch((error: unknown) => {
+    if (error instanceof BatchSizeError) return compile(error.workingSize)
+    throw error
   })
   return { spec, model, compiled, trainer: await LocalTrainer.load(compiled), columns }
 }

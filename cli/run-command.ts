@@ -15,7 +15,7 @@ export function runCommand(surroundings: Surroundings): Command {
       '<folder>',
       'with manifests, the model, and data/<device>/ for each device, as `tributary new` writes it',
     )
-    .option('--serve', 'keep the agents answering until Ctrl-C')
+    .option('--serve', 'keep the agents answering until Ctrl-C; a folder then needs no FederatedRound')
     .option('--out <folder>', 'keep the merged model, its signed manifest and all objects there')
     .action(async (folder: string, flags: RunFlags) => {
       const root = await mkdtemp(join(tmpdir(), 'tributary-run-'))

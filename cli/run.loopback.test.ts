@@ -1,10 +1,13 @@
 // `tributary run` as people start it: what it prints, how it ends, and that nothing of it stays.
-import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { startable } from '#federation/process/testing/startable.ts'
+import { int } from '#training/model/graph.ts'
+import { modelBytes, node, x } from '#training/testdata/models.ts'
+import { predict } from './run/inference.ts'
 import { writeCampaign } from './testing/campaign-folder.ts'
 import { ProcessGroup } from './testing/process-group.ts'
 
@@ -44,11 +47,30 @@ describe('a campaign on this machine', () => {
   it('goes on answering until it is told to stop', async () => {
     writeCampaign(join(folder, 'campaign'), { rounds: 1 })
     rmSync(join(folder, 'campaign/test.csv'))
+    const rows = ['1.125,0,0,0,0,0', ...Array<string>(9).fill('2,0,0,0,0,0')]
+    writeFileSync(join(folder, 'campaign/data/a/rows.csv'), `a,b,c,d,target,other\n${rows.join('\n')}\n`)
     const { ended } = start('--serve')
     await expect.poll(() => run?.output).toMatch(/\n {2}b: http:\S+\n$/)
     expect(run?.output).toContain('  b: version 2, ready\n')
+    expect(run?.output).toContain('\nwarning: a: line 2 has a number like 1.234')
     const address = /a: (http:\S+)/.exec(run?.output ?? '')?.[1] ?? ''
-    expect(await (await fetch(address)).json()).toMatchObject({ name: 'forecast', versions: ['2'] })
+    expect(address).toMatch(/\/v2\/models\/default\.forecast$/)
+    expect(await (await fetch(address)).json()).toMatchObject({ versions: ['2'] })
+    run?.kill('SIGINT')
+    expect(await ended).toBe(130)
+  })
+
+  it('serves a model that cannot be trained from a folder without campaign and data', async () => {
+    writeCampaign(join(folder, 'campaign'))
+    for (const name of ['data', 'manifests/FederatedRound.json', 'manifests/DeviceProfile.json'])
+      rmSync(join(folder, 'campaign', name), { recursive: true })
+    const nodes = [node('ArgMax', ['x'], 'y', { axis: int(1) })]
+    writeFileSync(join(folder, 'campaign/model.onnx'), modelBytes({ inputs: [x('batch', 4)], nodes }))
+    const { ended } = start('--serve')
+    await expect.poll(() => run?.output).toMatch(/\n {2}device-1: http:\S+\n$/)
+    const address = /device-1: (http:\S+)/.exec(run?.output ?? '')?.[1] ?? ''
+    const [agent = '', model = ''] = address.split('/v2/models/')
+    expect(await predict(agent, model, [[0, 9, 0, 0]])).toEqual({ modelVersion: '1', rows: [[1]] })
     run?.kill('SIGINT')
     expect(await ended).toBe(130)
   })

@@ -63,7 +63,8 @@ async function follow(prepared: Prepared, { entry }: Options, signal: AbortSigna
   try {
     return await simulate(prepared, {
       crew: { entry, shardEntry: entry, threads },
-      startCompiler: (own) => startModelCompiler({ entry, folder: own }),
+      startCompiler: (own) =>
+        startModelCompiler({ entry, folder: own, onWarning: (text) => say(`warning: ${text}`) }),
       log: pino({ level: 'fatal' }, pino.destination(2)),
       onRound: (name, { round }) => replaceLine(`${name}: round ${round}`),
       signal,

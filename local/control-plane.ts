@@ -31,6 +31,7 @@ export interface ControlPlaneOptions {
   readonly directory: string
   /** Module that the compiler's processes start from. */
   readonly compilerEntry: URL
+  readonly onCompilerWarning?: ((warning: string) => void) | undefined
   readonly fetch: Fetch
   /** Files of models by the https address that they would be fetched from. */
   readonly downloads: ReadonlyMap<string, string>
@@ -123,7 +124,16 @@ interface StartedHub {
 }
 
 async function startHub(
-  { directory, compilerEntry, fetch, downloads, clock, log, registry }: ControlPlaneOptions,
+  {
+    directory,
+    compilerEntry,
+    onCompilerWarning,
+    fetch,
+    downloads,
+    clock,
+    log,
+    registry,
+  }: ControlPlaneOptions,
   client: KubeClient,
   { keys }: TokenIssuer,
 ): Promise<StartedHub> {
@@ -143,7 +153,7 @@ async function startHub(
       readConfigMap: (...names) => readConfigMap(client, ...names),
       fetch: fromFiles(downloads, fetch),
     }),
-    compiler: startModelCompiler({ entry: compilerEntry, folder: directory }),
+    compiler: startModelCompiler({ entry: compilerEntry, folder: directory, onWarning: onCompilerWarning }),
     kernels: loadKernels().kernels,
     clock,
     logger: log,

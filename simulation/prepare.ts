@@ -18,7 +18,7 @@ export async function prepare(folder: string): Promise<Prepared> {
   const file = join(folder, FLEET_FILE)
   const source = existsSync(file) ? await readBounded(file, MOST_FLEET_BYTES) : undefined
   const fleet = readFleet(source && Buffer.from(source).toString())
-  const campaign = await readCampaignFolder(folder, await sharingDevices(folder, fleet))
+  const campaign = await readCampaignFolder(folder, { virtual: await sharingDevices(folder, fleet) })
   const faults = campaign.rounds.flatMap(notSimulated)
   if (faults.length > 0) throw new FolderRefused(faults)
   const models = new Map<Manifest<EdgeModelSpec>, Uint8Array>()

@@ -20,17 +20,33 @@ export interface Prediction {
 
 const TIMEOUT_MS = 20_000
 
+/** The name that means the same model on every node, whatever other namespaces have. */
+export function qualifiedName({
+  namespace = 'default',
+  name,
+}: {
+  namespace?: string | undefined
+  name: string
+}): string {
+  return `${namespace}.${name}`
+}
+
 async function modelMetadata(agent: string, model: string): Promise<ModelMetadata> {
   return (await ask(`${agent}/v2/models/${model}`)) as ModelMetadata
 }
 
+/** `takesRows`: whether it has one input, with a batch of any size. */
 export async function servedModel(
   agent: string,
   model: string,
-): Promise<{ version: number; inputSize: number }> {
+): Promise<{ version: number; inputSize: number; takesRows: boolean }> {
   const { versions, inputs } = await modelMetadata(agent, model)
-  const [, ...sample] = inputs[0]?.shape ?? []
-  return { version: Number(versions[0]), inputSize: sample.reduce((product, size) => product * size, 1) }
+  const [batch, ...sample] = inputs[0]?.shape ?? []
+  return {
+    version: Number(versions[0]),
+    inputSize: sample.reduce((product, size) => product * size, 1),
+    takesRows: inputs.length === 1 && batch === -1,
+  }
 }
 
 /**

@@ -8,7 +8,7 @@ import type { CampaignFolder, Manifest } from '#local/folder/campaign-folder.ts'
 import { withoutRowNumbers } from '#edge-agent/train/table/row-numbers.ts'
 import { datasetOf } from '#local/folder/dataset.ts'
 import { readColumns } from '../arms.ts'
-import { indexOfLargest, predict, servedModel } from './inference.ts'
+import { indexOfLargest, predict, qualifiedName, servedModel } from './inference.ts'
 
 /** Rows that each agent is asked for at most, and at one time. */
 const MOST_ROWS = 5000
@@ -43,11 +43,17 @@ export interface Answers {
 /** @param test absent: the agent is only asked what it serves */
 export async function askAgent(
   agent: string,
-  { spec }: Manifest<FederatedRoundSpec>,
+  { metadata, spec }: Manifest<FederatedRoundSpec>,
   test: Table | undefined,
 ): Promise<Answers> {
-  const served = await servedModel(agent, spec.modelRef.name)
+  const model = qualifiedName({ ...metadata, name: spec.modelRef.name })
+  const served = await servedModel(agent, model)
   if (!test) return { version: served.version, text: 'ready' }
+  if (!served.takesRows)
+    return {
+      version: served.version,
+      text: 'ready; no rows were sent, as the model has several inputs or a fixed batch',
+    }
   const { features, featureColumns, labels, rows: count } = withoutRowNumbers(test, served.inputSize)
   const width = featureColumns.length
   const answers: number[][] = []
@@ -56,7 +62,7 @@ export async function askAgent(
     const rows = Array.from({ length: Math.min(AT_ONCE, count - first) }, (_, row) => [
       ...features.subarray((first + row) * width, (first + row + 1) * width),
     ])
-    const answer = await predict(agent, spec.modelRef.name, rows)
+    const answer = await predict(agent, model, rows)
     version = Number(answer.modelVersion)
     answers.push(...answer.rows)
   }

@@ -7,6 +7,7 @@ import { agentPod } from '#local/agent-pod.ts'
 import { startControlPlane, type ControlPlane } from '#local/control-plane.ts'
 import { placeData } from '#local/device-data.ts'
 import type { CampaignFolder } from '#local/folder/campaign-folder.ts'
+import { isServedBy } from '#local/folder/nodes.ts'
 import { freePorts } from '#local/free-ports.ts'
 import { diskOf, LocalNodes } from '#local/pods/nodes.ts'
 import { dataProfileOf } from '#operator/views.ts'
@@ -41,11 +42,12 @@ export interface LocalCampaign extends Pick<ControlPlane, 'client' | 'caches'> {
   stop(): Promise<void>
 }
 
-/** @param root an empty folder for everything that the campaign keeps */
+/** @param root an empty folder for everything that the campaign keeps  @param onWarning receives the compiler's warnings */
 export async function startLocalCampaign(
   folder: CampaignFolder,
   root: string,
   machine: Machine,
+  onWarning?: (warning: string) => void,
 ): Promise<LocalCampaign> {
   const devices = join(root, 'devices')
   const missing = await placeAllData(folder, devices)
@@ -55,6 +57,7 @@ export async function startLocalCampaign(
     ...shared,
     fetch,
     compilerEntry: entry,
+    onCompilerWarning: onWarning,
     registry: new Registry(),
     directory: join(root, 'hub'),
     downloads: folder.downloads,
@@ -103,9 +106,7 @@ async function makeObjects(
   const lastTransitionTime = timestamp(now)
   const status = { conditions: [{ type: 'Ready', status: 'True' as const, lastTransitionTime }] }
   for (const node of folder.nodes) await client.create(nodes, { ...node, status })
-  const serving = folder.nodes.filter(({ metadata: { labels = {} } }) =>
-    folder.models.some(({ spec }) => spec.serving && matches(spec.serving.nodeSelector, labels)),
-  )
+  const serving = folder.nodes.filter((node) => folder.models.some((model) => isServedBy(model, node)))
   const ports = await freePorts(serving.length)
   const agents = new Map<string, string>()
   for (const [index, { metadata }] of serving.entries()) {

@@ -3,13 +3,18 @@ import { join } from 'node:path'
 import type { Table } from '#edge-agent/train/csv.ts'
 import { readCampaignFolder, type CampaignFolder } from '#local/folder/campaign-folder.ts'
 import { suspensionFaults } from '#local/folder/references.ts'
+import { modelOf } from '#local/folder/model-of.ts'
+import { isServedBy } from '#local/folder/nodes.ts'
 import { FolderRefused } from '#local/folder/refused.ts'
+import { diskOf } from '#local/pods/nodes.ts'
 import { events } from '#operator/kube/resources.ts'
 import { failureLines } from '../objects/failure.ts'
 import { Progress } from '../objects/progress.ts'
 import { tableOf } from '../objects/table.ts'
 import { showAlone } from './alone.ts'
 import { commandsForCluster, memoryNote, WHAT_DIFFERS } from './closing.ts'
+import { readDataWarnings } from './data-warnings.ts'
+import { qualifiedName } from './inference.ts'
 import { askAgent, readTestSet } from './judged.ts'
 import { startLocalCampaign, type LocalCampaign, type Machine } from './local-campaign.ts'
 import { outcomeOf } from './outcome.ts'
@@ -31,12 +36,14 @@ export interface RunOptions {
 /** Resolves to true when every campaign is completed and every agent answers; rejects with FolderRefused before anything starts. */
 export async function runFolder(options: RunOptions): Promise<boolean> {
   const { folder: path, machine, print } = options
-  const folder = await readCampaignFolder(path)
+  const folder = await readCampaignFolder(path, { serve: options.serve })
   const suspended = folder.rounds.flatMap(suspensionFaults)
   if (suspended.length > 0) throw new FolderRefused(suspended)
   const tests = await Promise.all(folder.rounds.map((round) => readTestSet(path, folder, round)))
   print(openingLines(folder))
-  const campaign = await startLocalCampaign(folder, options.root, machine)
+  const campaign = await startLocalCampaign(folder, options.root, machine, (warning) => {
+    print(`warning: ${warning}`)
+  })
   try {
     return await follow(campaign, { ...options, folder, tests })
   } finally {
@@ -68,19 +75,23 @@ async function follow(campaign: LocalCampaign, options: Followed): Promise<boole
       for (const round of campaigns.values()) progress.show(round)
     },
   })
+  const devices = join(root, 'devices')
+  for (const warning of await readDataWarnings(devices)) print(warning)
   if (out !== undefined) await keepResults(campaign, root, out)
   if (outcome !== 'completed') {
     const told = await campaign.client.listAll(events)
     const lines = failureLines(outcome.failed, told, machine.clock.now())
     // Paths as they are on a device.
-    print(lines.replaceAll(new RegExp(`${join(root, 'devices')}/[^/]+/disk`, 'g'), ''))
+    print(
+      folder.nodes.reduce((text, { metadata }) => text.replaceAll(diskOf(devices, metadata.name), ''), lines),
+    )
     return false
   }
   print(`\n${tableOf(models.list(), machine.clock.now())}`)
   const isAnswered = await showAnswers(campaign, options)
   for (const [index, round] of folder.rounds.entries()) {
     const test = tests[index]
-    if (test) await showAlone(folder, round, { test, devices: join(root, 'devices'), print, signal })
+    if (test) await showAlone(folder, round, { test, devices, print, signal })
   }
   print(`\n${WHAT_DIFFERS}\n${commandsForCluster(folder)}`)
   if (serve) await serveUntilStopped(campaign, options)
@@ -90,25 +101,23 @@ async function follow(campaign: LocalCampaign, options: Followed): Promise<boole
 function openingLines({ data, nodes, leftOut }: CampaignFolder): string {
   const names = nodes.map(({ metadata }) => metadata.name)
   return [
-    `${names.length} devices on this machine: ${names.slice(0, 8).join(', ')}${names.length > 8 ? ', …' : ''}`,
+    `${names.length} ${names.length === 1 ? 'device' : 'devices'} on this machine: ${names.slice(0, 8).join(', ')}${names.length > 8 ? ', …' : ''}`,
     ...memoryNote(names.length, data.size),
     ...(leftOut.length > 0 ? [`not applied here: ${leftOut.join(', ')}`] : []),
   ].join('\n')
 }
 
 /** True when all of them answer with the version that is the latest. */
-async function showAnswers(
-  { agents, caches }: LocalCampaign,
-  { folder, tests, print }: Followed,
-): Promise<boolean> {
+async function showAnswers(campaign: LocalCampaign, { folder, tests, print }: Followed): Promise<boolean> {
   let isRight = true
   for (const [index, round] of folder.rounds.entries()) {
     const test = tests[index]
-    const model = caches.models.get({ ...round.metadata, name: round.spec.modelRef.name })
+    const agents = agentsOf(campaign, folder, modelOf(folder, round))
+    const model = campaign.caches.models.get({ ...round.metadata, name: round.spec.modelRef.name })
     const questions = test
       ? `${test.rows} rows that no device has trained on`
       : `for ${round.spec.modelRef.name}`
-    if (agents.size > 0) print(`\nEvery agent answers ${questions}:`)
+    if (agents.length > 0) print(`\nEvery agent answers ${questions}:`)
     for (const [device, address] of agents) {
       const { version, text } = await askAgent(address, round, test)
       print(`  ${device}: version ${version}, ${text}`)
@@ -118,14 +127,27 @@ async function showAnswers(
   return isRight
 }
 
-async function serveUntilStopped(
+/** The devices that serve the model, each with its agent's address. */
+function agentsOf(
   { agents }: LocalCampaign,
+  { nodes }: CampaignFolder,
+  model: CampaignFolder['models'][number],
+): [string, string][] {
+  const serving = new Set(
+    nodes.filter((node) => isServedBy(model, node)).map(({ metadata }) => metadata.name),
+  )
+  return [...agents].filter(([device]) => serving.has(device))
+}
+
+async function serveUntilStopped(
+  campaign: LocalCampaign,
   { folder, signal, print }: Followed,
 ): Promise<void> {
-  const [model] = folder.models
   print('\nThe agents answer until Ctrl-C:')
-  for (const [device, address] of agents)
-    print(`  ${device}: ${address}/v2/models/${model?.metadata.name ?? ''}`)
+  for (const model of folder.models) {
+    for (const [device, address] of agentsOf(campaign, folder, model))
+      print(`  ${device}: ${address}/v2/models/${qualifiedName(model.metadata)}`)
+  }
   await new Promise<void>((resolve) => {
     signal.addEventListener('abort', () => {
       resolve()

@@ -165,6 +165,13 @@ describe('a folder is refused', () => {
       says: ['data/Device 1: a device is named after its folder'],
     },
     {
+      because: 'it has no campaign and is not to be served',
+      of: () => {
+        rmSync(join(folder, 'manifests/federated-round.yaml'))
+      },
+      says: ['there is no FederatedRound in it', 'tributary run --serve'],
+    },
+    {
       because: 'it has no device',
       of: () => {
         rmSync(join(folder, 'data'), { recursive: true })

@@ -13,7 +13,7 @@ import type { ConfigMap, Node } from '#operator/kube/resources.ts'
 import { keyOf, type KubeObject } from '#operator/kube/types.ts'
 import { readJudged, titleOf } from './manifests.ts'
 import { configMapsOf, downloadsOf } from './model-files.ts'
-import { nodesOf } from './nodes.ts'
+import { isServedBy, nodesOf } from './nodes.ts'
 import { referenceFaults } from './references.ts'
 import { FolderRefused } from './refused.ts'
 
@@ -46,13 +46,20 @@ const MANIFESTS_FOLDER = 'manifests'
 const NO_LABELS_SUIT =
   'no labels suit every nodeSelector of these manifests: add a Node manifest with metadata.name and metadata.labels for each device'
 
-/**
- * Throws FolderRefused, or a FileError.
- * @param virtual names of devices that stand in for those of the folder
- */
+/** Serves the models of a folder that has no campaign and names no device. */
+const DEFAULT_DEVICE = 'device-1'
+
+export interface FolderOptions {
+  /** Names of devices that stand in for those of the folder. */
+  readonly virtual?: readonly string[] | undefined
+  /** Whether serving a model is enough, without a campaign. */
+  readonly serve?: boolean | undefined
+}
+
+/** Throws FolderRefused, or a FileError. */
 export async function readCampaignFolder(
   folder: string,
-  virtual?: readonly string[],
+  { virtual, serve = false }: FolderOptions = {},
 ): Promise<CampaignFolder> {
   const names = await attempt(folder, 'read', async () => await Promise.resolve(readdirSync(folder)))
   const place = names.includes(MANIFESTS_FOLDER) ? join(folder, MANIFESTS_FOLDER) : folder
@@ -68,18 +75,12 @@ export async function readCampaignFolder(
     models: ofKind<EdgeModelSpec>('EdgeModel'),
     rounds: ofKind<FederatedRoundSpec>('FederatedRound'),
   }
-  const faults = [...twice([...right, ...others.map(inNamespace)]), ...referenceFaults(folder, found)]
+  const faults = [...twice([...right, ...others.map(inNamespace)]), ...referenceFaults(folder, found, serve)]
   if (faults.length > 0) throw new FolderRefused(faults)
   const data = dataFolders(folder)
   const given = (kind: string): Fields[] => others.filter((object) => object['kind'] === kind)
   const own = virtual ? [] : (given('Node') as unknown as Node[])
-  const nodes = nodesOf(own, virtual ?? [...data.keys()], found)
-  if (!nodes) throw new FolderRefused([NO_LABELS_SUIT])
-  if (nodes.length === 0) {
-    throw new FolderRefused([
-      `${join(folder, DATA_FOLDER)}: there is no device; expected a folder with data for each`,
-    ])
-  }
+  const nodes = devicesOf(folder, own, virtual ?? [...data.keys()], found)
   const configMaps = given('ConfigMap').map(inNamespace) as ConfigMap[]
   return {
     ...found,
@@ -91,6 +92,29 @@ export async function readCampaignFolder(
     downloads: downloadsOf(found.models, [place, folder]),
     leftOut: others.filter(({ kind }) => kind !== 'ConfigMap' && (kind !== 'Node' || virtual)).map(titleOf),
   }
+}
+
+function devicesOf(
+  folder: string,
+  own: readonly Node[],
+  names: readonly string[],
+  found: Pick<CampaignFolder, 'profiles' | 'models' | 'rounds'>,
+): Node[] {
+  const onlyServes = found.rounds.length === 0
+  const isUnnamed = own.length + names.length === 0
+  const nodes = nodesOf(own, onlyServes && isUnnamed ? [DEFAULT_DEVICE] : names, found)
+  if (!nodes) throw new FolderRefused([NO_LABELS_SUIT])
+  if (nodes.length === 0) {
+    throw new FolderRefused([
+      `${join(folder, DATA_FOLDER)}: there is no device; expected a folder with data for each`,
+    ])
+  }
+  if (onlyServes && !nodes.some((node) => found.models.some((model) => isServedBy(model, node)))) {
+    throw new FolderRefused([
+      `${folder}: spec.serving.nodeSelector of its EdgeModels matches no Node; change it, or the Nodes' labels`,
+    ])
+  }
+  return nodes
 }
 
 function manifestFiles(place: string): string[] {

@@ -1,12 +1,17 @@
 // The Nodes of a folder: its own manifests, and one for each further folder with data.
 import type { LabelSelector } from '#crds/kubernetes.ts'
 import type { Node } from '#operator/kube/resources.ts'
+import { matches } from '#operator/selector.ts'
 import { labelsFor } from './node-labels.ts'
 
 interface Selecting {
   readonly profiles: readonly { spec: { nodeSelector?: LabelSelector | undefined } }[]
   readonly models: readonly { spec: { serving?: { nodeSelector: LabelSelector } | undefined } }[]
   readonly rounds: readonly { spec: { participants: { nodeSelector?: LabelSelector | undefined } } }[]
+}
+
+export function isServedBy({ spec }: Selecting['models'][number], { metadata }: Node): boolean {
+  return spec.serving !== undefined && matches(spec.serving.nodeSelector, metadata.labels ?? {})
 }
 
 /** Undefined where devices need a Node manifest, as no labels suit all who select them. */

@@ -15,8 +15,18 @@ interface Parts {
   readonly rounds: readonly (KubeObject & { spec: FederatedRoundSpec })[]
 }
 
-export function referenceFaults(folder: string, { profiles, models, rounds }: Parts): string[] {
-  if (rounds.length === 0) return [`${folder}: there is no FederatedRound in it, so nothing would train`]
+/** @param serve whether serving a model is enough, without a campaign */
+export function referenceFaults(
+  folder: string,
+  { profiles, models, rounds }: Parts,
+  serve: boolean,
+): string[] {
+  if (rounds.length === 0) {
+    const fault = `${folder}: there is no FederatedRound in it, so nothing would train`
+    if (!models.some(({ spec }) => spec.serving))
+      return [serve ? `${fault}, and no EdgeModel with spec.serving, so nothing would be served` : fault]
+    if (!serve) return [`${fault}; \`tributary run --serve\` serves its models as they are`]
+  }
   return [
     ...roundFaults(folder, { profiles, models, rounds }),
     ...retrainingFaults(folder, { models, rounds }),

@@ -23,6 +23,8 @@ export interface ModelCompilerOptions {
   /** For what jobs make, on the volume of the blobs. */
   readonly folder?: string
   readonly journal?: Pick<Journal, 'run'>
+  /** Receives the warnings of each compilation. */
+  readonly onWarning?: ((warning: string) => void) | undefined
 }
 
 const MIB = 1024 * 1024
@@ -44,15 +46,18 @@ const DEFECTS = {
   modelDelta: { reason: 'DeltaNotPossible', doing: 'making a difference of versions' },
 } as const
 
-export function startModelCompiler(options: ModelCompilerOptions = {}): ModelCompiler {
+export function startModelCompiler({ onWarning, ...options }: ModelCompilerOptions = {}): ModelCompiler {
   const jobs = new CompilerProcesses(options)
   return {
     get memoryBytes() {
       return jobs.memoryBytes
     },
     admit: async (model, signal, data = '') => jobs.run<'admit'>({ kind: 'admit', model, data }, signal),
-    compile: async (model, settings, signal) =>
-      jobs.run<'compile'>({ kind: 'compile', model, settings }, signal),
+    compile: async (model, settings, signal) => {
+      const compiled = await jobs.run<'compile'>({ kind: 'compile', model, settings }, signal)
+      for (const warning of compiled.warnings ?? []) onWarning?.(warning)
+      return compiled
+    },
     publish: async (parts, signal) => jobs.run<'publish'>({ kind: 'publish', ...parts }, signal),
     delta: async (parts, signal) => jobs.run<'delta'>({ kind: 'delta', ...parts }, signal, DELTA_PATIENCE_MS),
     quantize: async (parts, signal) =>
@@ -63,12 +68,12 @@ export function startModelCompiler(options: ModelCompilerOptions = {}): ModelCom
 }
 
 class CompilerProcesses {
-  readonly #options: Required<Omit<ModelCompilerOptions, 'journal'>>
+  readonly #options: Required<Omit<ModelCompilerOptions, 'journal' | 'onWarning'>>
   readonly #journal: ModelCompilerOptions['journal']
   readonly #closed = new AbortController()
   readonly #queue = new SerialQueue()
 
-  constructor({ journal, ...options }: ModelCompilerOptions) {
+  constructor({ journal, ...options }: Omit<ModelCompilerOptions, 'onWarning'>) {
     this.#journal = journal
     this.#options = {
       entry: new URL('./compiler-process.ts', import.meta.url),
