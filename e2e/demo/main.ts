@@ -1,11 +1,14 @@
 // `make demo-cluster`: from nothing to a prediction. A real cluster with edge nodes comes up, Tributary is installed by Helm,
 // three kinds of manifest are applied, nodes train on their own data, the merged model is served by every node.
 // Exit code 1 when any step falls short. The cluster stays up to look at; `make down` takes it away.
+import { dirname } from 'node:path'
 import { Command, Option } from 'commander'
+import { qualifiedName } from '#cli/run/inference.ts'
 import type { FederatedRoundStatus } from '#crds/federated-round.ts'
 import type { Cluster } from '#e2e/cluster/cluster.ts'
 import { progressTo } from '#e2e/cluster/progress.ts'
 import type { Progress } from '#e2e/cluster/progress.ts'
+import { toolPath } from '#e2e/cluster/tools.ts'
 import { waitForCompletion, waitForRollout } from '#e2e/product/campaign.ts'
 import { applyManifests, applyModelFile, placeData } from '#e2e/product/example.ts'
 import type { ExampleName, LabelledSample } from '#e2e/product/example.ts'
@@ -39,10 +42,18 @@ const program = new Command('demo')
     showRounds(await watchCampaign(cluster, flags.example))
     await showServing(cluster, flags.example, test)
     await showWhatItIsWorth(flags.example, Number(flags.seed))
-    say(
-      `\nDone in ${Math.round((performance.now() - started) / 1000)} s. Look around:\n  export KUBECONFIG=${cluster.kubeconfig}\n  kubectl get tributary --namespace=${flags.example}\nmake down takes the cluster away.`,
-    )
+    say(`\nDone in ${Math.round((performance.now() - started) / 1000)} s.`)
+    showNextSteps(cluster, flags.example)
   })
+
+function showNextSteps({ kubeconfig }: Cluster, namespace: string): void {
+  const tools = dirname(toolPath('kubectl'))
+  say(`The cluster's kubectl and helm are in ${tools}. Look around:
+  export PATH="${tools}:$PATH" KUBECONFIG="${kubeconfig}"
+  kubectl get tributary --namespace=${namespace}
+  helm list --all-namespaces
+make down takes the cluster away.`)
+}
 
 async function bringExample(
   cluster: Cluster,
@@ -111,17 +122,19 @@ async function showServing(cluster: Cluster, example: ExampleName, test: Labelle
   const model = await waitForRollout(cluster, { namespace: example, name: example }, 180_000)
   say(`\n$ kubectl get edgemodels --namespace=${example}`)
   say((await cluster.kubectl(['get', 'edgemodels', `--namespace=${example}`])).trimEnd())
+  const name = qualifiedName({ namespace: example, name: example })
   const questions = test.slice(0, QUESTIONS)
   say(`\nEvery agent answers ${questions.length} samples that no node has trained on:`)
   for (const node of edgeNodes(cluster)) {
     const { classes, modelVersion } = await predictClasses(
       cluster,
       node,
-      example,
+      name,
       questions.map((sample) => sample.features),
     )
     const right = classes.filter((answer, index) => answer === questions[index]?.label).length
     say(`  ${node}: version ${modelVersion}, ${((100 * right) / questions.length).toFixed(1)} % right`)
+    say(`    http://${await cluster.agentAddress(node)}/v2/models/${name}`)
     if (`v${modelVersion}` !== model.status?.latestVersion)
       throw new Error(
         `${node} answers with version ${modelVersion}, expected ${model.status?.latestVersion ?? ''}`,
