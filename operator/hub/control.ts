@@ -32,6 +32,7 @@ import type { HubMetrics } from '#federation/coordinator/server/metrics.ts'
 import { toModelVersion, unknownModel, type Model } from './model.ts'
 import type { Models, Publication } from './models.ts'
 import type { ReviewedIdentity } from '#federation/coordinator/server/identity.ts'
+import { checkCompletionPlan } from '#federation/coordinator/plan/completion.ts'
 import { checkCampaignPlan, checkModelPlan } from '#federation/coordinator/plan/plans.ts'
 import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
 import type { Campaigns } from '#federation/coordinator/hub/campaigns.ts'
@@ -57,19 +58,15 @@ export function controlService(context: ControlContext): ControlServer {
       requireUser(identity, context.operatorUsername)
       return handler(request)
     })
-  const streamed =
-    <Request, Message>(answer: (call: ServerWritableStream<Request, Message>) => Promise<void>) =>
-    (call: ServerWritableStream<Request, Message>): void => {
-      answer(call).catch((error: unknown) => {
-        logUnexpected(context.logger, error, call.getPath())
-        endWithError(call, error)
-      })
-    }
   const stateOf = (campaign: Campaign): CampaignState =>
     campaignState(campaign, models.get(campaign.plan.modelUid)?.newestOf(campaign.uid))
+  const findState = (uid: string): CampaignState => {
+    const campaign = campaigns.get(uid)
+    return campaign ? stateOf(campaign) : unknownCampaign(uid)
+  }
   const exchange = new StatesAndPlans({ ...context, stateOf })
   return {
-    readState: streamed(async (call) => {
+    readState: streamed(context, async (call) => {
       await identifyOperator(context, call)
       for (const piece of piecesOf(StateChanges.encode(exchange.changes(call.request)).finish()))
         call.write(piece)
@@ -89,29 +86,37 @@ export function controlService(context: ControlContext): ControlServer {
       return model.state()
     }),
     getModel: forOperator(async ({ uid }) => Promise.resolve(models.get(uid)?.state() ?? unknownModel(uid))),
-    deleteModel: forOperator(async ({ uid }) => {
-      await models.delete(uid)
-      return {}
-    }),
-    orphanModel: forOperator(async ({ uid }) => {
-      await models.markOrphaned(uid)
-      return {}
-    }),
+    deleteModel: forOperator(async ({ uid }) => models.delete(uid).then(() => ({}))),
+    orphanModel: forOperator(async ({ uid }) => models.markOrphaned(uid).then(() => ({}))),
     applyCampaign: forOperator(async (plan) => {
+      if (plan.completion !== undefined) {
+        await campaigns.completions.save(checkCompletionPlan(plan))
+        return findState(plan.uid)
+      }
       const campaign = await campaigns.apply(checkCampaignPlan(plan))
       exchange.forgetPlan(campaign)
       return stateOf(campaign)
     }),
-    getCampaign: forOperator(async ({ uid }) => {
-      const campaign = campaigns.get(uid)
-      return Promise.resolve(campaign ? stateOf(campaign) : unknownCampaign(uid))
-    }),
-    deleteCampaign: forOperator(async ({ uid }) => {
+    getCampaign: forOperator(async ({ uid }) => Promise.resolve(findState(uid))),
+    deleteCampaign: forOperator(async ({ uid, orphaned }) => {
+      if (!orphaned) await campaigns.completions.forget(uid)
       await campaigns.delete(uid)
       return {}
     }),
     publishVersion: forOperator(async (request) => toModelVersion(await publish(context, request))),
-    watch: streamed((call) => watch(context, call)),
+    watch: streamed(context, (call) => watch(context, call)),
+  }
+}
+
+function streamed<Request, Message>(
+  { logger }: ControlContext,
+  answer: (call: ServerWritableStream<Request, Message>) => Promise<void>,
+): (call: ServerWritableStream<Request, Message>) => void {
+  return (call) => {
+    answer(call).catch((error: unknown) => {
+      logUnexpected(logger, error, call.getPath())
+      endWithError(call, error)
+    })
   }
 }
 

@@ -16,6 +16,7 @@ import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
 import { RequestError } from '#federation/coordinator/errors.ts'
 import type { Campaigns } from '#federation/coordinator/hub/campaigns.ts'
 import { unknownCampaign } from '#federation/coordinator/hub/report.ts'
+import { checkCompletionPlan } from '#federation/coordinator/plan/completion.ts'
 import { checkCampaignPlan, checkModelPlan } from '#federation/coordinator/plan/plans.ts'
 import { unknownModel, type Model } from './model.ts'
 import type { Models } from './models.ts'
@@ -42,12 +43,17 @@ export class StatesAndPlans {
     this.#told = new Told(context.instance)
   }
 
-  changes({ kind, uid, version }: StateRequest): StateChanges {
+  changes({ kind, uid, version, identity }: StateRequest): StateChanges {
     switch (kind) {
       case Change_Kind.MODEL:
         return this.#ofModel(uid, version)
-      case Change_Kind.CAMPAIGN:
-        return this.#ofCampaign(uid, version)
+      case Change_Kind.CAMPAIGN: {
+        const changes = this.#ofCampaign(uid, version)
+        if (!identity || !changes.campaign) return changes
+        // Empty rather than absent without a record: that tells the operator that this hub keeps records.
+        const completion = this.#context.campaigns.completions.find(identity)
+        return { ...changes, campaign: { ...changes.campaign, completion } }
+      }
       default:
         throw new RequestError('invalid', 'KindUnknown', `kind ${kind} is neither MODEL nor CAMPAIGN`)
     }
@@ -65,6 +71,8 @@ export class StatesAndPlans {
     if (!kind)
       throw new RequestError('invalid', 'PlanMissing', 'the plan is for neither a model nor a campaign')
     const { models, campaigns } = this.#context
+    if (kind.$case === 'campaign' && kind.value.completion !== undefined)
+      return campaigns.completions.save(checkCompletionPlan(kind.value))
     // Should this fail half-way, the hub has neither plan for sure.
     const known = (kind.$case === 'model' ? models : campaigns).get(kind.value.uid)
     if (known) this.forgetPlan(known)

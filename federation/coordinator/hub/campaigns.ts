@@ -8,12 +8,14 @@ import type { SpareFiles } from '../store/spares.ts'
 import { Campaign } from '../campaign/campaign.ts'
 import { dropMergedBytes } from '../merging/merged-bytes.ts'
 import { CampaignRunner, type RunnerContext } from '../campaign/runner.ts'
+import { Completions } from './completions.ts'
 
 interface CampaignsContext extends RunnerContext {
   readonly spares: SpareFiles
 }
 
 export class Campaigns {
+  readonly completions: Completions
   readonly #directory: string
   readonly #context: CampaignsContext
   readonly #entries = new Map<string, { campaign: Campaign; runner: CampaignRunner }>()
@@ -25,10 +27,16 @@ export class Campaigns {
     this.#directory = join(root, 'campaigns')
     this.#context = context
     this.#onChange = onChange
+    this.completions = new Completions(root, {
+      now: () => context.clock.now(),
+      onDropped: ({ namespace, name }) =>
+        context.logger.warn({ namespace, name }, 'too many campaign records: dropped the oldest'),
+    })
   }
 
   async load(): Promise<void> {
     await makeDirectory(this.#directory)
+    await this.completions.load()
     for (const uid of await listDirectory(this.#directory)) {
       const campaign = await Campaign.load(join(this.#directory, uid))
       if (!campaign) continue

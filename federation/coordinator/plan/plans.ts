@@ -204,7 +204,7 @@ export function checkModelPlan(plan: ModelPlan): CheckedModelPlan {
   return check(ModelPlanSchema, plan, 'model plan')
 }
 
-function check<T>(schema: z.ZodType<T>, value: unknown, what: string): T {
+export function check<T>(schema: z.ZodType<T>, value: unknown, what: string): T {
   const result = schema.safeParse(value)
   if (result.success) return result.data
   const details = result.error.issues.map((issue) => `${issue.path.join('.')}: ${issue.message}`)
