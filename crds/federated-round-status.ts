@@ -94,6 +94,20 @@ const TrainedOn = z.object({
 export const FederatedRoundStatus = z
   .object({
     observedGeneration: ObservedGeneration,
+    observedUid: z
+      .string()
+      .max(64)
+      .optional()
+      .describe(
+        'UID of the object that the status was written for. It differs after a restore from a backup.',
+      ),
+    restarted: z
+      .string()
+      .max(256)
+      .optional()
+      .describe(
+        'Why the campaign started again from round 1. Absent unless it was restored before it ended.',
+      ),
     phase: z.string().max(32).optional().describe('One word for people, derived from the conditions.'),
     round: z.int().min(0).optional().describe('The round that runs or ran last; 0 before the first.'),
     rounds: z.int().min(0).optional().describe('spec.rounds, for the ROUND column.'),

@@ -7,6 +7,7 @@ import type { KubeObject, ResourceType } from '#operator/kube/types.ts'
 import { deviceProfiles, edgeModels, federatedRounds } from '#operator/resources.ts'
 import { makeNodes, STORIES } from '#operator/testing/reconciler-stories.ts'
 import type { World } from '#operator/testing/reconciler-stories.ts'
+import { RESTORE_STORIES } from '#operator/testing/restore-stories.ts'
 import { createLocalKubeClient } from './kube/client.ts'
 import { ObjectStore } from './kube/store.ts'
 
@@ -33,5 +34,5 @@ const world: World = {
 describe('the reconcilers on the objects of a local run', () => {
   beforeAll(() => makeNodes(world))
 
-  it.each(STORIES)('$name', ({ run }) => run(world))
+  it.each([...STORIES, ...RESTORE_STORIES])('$name', ({ run }) => run(world))
 })

@@ -6,6 +6,7 @@ import { handleOrphan, orphanKey } from './orphans.ts'
 import { ScriptedHub } from './testing/scripted-hub.ts'
 
 const campaign = { namespace: 'city', name: 'traffic', uid: 'uid-1' }
+const deleted = { uids: () => Promise.resolve([]) }
 const log = pino({ level: 'silent' })
 
 /** What the API server has under the campaign's name. */
@@ -25,8 +26,22 @@ describe('a campaign that the operator does not know is', () => {
     { name: 'left alone when it is there after all', found: { metadata: { uid: 'uid-1' } }, kept: true },
   ])('$name', async ({ found, kept }) => {
     const hub = await hubWithCampaign()
-    await handleOrphan({ client: apiServer(() => found), hub, log }, orphanKey('campaign', campaign))
+    await handleOrphan({ client: apiServer(() => found), hub, deleted, log }, orphanKey('campaign', campaign))
     expect(hub.campaigns.has('uid-1')).toBe(kept)
+  })
+
+  it.each([
+    { name: 'remembered if it vanished', uids: [], records: 1 },
+    { name: 'forgotten if it was deleted while the hub was away', uids: ['uid-1'], records: 0 },
+  ])('$name', async ({ uids, records }) => {
+    const hub = await hubWithCampaign()
+    await hub.applyCampaign(CampaignPlan.fromPartial({ ...campaign, completion: '{}' }))
+    const context = { client: apiServer(() => undefined), hub, log }
+    await handleOrphan(
+      { ...context, deleted: { uids: () => Promise.resolve(uids) } },
+      orphanKey('campaign', campaign),
+    )
+    expect(hub.completions.size).toBe(records)
   })
 
   it('left alone when the API server does not answer: it is tried again', async () => {
@@ -34,9 +49,9 @@ describe('a campaign that the operator does not know is', () => {
     const client = apiServer(() => {
       throw new Error('no answer')
     })
-    await expect(handleOrphan({ client, hub, log }, orphanKey('campaign', campaign))).rejects.toThrow(
-      'no answer',
-    )
+    await expect(
+      handleOrphan({ client, hub, deleted, log }, orphanKey('campaign', campaign)),
+    ).rejects.toThrow('no answer')
     expect(hub.campaigns.has('uid-1')).toBe(true)
   })
 })
@@ -53,7 +68,7 @@ describe('a model that the operator does not know is', () => {
   ])('$name, and stays on the hub', async ({ found, reported }) => {
     const hub = new ScriptedHub()
     await hub.applyModel(ModelPlan.fromPartial(campaign))
-    await handleOrphan({ client: apiServer(() => found), hub, log }, orphanKey('model', campaign))
+    await handleOrphan({ client: apiServer(() => found), hub, deleted, log }, orphanKey('model', campaign))
     expect([...hub.orphanedModels]).toEqual(reported)
     expect(hub.models.has('uid-1')).toBe(true)
   })

@@ -1,21 +1,25 @@
 // Tells the hub about campaigns and models whose object is gone: somebody removed its finalizer, or restored a backup of the cluster.
 // It asks the API server, because the cache may be behind.
+import { LABELS } from '#crds/names.ts'
 import type { Change } from '#federation/wire/generated/tributary.ts'
+import type { DeletedCampaigns } from './deleted-campaigns.ts'
 import type { HubClient } from './hub-client/hub-client.ts'
 import type { KubeClient } from './kube/api.ts'
 import type { ReconcileResult } from './kube/controller.ts'
+import { pods } from './kube/resources.ts'
 import type { Key, Logger } from './kube/types.ts'
 import { edgeModels, federatedRounds } from './resources.ts'
 
 export interface OrphanContext {
   client: KubeClient
   hub: HubClient
+  deleted: Pick<DeletedCampaigns, 'uids'>
   log: Logger
 }
 
 type Orphan = Pick<Change, 'namespace' | 'name' | 'uid'>
 
-const HANDLERS = { campaign: dropCampaign, model: reportModel }
+const HANDLERS = { campaign: dropCampaign, model: reportModel, pods: deletePods }
 type OrphanKind = keyof typeof HANDLERS
 
 /** Key in the queue; names of Kubernetes hold no slash. */
@@ -33,12 +37,25 @@ export async function handleOrphan(context: OrphanContext, key: Key): Promise<Re
   return {}
 }
 
-async function dropCampaign({ client, hub, log }: OrphanContext, orphan: Orphan): Promise<void> {
+async function dropCampaign({ client, hub, deleted, log }: OrphanContext, orphan: Orphan): Promise<void> {
   const { namespace, name, uid } = orphan
   const found = await client.get(federatedRounds, { namespace, name })
   if (found?.metadata.uid === uid) return
   log.info(orphan, 'the FederatedRound of a campaign is gone: the hub drops the campaign')
-  await hub.deleteCampaign(uid)
+  // A deletion that the hub missed while it was away is still a deletion.
+  await hub.deleteCampaign(uid, { orphaned: !(await deleted.uids()).includes(uid) })
+}
+
+/** Backup tools restore pods without their owner references, so the garbage collector leaves them. */
+async function deletePods({ client, log }: OrphanContext, { namespace, uid }: Orphan): Promise<void> {
+  const campaigns = await client.listAll(federatedRounds, { namespace })
+  if (campaigns.some(({ metadata }) => metadata.uid === uid)) return
+  const labelSelector = `${LABELS.managedBy}=tributary,${LABELS.federatedRound}=${uid}`
+  for (const { metadata } of await client.listAll(pods, { namespace, labelSelector })) {
+    if (metadata.deletionTimestamp !== undefined) continue
+    log.info({ namespace, pod: metadata.name, uid }, 'deleting a pod whose FederatedRound is gone')
+    await client.delete(pods, { namespace, name: metadata.name }, { uid: metadata.uid ?? '' })
+  }
 }
 
 /** The hub ignores a model that it has deleted, and logs the others. */

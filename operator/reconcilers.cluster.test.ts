@@ -6,8 +6,9 @@ import type { ApiServer } from '#e2e/cluster/api-server.ts'
 import { createKubeClient } from './kube/client.ts'
 import { loadKubeConfig } from './kube/kube-config.ts'
 import { events, namespaces } from './kube/resources.ts'
-import { createHarness } from './kube/testing/harness.ts'
+import { createHarness, until } from './kube/testing/harness.ts'
 import {
+  getRound,
   isTold,
   makeNodes,
   podsOf,
@@ -16,6 +17,45 @@ import {
   withCampaign,
 } from './testing/reconciler-stories.ts'
 import type { World } from './testing/reconciler-stories.ts'
+import { RESTORE_STORIES } from './testing/restore-stories.ts'
+
+interface Policy {
+  name: string
+  quote: string
+  /** Of three pods. */
+  admitted: number
+  impose: (kubectl: Kubectl, namespace: string) => Promise<unknown>
+  lift: (namespace: string) => string[]
+}
+
+const ENFORCE = 'pod-security.kubernetes.io/enforce'
+
+const POLICIES: Policy[] = [
+  {
+    ...{ name: 'Pod Security', quote: 'hostPath', admitted: 0 },
+    impose: (kubectl, namespace) => kubectl(['label', 'namespace', namespace, `${ENFORCE}=baseline`]),
+    lift: (namespace) => ['label', 'namespace', namespace, `${ENFORCE}-`],
+  },
+  {
+    ...{ name: 'a ResourceQuota', quote: 'exceeded quota: small', admitted: 1 },
+    impose: async (kubectl) => {
+      await kubectl(['create', 'quota', 'small', '--hard=pods=1'])
+      // Admission reads the status, which a controller manager would write.
+      const patch = JSON.stringify({ status: { hard: { pods: '1' }, used: { pods: '0' } } })
+      await kubectl(['patch', 'quota', 'small', '--subresource=status', '--type=merge', `--patch=${patch}`])
+    },
+    lift: () => ['delete', 'quota', 'small'],
+  },
+  {
+    ...{ name: 'a LimitRange', quote: 'maximum memory usage per Container is 64Mi', admitted: 0 },
+    impose: (kubectl) =>
+      kubectl(['create', '--filename=-'], {
+        ...{ apiVersion: 'v1', kind: 'LimitRange', metadata: { name: 'small' } },
+        spec: { limits: [{ type: 'Container', max: { memory: '64Mi' } }] },
+      }),
+    lift: () => ['patch', 'limitrange', 'small', '--type=merge', '--patch={"spec":{"limits":[]}}'],
+  },
+]
 
 describe('the reconcilers on an API server', () => {
   let server: ApiServer
@@ -35,19 +75,33 @@ describe('the reconcilers on an API server', () => {
     await server.stop()
   })
 
-  it.each(STORIES)('$name', ({ run }) => run(world))
+  it.each([...STORIES, ...RESTORE_STORIES])('$name', ({ run }) => run(world))
 
-  it('open the round and say why when pods are refused', async () => {
+  it.each(POLICIES)('show that $name rejects pods, until it is lifted', async (policy) => {
     const makeNamespace = async (name: string): Promise<void> => {
       await world.makeNamespace(name)
-      await kubectl(['label', 'namespace', name, 'pod-security.kubernetes.io/enforce=baseline'])
+      await policy.impose((args, manifest) => kubectl([`--namespace=${name}`, ...args], manifest), name)
     }
     await withCampaign({ ...world, makeNamespace }, {}, async (running) => {
+      const { namespace } = running
+      const ready = async () =>
+        (await getRound(running))?.status?.conditions?.find(({ type }) => type === 'Ready')
       await roundIsOpen(running)
+      await until('pods are rejected', async () => (await ready())?.reason === 'PodsRejected')
+      const rejected = await ready()
+      expect(rejected?.status).toBe('False')
+      expect(rejected?.message).toContain(policy.quote)
+      expect(await podsOf(running)).toHaveLength(policy.admitted)
+      await isTold(running, 'PodsRejected')
       await isTold(running, 'ActionFailed')
-      const all = await running.client.listAll(events, { namespace: running.namespace })
-      expect(all.find(({ reason }) => reason === 'ActionFailed')?.note).toContain('hostPath')
-      expect(await podsOf(running)).toEqual([])
+      const all = await running.client.listAll(events, { namespace })
+      expect(all.find(({ reason }) => reason === 'ActionFailed')?.note).toContain(policy.quote)
+      running.hub.endRound(namespace)
+      await until('round 2 is shown', async () => (await getRound(running))?.status?.round === 2)
+      expect(await ready()).toEqual(rejected)
+      await kubectl([`--namespace=${namespace}`, ...policy.lift(namespace)])
+      await until('it is Ready', async () => (await ready())?.status === 'True')
+      expect(await podsOf(running)).toHaveLength(3)
     })
   })
 })

@@ -45,6 +45,9 @@ export interface OperatorOptions {
 /** At most, between two passes over one object that everything changes all the time. */
 const LONGEST_REST_MS = 250
 
+/** No watch reports that a quota was raised, so a failed pass is retried at least this often. */
+const LONGEST_BACK_OFF_MS = 60_000
+
 interface Running {
   queue: WorkQueue
   controller: Controller
@@ -60,18 +63,23 @@ export async function lead(
   await Promise.all(allOf(caches).map((cache) => cache.whenSynced(signal)))
   const client = options.client.guardedBy(leadership)
   const events = createEventRecorder({ ...options, client, controller: 'tributary.dev/operator' })
+  const deleted = new DeletedCampaigns(client, options.installation)
   const sources = {
     ...caches,
     hub: options.hub,
+    deletedCampaigns: () => deleted.uids(),
     readingsFolder: options.collectors?.collector.storePath,
     now: () => options.clock.now(),
     listPods: (selection: Selection) => client.listAll(pods, selection),
   }
-  const deleted = new DeletedCampaigns(client, options.installation)
   const context = { client, hub: options.hub, pods: options.podSettings, deleted }
   const collectors = options.collectors && { ...options.collectors, pods: options.podSettings }
   const work = (name: string, reconcileKey: (key: Key) => Promise<ReconcileResult>): Running => {
-    const queue = createWorkQueue({ ...options, longestRestMs: LONGEST_REST_MS })
+    const queue = createWorkQueue({
+      backOffMaxMs: LONGEST_BACK_OFF_MS,
+      ...options,
+      longestRestMs: LONGEST_REST_MS,
+    })
     return {
       queue,
       controller: runController({ ...options, name, queue, reconcile: reconcileKey, concurrency: 4 }),
@@ -84,7 +92,7 @@ export async function lead(
   const campaigns = run('federatedround', federatedRoundReconciler(sources, context))
   const models = run('edgemodel', edgeModelReconciler(sources, context))
   const profiles = run('deviceprofile', deviceProfileReconciler(sources, { client, collectors }))
-  const orphans = work('orphans', (key) => handleOrphan({ ...options, client }, key))
+  const orphans = work('orphans', (key) => handleOrphan({ ...options, client, deleted }, key))
   const queues = {
     campaigns: campaigns.queue,
     models: models.queue,

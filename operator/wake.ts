@@ -8,7 +8,7 @@ import { isTrue } from './conditions.ts'
 import type { HubNews } from './hub-client/hub-client.ts'
 import type { Change, ReadonlyCache } from './kube/cache.ts'
 import type { WorkQueue } from './kube/queue.ts'
-import type { Node } from './kube/resources.ts'
+import type { Node, Pod } from './kube/resources.ts'
 import { keyOf } from './kube/types.ts'
 import type { KubeObject, ObjectRef } from './kube/types.ts'
 import { orphanKey } from './orphans.ts'
@@ -31,10 +31,13 @@ const STARTING_MS = 1_000
 /** Begins with everything. Returns the function that ends it. */
 export function wakeOnChanges(caches: Caches, queues: Queues): () => void {
   wakeAll(caches, queues)
+  for (const pod of caches.pods.values()) checkOwnerless(queues, pod)
   const subscriptions = [
     caches.campaigns.subscribe((change) => {
       queues.campaigns.add(change.key)
       wakeRetraining(caches, queues, change)
+      if (change.type === 'deleted' && change.object.metadata.deletionTimestamp === undefined)
+        queues.orphans.add(orphanKey('campaign', change.object.metadata))
     }),
     caches.models.subscribe((change) => {
       queues.models.add(change.key)
@@ -72,19 +75,36 @@ export function wakeOnChanges(caches: Caches, queues: Queues): () => void {
       for (const { kind, name } of ownerReferences)
         if (kind === 'DeviceProfile') queues.profiles.add(keyOf({ namespace, name }))
     }),
-    caches.pods.subscribe(({ type, object }) => {
-      const { namespace, labels } = object.metadata
-      wakeProfile(caches, queues, { namespace, uid: labels?.[LABELS.deviceProfile] })
-      const owner = object.metadata.ownerReferences?.find((reference) => reference.kind === 'FederatedRound')
-      if (!owner) return
-      const key = keyOf({ namespace: object.metadata.namespace, name: owner.name })
-      // Where a pod ends, another may wait for its place. Those that start are many, and are looked at together.
-      queues.campaigns.addAfter(key, type === 'deleted' ? 0 : STARTING_MS)
+    caches.pods.subscribe((change) => {
+      wakeOnPod(caches, queues, change)
     }),
   ]
   return () => {
     for (const unsubscribe of subscriptions) unsubscribe()
   }
+}
+
+function wakeOnPod(caches: Caches, queues: Queues, { type, object }: Change<Pod>): void {
+  const { namespace, labels } = object.metadata
+  wakeProfile(caches, queues, { namespace, uid: labels?.[LABELS.deviceProfile] })
+  const owner = object.metadata.ownerReferences?.find((reference) => reference.kind === 'FederatedRound')
+  if (!owner) {
+    if (type === 'added') checkOwnerless(queues, object)
+    return
+  }
+  const key = keyOf({ namespace: object.metadata.namespace, name: owner.name })
+  // Where a pod ends, another may wait for its place. Those that start are many, and are looked at together.
+  queues.campaigns.addAfter(key, type === 'deleted' ? 0 : STARTING_MS)
+}
+
+/** The garbage collector deletes a pod whose owner is gone, but not one that was restored without an owner. */
+function checkOwnerless(
+  queues: Queues,
+  { metadata: { namespace, labels, ownerReferences = [] } }: Pod,
+): void {
+  const uid = labels?.[LABELS.federatedRound]
+  if (uid !== undefined && ownerReferences.length === 0)
+    queues.orphans.add(orphanKey('pods', { namespace, name: '', uid }))
 }
 
 function wakeAll(caches: Caches, queues: Queues): void {

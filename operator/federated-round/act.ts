@@ -46,6 +46,7 @@ export async function act(
       await client.delete(pods, { namespace: campaign.namespace, name: action.name }, { uid: action.uid })
       return
     case 'applyCampaign':
+    case 'recordCampaign':
       await hub.applyCampaign(action.plan)
       return
     case 'expectNoPods':

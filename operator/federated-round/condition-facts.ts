@@ -15,19 +15,32 @@ export function conditionFacts(
   seen: Observation,
   situation: Situation,
   placed: Placement[],
+  rejection?: string,
 ): ConditionFacts[] {
-  const progressing = progressingFact(seen, situation)
+  const unhindered = progressingFact(seen, situation)
+  const progressing: Verdict =
+    rejection !== undefined && unhindered.status === 'True'
+      ? { status: 'False', reason: 'PodsRejected', message: rejection }
+      : unhindered
   const ready = readyFact(situation, progressing)
   return [
     { type: 'Ready', ...ready },
-    { type: 'ModelReady', ...modelFact(seen, situation) },
-    { type: 'ParticipantsAvailable', ...participantsFact(seen, situation) },
-    ...edgeControllersFact(seen, placed),
+    ...prerequisiteFacts(seen, situation, placed),
     { type: 'Progressing', ...progressing },
     { type: 'Complete', ...endFact(situation, 'Complete', 'InProgress', 'the campaign is not complete') },
     { type: 'Failed', ...endFact(situation, 'Failed', 'NotFailed', 'the campaign has not failed') },
     // A suspended campaign is neither reconciling nor stalled.
     ...(situation.kind === 'suspended' ? [] : waitingFacts(ready, situation.kind === 'ended')),
+  ]
+}
+
+/** None for a campaign that completed before a restore: its final status would keep that its model was not restored yet. */
+function prerequisiteFacts(seen: Observation, situation: Situation, placed: Placement[]): ConditionFacts[] {
+  if (situation.kind === 'ended' && situation.restored) return []
+  return [
+    { type: 'ModelReady', ...modelFact(seen, situation) },
+    { type: 'ParticipantsAvailable', ...participantsFact(seen, situation) },
+    ...edgeControllersFact(seen, placed),
   ]
 }
 

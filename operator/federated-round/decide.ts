@@ -11,6 +11,9 @@ import { idlePods } from './idle-pods.ts'
 import { campaignPlan, planOfRunning } from './plan.ts'
 import { poolByName, poolOf } from './pool.ts'
 import { wouldBeMadeOf } from './profile-part.ts'
+import { updateRecord } from './record.ts'
+import { describeRejection, shownRejection } from './rejected-pods.ts'
+import { discardRestoredProgress, findLostProgress } from './restore.ts'
 import type { Situation } from './situation.ts'
 import { assess } from './situation.ts'
 import { statusOf } from './status.ts'
@@ -24,18 +27,24 @@ import type { Placement } from './edge-controllers/placement.ts'
 const LOOK_AGAIN_MS = 15_000
 
 const REFUSED_MS = 60_000
+const RECORD_RETRY_MS = 300_000
 
-export function decide(seen: Observation): Decision {
-  if (seen.campaign.deleting) return deletion(seen)
+export function decide(observed: Observation): Decision {
+  if (observed.campaign.deleting) return deletion(observed)
+  const seen = discardRestoredProgress(observed)
   const situation = assess(seen)
   const finalizer: Action[] = seen.campaign.finalizers.includes(FINALIZER) ? [] : [{ kind: 'addFinalizer' }]
   const placed = placements(seen, careOf(situation))
-  const status = statusOf(seen, situation, placed)
   const rollingOutUntil = rollOutEnd(seen, situation, placed)
   const tree = { placed, controllersStay: rollingOutUntil !== undefined }
   const wake = wakeAfter(seen, situation, rollingOutUntil)
+  const actions = [...finalizer, ...actionsFor(seen, situation, tree)]
+  // No pod is created between two attempts or rounds, so nothing new is known there.
+  const isBetweenRounds = situation.kind === 'backingOff' || situation.kind === 'publishing'
+  const rejection = isBetweenRounds ? shownRejection(seen) : describeRejection(seen, actions)
+  const status = statusOf(seen, situation, placed, rejection)
   return {
-    actions: [...finalizer, ...actionsFor(seen, situation, tree)],
+    actions: [...actions, ...updateRecord(seen, status)],
     status,
     ...(wake === undefined ? {} : { requeueAfterMs: wake }),
   }
@@ -151,7 +160,7 @@ function end(seen: Observation, reason: string, { placed, controllersStay }: Tre
   const tiers = edgeControllerPlans(seen, placed, [])
   const known = seen.hub.kind === 'known' && seen.hub.state.known
   const tell: Action[] =
-    known && seen.model && nodes.length + seen.edgeControllers.length > 0
+    known && seen.model && (nodes.length + seen.edgeControllers.length > 0 || isRunningInBackup(seen))
       ? [
           {
             kind: 'applyCampaign',
@@ -163,12 +172,20 @@ function end(seen: Observation, reason: string, { placed, controllersStay }: Tre
   return [...tell, ...deletePods(seen.pods), ...deletePods(superseded(seen, placed))]
 }
 
+/** The hub was restored from a backup in which the ended campaign still runs. */
+function isRunningInBackup(seen: Observation): boolean {
+  const { hub, model } = seen
+  return hub.kind === 'known' && hub.state.modelUid === model?.uid && findLostProgress(seen) !== undefined
+}
+
 function wakeAfter(
   seen: Observation,
   situation: Situation,
   rollingOutUntil: number | undefined,
 ): number | undefined {
-  if (situation.kind === 'ended' && rollingOutUntil === undefined) return undefined
+  // The hub's record of an ended campaign is checked once the hub answers.
+  if (situation.kind === 'ended' && rollingOutUntil === undefined)
+    return seen.hub.kind === 'unreachable' ? RECORD_RETRY_MS : undefined
   const active = situation.kind === 'ended' ? undefined : seen.campaign.spec.activeDeadlineSeconds
   const deadlines = [
     ...(rollingOutUntil === undefined ? [] : [rollingOutUntil - seen.now]),

@@ -10,6 +10,8 @@ import type {
 import type { FromHub } from '#operator/hub-client/from-hub.ts'
 import type { EdgeControllerView, DataProfile, FederatedRound, NodeView, PodView } from '#operator/objects.ts'
 import type { DatasetPart, ModelPart } from './model-part.ts'
+import type { CampaignRecord } from './record.ts'
+import type { Rejection } from './rejected-pods.ts'
 
 export interface ModelView {
   uid: string
@@ -36,6 +38,14 @@ export interface Observation {
   /** Pods of edge controllers, of earlier epochs too. */
   edgeControllers: EdgeControllerView[]
   hub: FromHub<CampaignState>
+  /** The hub's record of this namespace, name and spec; absent while the hub is silent, or keeps no records. */
+  recorded?: {
+    text: string
+    /** Undefined if there is none, or if its FederatedRound was deleted. */
+    record: CampaignRecord | undefined
+  }
+  /** Why the last attempt to create a pod failed, by the pod's name. */
+  rejectedPods?: ReadonlyMap<string, Rejection> | undefined
 }
 
 export type Action =
@@ -45,6 +55,8 @@ export type Action =
   | { kind: 'createEdgeController'; edgeController: EdgeControllerPod }
   | { kind: 'deletePod'; name: string; uid: string }
   | { kind: 'applyCampaign'; plan: CampaignPlan }
+  /** Updates only the hub's record of the campaign. */
+  | { kind: 'recordCampaign'; plan: CampaignPlan }
   /** Fails while the API server has pods of the campaign. */
   | { kind: 'expectNoPods' }
   | { kind: 'deleteCampaign'; uid: string }

@@ -14,6 +14,7 @@ import { dataProfileOf, edgeControllerView, nodeViews, observedOf, trainingPodVi
 import type { FederatedRound } from '#operator/objects.ts'
 import type { ModelView, Observation } from './decision.ts'
 import { modelPart, surveyOf } from './model-part.ts'
+import { identifyCampaign, parseRecord } from './record.ts'
 
 export interface Sources {
   campaigns: ReadonlyCache<FederatedRoundResource>
@@ -24,6 +25,8 @@ export interface Sources {
   /** Pods as the API server has them now. */
   listPods: (selection: Selection) => Promise<Pod[]>
   hub: HubClient
+  /** UIDs of the campaigns that were deleted last. Absent where none is ever deleted. */
+  deletedCampaigns?: () => Promise<string[]>
   /** Of the chart's value collector.storePath. */
   readingsFolder?: string | undefined
   now: () => number
@@ -43,7 +46,7 @@ export async function observe(sources: Sources, ref: ObjectRef): Promise<Observa
   const controllers = pods.filter(isEdgeController)
   const others = await unseenEdgeControllers(sources, campaign, controllers)
   const model = sources.models.get({ namespace: campaign.namespace, name: campaign.spec.modelRef.name })
-  return {
+  const seen: Observation = {
     now: sources.now(),
     campaign,
     model: model && !model.metadata.deletionTimestamp ? await modelView(sources.hub, model) : undefined,
@@ -56,6 +59,23 @@ export async function observe(sources: Sources, ref: ObjectRef): Promise<Observa
     edgeControllers: [...controllers, ...others].map(edgeControllerView),
     hub: await ask(() => sources.hub.getCampaign(campaign.uid)),
   }
+  return seen.hub.kind === 'known' ? { ...seen, ...(await readRecord(sources, campaign)) } : seen
+}
+
+/** Without an answer the hub counts as silent: the campaign must not start before it is known not to be complete. */
+async function readRecord(
+  { hub, deletedCampaigns }: Sources,
+  campaign: FederatedRound,
+): Promise<Partial<Observation>> {
+  const answer = await ask(async () => hub.getCompletion?.(identifyCampaign(campaign)))
+  if (answer.kind === 'unreachable') return { hub: answer }
+  const text = answer.state
+  if (text === undefined) return {}
+  const record = parseRecord(text)
+  // The hub may have been away during the deletion, or restored from before it.
+  const wasDeleted =
+    record && record.uid !== campaign.uid && (await deletedCampaigns?.())?.includes(record.uid)
+  return { recorded: { text, record: wasDeleted ? undefined : record } }
 }
 
 /**
@@ -82,10 +102,23 @@ async function modelView(hub: HubClient, model: EdgeModelResource): Promise<Mode
   if (answer.kind === 'unreachable')
     return { ...shared, admitted: 'NotYet', message: answer.message, agents: undefined }
   const { state } = answer
+  const recovery = describeRecovery(model, state)
+  if (recovery !== undefined)
+    return { ...shared, admitted: 'NotYet', message: recovery, agents: state.agents }
   return {
     ...{ ...shared, admitted: admittedOf(state), message: messageOf(state), agents: state.agents },
     ignoresRollout: model.spec.rollout !== undefined && state.rollout === undefined,
   }
+}
+
+/** While the model's versions are in doubt, a campaign must neither start from one nor publish one. */
+function describeRecovery({ status }: EdgeModelResource, { history }: ModelState): string | undefined {
+  if (history?.reason) return `${history.reason}: ${history.message}`
+  const stalled = status?.conditions?.find(
+    ({ type, reason }) => type === 'Admitted' && ['HubDataLost', 'AdoptionRequired'].includes(reason),
+  )
+  if (stalled) return `${stalled.reason}: ${stalled.message}`
+  return history?.awaitsPlan ? 'the hub has restarted and is checking its versions' : undefined
 }
 
 function admittedOf(state: ModelState): ModelView['admitted'] {

@@ -1,5 +1,6 @@
 // A FederatedRound's four parts, put together for the shared frame.
 import type { FederatedRoundStatus } from '#crds/federated-round.ts'
+import { keyOf } from '#operator/kube/types.ts'
 import type { Reconciler } from '#operator/reconcile.ts'
 import { federatedRounds } from '#operator/resources.ts'
 import { act } from './act.ts'
@@ -8,19 +9,31 @@ import { decide } from './decide.ts'
 import type { Action, Observation } from './decision.ts'
 import { observe } from './observe.ts'
 import type { Sources } from './observe.ts'
+import { createdPod, RejectedPods } from './rejected-pods.ts'
 import { transitions } from './transitions.ts'
 
 export function federatedRoundReconciler(
   sources: Sources,
   context: ActContext,
 ): Reconciler<Observation, FederatedRoundStatus, Action> {
+  const rejected = new RejectedPods()
   return {
     type: federatedRounds,
-    observe: (ref) => observe(sources, ref),
+    observe: async (ref) => {
+      const seen = await observe(sources, ref)
+      const isOver = !seen || ['Completed', 'Failed'].includes(seen.campaign.status?.phase ?? '')
+      if (isOver) rejected.forget(keyOf(ref))
+      return seen && { ...seen, rejectedPods: rejected.get(keyOf(ref)) }
+    },
     subject: (seen) => seen.campaign,
     decide,
     transitions,
-    act: (action, seen) => act(context, action, seen),
+    act: (action, seen) => {
+      const acting = act(context, action, seen)
+      const pod = createdPod(action)
+      if (pod === undefined) return acting
+      return rejected.track({ campaign: keyOf(seen.campaign), pod, now: seen.now }, acting)
+    },
     // If the API server refuses one node's pod (a quota, Pod Security), the others still train.
     isIndependent: ({ kind }) => ['createPod', 'createEdgeController', 'deletePod'].includes(kind),
     // If the hub does not hear that a campaign is over, its pods go all the same.

@@ -12,10 +12,20 @@ import { draw, trainingNodes } from './participants.ts'
 import type { Observation } from './decision.ts'
 import { isBuffered } from './plan.ts'
 import { poolOf, usableOf } from './pool.ts'
+import { lastDone, targetReached } from './progress.ts'
+import type { CampaignResult } from './record.ts'
+import { shownRejection } from './rejected-pods.ts'
+import { describeRestored, findLostProgress } from './restore.ts'
 import { whatIsUndeclared } from './undeclared.ts'
 
 export type Situation =
-  | { kind: 'ended'; outcome: 'Complete' | 'Failed'; reason: Reason; message: string }
+  | {
+      kind: 'ended'
+      outcome: 'Complete' | 'Failed'
+      reason: Reason
+      message: string
+      restored?: CampaignResult
+    }
   | { kind: 'hubUnreachable'; message: string }
   | { kind: 'waiting'; reason: Reason; message: string; since: number; until: number }
   | { kind: 'suspended' }
@@ -33,6 +43,7 @@ type Check = (seen: Observation) => Situation | undefined
 
 const CHECKS: Check[] = [
   alreadyEnded,
+  completedBeforeRestore,
   activeDeadlineExceeded,
   hubIsSilent,
   hubHasForgotten,
@@ -57,25 +68,6 @@ export function assess(seen: Observation): Situation {
   return { kind: 'planning', plan: nextRound(seen), short: shortRound(seen) }
 }
 
-/** The last round whose merged model exists and was evaluated. */
-export function lastDone(seen: Observation): RoundState | undefined {
-  if (seen.hub.kind !== 'known') return undefined
-  const { current, history } = seen.hub.state
-  return current?.phase === Phase.DONE ? current : history.find((round) => round.phase === Phase.DONE)
-}
-
-/** The metric of `until` when it is good enough after this round. */
-export function targetReached(seen: Observation, round: RoundState): string | undefined {
-  const until = seen.campaign.spec.until
-  const value = until && round.metrics[until.metric]
-  if (!until || value === undefined) return undefined
-  if (until.atLeast !== undefined && value >= until.atLeast)
-    return `${until.metric} ${value.toFixed(4)} is at least ${until.atLeast}`
-  if (until.atMost !== undefined && value <= until.atMost)
-    return `${until.metric} ${value.toFixed(4)} is at most ${until.atMost}`
-  return undefined
-}
-
 function alreadyEnded({ campaign }: Observation): Situation | undefined {
   for (const outcome of ['Complete', 'Failed'] as const) {
     const condition = campaign.status?.conditions?.find((entry) => entry.type === outcome)
@@ -84,6 +76,18 @@ function alreadyEnded({ campaign }: Observation): Situation | undefined {
     }
   }
   return undefined
+}
+
+function completedBeforeRestore({ recorded }: Observation): Situation | undefined {
+  const restored = recorded?.record?.result
+  if (!restored) return undefined
+  return {
+    kind: 'ended',
+    outcome: 'Complete',
+    reason: 'Restored',
+    message: describeRestored(restored),
+    restored,
+  }
 }
 
 function activeDeadlineExceeded({ campaign, now }: Observation): Situation | undefined {
@@ -99,11 +103,10 @@ function hubIsSilent({ hub }: Observation): Situation | undefined {
   return hub.kind === 'unreachable' ? { kind: 'hubUnreachable', message: hub.message } : undefined
 }
 
-/** A hub without its volume would start again at round 1. */
-function hubHasForgotten({ hub, campaign }: Observation): Situation | undefined {
-  const begun = campaign.status?.round ?? 0
-  if (hub.kind !== 'known' || hub.state.known || begun === 0) return undefined
-  return failed('HubDataLost', `the hub has lost its data of this campaign, which was at round ${begun}`)
+/** The hub would repeat rounds, while the nodes keep updates and state of the rounds that it lost. */
+function hubHasForgotten(seen: Observation): Situation | undefined {
+  const lost = findLostProgress(seen)
+  return lost === undefined ? undefined : failed('HubDataLost', lost)
 }
 
 function isSuspendedBeforeItBegan({ hub, campaign }: Observation): Situation | undefined {
@@ -242,7 +245,8 @@ function statesOf({ hub }: Observation): ParticipantState[] {
 /** The first reason of a node that could not train, as the end of a sentence. */
 function toldFailure(seen: Observation): string {
   const told = statesOf(seen).find(({ failureReason }) => failureReason !== '')
-  return told ? `; ${told.node} ${told.failureReason}: ${told.failureMessage}` : ''
+  const cause = told ? `${told.node} ${told.failureReason}: ${told.failureMessage}` : shownRejection(seen)
+  return cause === undefined ? '' : `; ${cause}`
 }
 
 /** What keeps the hub from going on with the round, as the end of a sentence. */

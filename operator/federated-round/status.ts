@@ -7,7 +7,9 @@ import { shownMetrics } from '#operator/shown-metrics.ts'
 import { attention, withTold } from './attention.ts'
 import { conditionFacts } from './condition-facts.ts'
 import type { Observation } from './decision.ts'
-import { lastDone, publishedVersion } from './situation.ts'
+import { lastDone } from './progress.ts'
+import { findLostProgress } from './restore.ts'
+import { publishedVersion } from './situation.ts'
 import type { Situation } from './situation.ts'
 import { surveyStatus } from './survey-status.ts'
 import { zonesStatus } from './edge-controllers/status.ts'
@@ -16,25 +18,36 @@ import type { Placement } from './edge-controllers/placement.ts'
 /** Rounds kept in status; older ones are in the hub. */
 const HISTORY = 10
 
-export function statusOf(seen: Observation, situation: Situation, placed: Placement[]): FederatedRoundStatus {
+export function statusOf(
+  seen: Observation,
+  situation: Situation,
+  placed: Placement[],
+  rejection?: string,
+): FederatedRoundStatus {
   const { campaign, now } = seen
   if (situation.kind === 'ended' && hasEnded(campaign.status))
     return asTold(campaign.status, campaign.generation)
+  const common = {
+    ...commonStatus(campaign, conditionFacts(seen, situation, placed, rejection), now),
+    observedUid: campaign.uid,
+    phase: phaseOf(situation),
+    rounds: campaign.spec.rounds,
+  }
+  if (situation.kind === 'ended' && situation.restored) return { ...situation.restored, ...common }
   return withoutUndefined({
     ...(isHubMute(seen)
       ? lastKnown(campaign.status)
       : { ...progress(seen), ...zonesStatus(seen, placed, situation.kind === 'ended') }),
-    ...commonStatus(campaign, conditionFacts(seen, situation, placed), now),
-    phase: phaseOf(situation),
-    rounds: campaign.spec.rounds,
+    ...common,
+    restarted: campaign.status?.restarted,
     waitingSince: waitingSince(situation, campaign.status),
     participants: participantsOf(seen, situation),
   })
 }
 
 /** The hub does not answer, or has lost its data. */
-function isHubMute({ hub, campaign }: Observation): boolean {
-  return hub.kind === 'unreachable' || (!hub.state.known && (campaign.status?.round ?? 0) > 0)
+function isHubMute(seen: Observation): boolean {
+  return seen.hub.kind === 'unreachable' || findLostProgress(seen) !== undefined
 }
 
 /** A failed campaign shows what its nodes reported last, which is often why it failed. */
@@ -109,19 +122,25 @@ function progress(seen: Observation): Partial<FederatedRoundStatus> {
   const done = lastDone(seen)
   const shown = current ?? done
   const rounds = seen.campaign.spec.rounds
-  const version = publishedVersion(seen)
   return {
     round: shown?.round ?? 0,
     roundProgress: `${shown?.round ?? 0}/${rounds}`,
     ...(baseVersion > 0 ? { baseVersion } : {}),
     ...(shown ? currentRound(shown) : {}),
     ...metricOf(seen, done),
-    ...(version === undefined ? {} : { modelVersion: `v${version}` }),
+    ...modelVersionOf(seen),
     ...surveyStatus(seen.hub.state.survey, seen.model?.data),
     ...trainedOnStatus(seen.hub.state),
     history: summaries(current, history),
     ...(conflicts.length > 0 && { refusedUpdates: conflicts.slice(0, HISTORY) }),
   }
+}
+
+/** A version was published, even while the hub has lost it. */
+function modelVersionOf(seen: Observation): Partial<FederatedRoundStatus> {
+  const shown = Number(seen.campaign.status?.modelVersion?.slice(1) ?? 0)
+  const version = Math.max(publishedVersion(seen) ?? 0, shown)
+  return version > 0 ? { modelVersion: `v${version}` } : {}
 }
 
 function trainedOnStatus({ trainedOn }: CampaignState): Partial<FederatedRoundStatus> {

@@ -7,10 +7,11 @@ export function transitions(
   before: FederatedRoundStatus | undefined,
   after: FederatedRoundStatus,
 ): EventFact[] {
+  // Its rounds and its version are not news.
+  const isRestored = after.conditions?.some(({ reason }) => reason === 'Restored')
   return [
-    ...roundStarted(before, after),
-    ...roundsDone(before, after),
-    ...published(before, after),
+    ...restarted(before, after),
+    ...(isRestored ? [] : [roundStarted, roundsDone, published].flatMap((find) => find(before, after))),
     // A pod that starts is no news.
     ...nodeEvents(before?.participants, after.participants, ['PodPending', 'NotConnected']),
     ...newlyRefused(before, after),
@@ -20,12 +21,17 @@ export function transitions(
       sayWhenTrue: ['Complete'],
       warnWhenTrue: ['Failed'],
       warnReasons: {
-        Progressing: ['HubUnreachable', 'PodsGivenUp', 'DiskFull'],
+        Progressing: ['HubUnreachable', 'PodsGivenUp', 'DiskFull', 'PodsRejected'],
         ModelReady: ['ModelNotFound'],
       },
       sayReasons: { Progressing: ['Suspended'] },
     }),
   ]
+}
+
+function restarted(before: FederatedRoundStatus | undefined, after: FederatedRoundStatus): EventFact[] {
+  if (after.restarted === undefined || before?.restarted === after.restarted) return []
+  return [{ type: 'Warning', reason: 'CampaignRestarted', note: after.restarted }]
 }
 
 function roundStarted(before: FederatedRoundStatus | undefined, after: FederatedRoundStatus): EventFact[] {

@@ -3,8 +3,9 @@ import { Backoff } from '#federation/wire/backoff.ts'
 import { createHubClient } from '#federation/wire/channel.ts'
 import type { HubEndpoint } from '#federation/wire/endpoint.ts'
 import { digestOf } from '#federation/wire/digest.ts'
-import { ControlClient, Plan } from '#federation/wire/generated/tributary.ts'
+import { Change_Kind, ControlClient, Plan } from '#federation/wire/generated/tributary.ts'
 import type {
+  CampaignIdentity,
   CampaignPlan,
   CampaignState,
   Change,
@@ -35,7 +36,10 @@ export interface HubClient {
   /** Does nothing when the hub has this plan already. */
   applyCampaign(plan: CampaignPlan): Promise<void>
   getCampaign(uid: string): Promise<CampaignState>
-  deleteCampaign(uid: string): Promise<void>
+  /** The text of the hub's record: empty if it has none, undefined if it keeps no records, as an older release or a simulation. */
+  getCompletion?(identity: CampaignIdentity): Promise<string | undefined>
+  /** @param options.orphaned its FederatedRound vanished without a deletion, so the hub keeps its record */
+  deleteCampaign(uid: string, options?: { orphaned: boolean }): Promise<void>
   publishVersion(request: PublishRequest): Promise<ModelVersion>
   /** What the collectors of a DeviceProfile say; undefined: the hub is of an older release that does not hear them. */
   readCollection(request: CollectionRequest): Promise<CollectionState | undefined>
@@ -82,8 +86,17 @@ export function createControlClient(options: HubClientOptions, now: () => number
     },
     applyCampaign: (plan) => apply(plan.uid, { $case: 'campaign', value: plan }),
     getCampaign: (uid) => states.campaign(uid),
-    deleteCampaign: async (uid) => {
-      await calls.call((hub, ...rest) => hub.deleteCampaign({ uid }, ...rest))
+    getCompletion: async (identity) => {
+      const { campaign } = await calls.readState({
+        kind: Change_Kind.CAMPAIGN,
+        uid: '',
+        version: '',
+        identity,
+      })
+      return campaign?.completion
+    },
+    deleteCampaign: async (uid, deletion) => {
+      await calls.call((hub, ...rest) => hub.deleteCampaign({ uid, ...deletion }, ...rest))
       states.forget(uid)
     },
     publishVersion: (request) => calls.call((hub, ...rest) => hub.publishVersion(request, ...rest)),

@@ -4,11 +4,11 @@ import { afterEach, describe, expect, it } from 'vitest'
 import { startMuxServer, type MuxServer } from '#federation/coordinator/server/server.ts'
 import { CAMPAIGN, campaignPlan, MODEL } from '#federation/coordinator/testing/plans.ts'
 import {
+  CampaignPlan,
   CampaignState,
   ControlService,
   ModelState,
   StateChanges,
-  type CampaignPlan,
   type ControlServer,
   type Piece,
 } from '#federation/wire/generated/tributary.ts'
@@ -41,7 +41,24 @@ async function startHub(): Promise<{ test: TestHub; client: HubClient }> {
   return { test, client: clientOf(test.hub.port, test.authority) }
 }
 
+const identity = { namespace: 'city', name: 'digits', specDigest: digestOf(Buffer.from('spec')) }
+
 describe('the operator and its hub', () => {
+  it('keep the record of a campaign through its orphaning and a restart, until it is deleted', async () => {
+    const { test, client } = await startHub()
+    expect(await client.getCompletion?.(identity)).toBe('')
+    await client.applyCampaign(CampaignPlan.fromPartial({ uid: CAMPAIGN, ...identity, completion: '{}' }))
+    expect(await client.getCampaign(CAMPAIGN)).toMatchObject({ known: false })
+    await client.applyCampaign(campaignPlan())
+    await client.deleteCampaign(CAMPAIGN, { orphaned: true })
+    await test.restart()
+    const next = clientOf(test.hub.port, test.authority)
+    expect(await next.getCampaign(CAMPAIGN)).toMatchObject({ known: false })
+    expect(await next.getCompletion?.(identity)).toBe('{}')
+    await next.deleteCampaign(CAMPAIGN)
+    expect(await next.getCompletion?.(identity)).toBe('')
+  })
+
   it('exchange plans and states of a large fleet', async () => {
     const { client } = await startHub()
     const nodes = Array.from({ length: 10_000 }, (_, i) => `ip-${100_000 + i}.eu-central-1.compute.internal`)
@@ -150,6 +167,7 @@ describe('a hub of an older release', () => {
     await client.applyCampaign(campaignPlan())
     expect(plans).toEqual([modelPlan(), campaignPlan()])
     expect(await client.readCollection({ profile: 'uid', namespace: 'city' })).toBeUndefined()
+    expect(await client.getCompletion?.(identity)).toBeUndefined()
     await expect(client.orphanModel?.(MODEL)).resolves.toBeUndefined()
   })
 })

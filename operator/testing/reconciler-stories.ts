@@ -35,7 +35,7 @@ export interface Story {
   run: (world: World) => Promise<void>
 }
 
-interface Running extends World {
+export interface Running extends World {
   hub: ScriptedHub
   namespace: string
   /** What the operator logged as an error. */
@@ -95,7 +95,7 @@ const round = (namespace: string, spec: Record<string, unknown> = {}): Manifest 
 let count = 0
 
 /** An operator of its own for a namespace of its own. */
-async function startOperator(
+export async function startOperator(
   world: World,
   { hub = new ScriptedHub(), reuse, wrapClock = (clock) => clock }: OperatorChoices = {},
 ): Promise<Running> {
@@ -171,21 +171,21 @@ export function withCampaign(
   })
 }
 
-async function startCampaign(
+export async function startCampaign(
   { apply, namespace }: Running,
   spec: Record<string, unknown> = {},
 ): Promise<void> {
   for (const object of [profile(namespace), model(namespace), round(namespace, spec)]) await apply(object)
 }
 
-const ref = (namespace: string) => ({ namespace, name: 'digits' })
+export const ref = (namespace: string): { namespace: string; name: string } => ({ namespace, name: 'digits' })
 
-const getRound = ({ client, namespace }: Running): Promise<FederatedRoundResource | undefined> =>
+export const getRound = ({ client, namespace }: Running): Promise<FederatedRoundResource | undefined> =>
   client.get(federatedRounds, ref(namespace))
 
 export const podsOf = ({ client, namespace }: Running): Promise<Pod[]> => client.listAll(pods, { namespace })
 
-const isStaying = (pod: Pod): boolean => pod.metadata.deletionTimestamp === undefined
+export const isStaying = (pod: Pod): boolean => pod.metadata.deletionTimestamp === undefined
 
 /** The EdgeModel names the version that the campaign made: another controller writes that. */
 async function modelFollows({ client, namespace }: Running): Promise<void> {
@@ -193,16 +193,16 @@ async function modelFollows({ client, namespace }: Running): Promise<void> {
   await until('the model follows', async () => (await latest()) === 'v2')
 }
 
-async function phaseIs(running: Running, phase: string): Promise<void> {
+export async function phaseIs(running: Running, phase: string): Promise<void> {
   await until(`phase ${phase}`, async () => (await getRound(running))?.status?.phase === phase)
 }
 
-async function threePods(running: Running): Promise<Pod | undefined> {
+export async function threePods(running: Running): Promise<Pod | undefined> {
   await until('three pods', async () => (await podsOf(running)).length === 3)
   return (await podsOf(running))[0]
 }
 
-async function isGone(running: Running): Promise<void> {
+export async function isGone(running: Running): Promise<void> {
   await until('it is gone', async () => (await getRound(running)) === undefined)
 }
 

@@ -12,6 +12,7 @@ import {
   TierState,
 } from '#federation/wire/generated/tributary.ts'
 import type {
+  CampaignIdentity,
   CampaignPlan,
   Change,
   CollectionRequest,
@@ -31,6 +32,8 @@ export class ScriptedHub implements HubClient {
   readonly campaigns = new Map<string, Campaign>()
   readonly models = new Map<string, { plan: ModelPlan; state: ModelState }>()
   readonly orphanedModels = new Set<string>()
+  /** By namespace and name. */
+  readonly completions = new Map<string, CampaignPlan>()
   readonly #collections = new Map<string, CollectionState>()
   silent = false
   #news: HubNews = NOBODY
@@ -70,6 +73,10 @@ export class ScriptedHub implements HubClient {
 
   /** Opens the planned round; the same attempt again changes nothing. */
   applyCampaign(plan: CampaignPlan): Promise<void> {
+    if (plan.completion !== undefined)
+      return this.#answer(() => {
+        this.completions.set(`${plan.namespace}/${plan.name}`, plan)
+      })
     return this.#answer(() => {
       const known = this.campaigns.get(plan.uid)
       const before =
@@ -89,8 +96,17 @@ export class ScriptedHub implements HubClient {
     return this.#answer(() => this.campaigns.get(uid)?.state ?? CampaignState.fromPartial({ uid }))
   }
 
-  deleteCampaign(uid: string): Promise<void> {
+  getCompletion({ namespace, name, specDigest }: CampaignIdentity): Promise<string | undefined> {
     return this.#answer(() => {
+      const plan = this.completions.get(`${namespace}/${name}`)
+      return plan?.specDigest === specDigest ? plan.completion : ''
+    })
+  }
+
+  deleteCampaign(uid: string, { orphaned } = { orphaned: false }): Promise<void> {
+    return this.#answer(() => {
+      for (const [key, plan] of this.completions)
+        if (plan.uid === uid && !orphaned) this.completions.delete(key)
       this.campaigns.delete(uid)
     })
   }

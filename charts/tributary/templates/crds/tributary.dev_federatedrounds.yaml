@@ -1762,6 +1762,14 @@ spec:
                   description: metadata.generation that this status was computed for; -1 before the first time.
                   type: integer
                   minimum: -1
+                observedUid:
+                  description: UID of the object that the status was written for. It differs after a restore from a backup.
+                  type: string
+                  maxLength: 64
+                restarted:
+                  description: Why the campaign started again from round 1. Absent unless it was restored before it ended.
+                  type: string
+                  maxLength: 256
                 phase:
                   description: One word for people, derived from the conditions.
                   type: string

@@ -1,0 +1,23 @@
+// How far the hub has got with a campaign. Pure.
+import type { RoundState } from '#federation/wire/generated/tributary.ts'
+import { RoundState_Phase as Phase } from '#federation/wire/generated/tributary.ts'
+import type { Observation } from './decision.ts'
+
+/** The last round whose merged model exists and was evaluated. */
+export function lastDone(seen: Observation): RoundState | undefined {
+  if (seen.hub.kind !== 'known') return undefined
+  const { current, history } = seen.hub.state
+  return current?.phase === Phase.DONE ? current : history.find((round) => round.phase === Phase.DONE)
+}
+
+/** The metric of `until` when it is good enough after this round. */
+export function targetReached(seen: Observation, round: RoundState): string | undefined {
+  const until = seen.campaign.spec.until
+  const value = until && round.metrics[until.metric]
+  if (!until || value === undefined) return undefined
+  if (until.atLeast !== undefined && value >= until.atLeast)
+    return `${until.metric} ${value.toFixed(4)} is at least ${until.atLeast}`
+  if (until.atMost !== undefined && value <= until.atMost)
+    return `${until.metric} ${value.toFixed(4)} is at most ${until.atMost}`
+  return undefined
+}

@@ -1,0 +1,143 @@
+import { describe, expect, it } from 'vitest'
+import { FederatedRoundStatus } from '#crds/federated-round.ts'
+import { RoundState_Phase as Phase } from '#federation/wire/generated/tributary.ts'
+import type { CampaignState } from '#federation/wire/generated/tributary.ts'
+import type { FederatedRound } from '#operator/objects.ts'
+import { aCampaign, aHubState, aRoundState, aSight, SECOND, T0 } from '#operator/testing/builders.ts'
+import { decide } from './decide.ts'
+import type { Decision, Observation } from './decision.ts'
+import { identifyCampaign, parseRecord } from './record.ts'
+import { transitions } from './transitions.ts'
+
+const done = (round: number) =>
+  aRoundState({ round, phase: Phase.DONE, received: 3, metrics: { accuracy: 0.9 }, closedUnixMs: T0 })
+const hubAt = (state: Partial<CampaignState>) => aHubState({ modelUid: 'uid-model', ...state })
+const recorded = (text: string) => ({ text, record: parseRecord(text) })
+const kinds = ({ actions }: Decision) => actions.map(({ kind }) => kind)
+const ready = ({ status }: Decision) => status?.conditions?.find(({ type }) => type === 'Ready')
+const recordOf = ({ actions }: Decision): string =>
+  actions.flatMap((action) => (action.kind === 'recordCampaign' ? action.plan.completion : [])).join()
+
+const published = { publishedRound: 3, publishedVersion: 2 }
+const completed = decide(aSight({ hub: hubAt({ current: done(3), ...published }), recorded: recorded('') }))
+const inRound3 = hubAt({ current: aRoundState({ round: 3 }), history: [done(2), done(1)] })
+const running = decide(aSight({ hub: inRound3, recorded: recorded('') }))
+
+/** The same manifest with a new UID, an hour later. */
+function restored(record: string, campaign: Partial<FederatedRound> = {}): Observation {
+  const createdAt = T0 + 3600 * SECOND
+  const changes = { uid: 'uid-new', createdAt, ...campaign }
+  return aSight({ now: createdAt, campaign: aCampaign({}, changes), recorded: recorded(record) })
+}
+
+describe('a completed campaign that is restored with a new UID', () => {
+  it.each([
+    { name: 'without a status', status: undefined },
+    { name: 'with the status of an earlier round', status: running.status },
+  ])('stays completed $name, even before its model is restored', ({ status }) => {
+    const decision = decide({ ...restored(recordOf(completed), { status }), model: undefined })
+    expect(ready(decision)).toMatchObject({ status: 'True', reason: 'Restored' })
+    const { history } = completed.status ?? {}
+    const result = { phase: 'Completed', roundProgress: '3/3', metric: '0.900', modelVersion: 'v2', history }
+    expect(FederatedRoundStatus.parse(decision.status)).toMatchObject(result)
+    expect(decision.status).not.toHaveProperty('restarted')
+    expect(kinds(decision)).toEqual(['recordCampaign'])
+    expect(transitions(status, decision.status ?? {}).map(({ reason }) => reason)).toEqual(['Restored'])
+  })
+
+  it('has the same status after a second restore, and then writes nothing', () => {
+    const first = decide(restored(recordOf(completed)))
+    const second = decide(restored(recordOf(first), { uid: 'uid-third' }))
+    expect(second.status).toEqual({ ...first.status, observedUid: 'uid-third' })
+    expect(kinds(decide(restored(recordOf(first), { status: first.status })))).toEqual([])
+  })
+
+  it('stays completed if this release cannot read its result', () => {
+    const decision = decide(restored('{"uid":"uid-round","result":{"round":"three"}}'))
+    expect(ready(decision)).toMatchObject({ status: 'True', reason: 'Restored' })
+  })
+})
+
+describe('a completed campaign whose hub has no record', () => {
+  const { observedUid: _, ...ofRelease2 } = completed.status ?? {}
+  const campaign = aCampaign({}, { status: ofRelease2 })
+
+  it.each([
+    { name: 'after an upgrade', hub: hubAt({ current: done(3), ...published }), first: [] },
+    { name: 'on an empty volume', hub: aHubState({ known: false }), first: [] },
+    { name: 'in a backup where it still runs', hub: inRound3, first: ['applyCampaign'] },
+  ])('keeps its status and is recorded $name', ({ hub, first }) => {
+    const decision = decide(aSight({ campaign, hub, recorded: recorded('') }))
+    expect(decision.status).toEqual(ofRelease2)
+    expect(kinds(decision)).toEqual([...first, 'recordCampaign'])
+    expect(recordOf(decision)).toBe(recordOf(completed))
+  })
+
+  it('sends nothing to a hub of an older release, and asks a silent hub again', () => {
+    expect(kinds(decide(aSight({ campaign })))).toEqual([])
+    const silent = decide(aSight({ campaign, hub: { kind: 'unreachable', message: 'no answer' } }))
+    expect(silent.requeueAfterMs).toBeGreaterThan(0)
+  })
+})
+
+describe('a running campaign that is restored with a new UID', () => {
+  const { observedUid: _, ...ofRelease2 } = { ...running.status, modelVersion: 'v3' }
+
+  it.each([
+    { name: 'without a status', record: recordOf(running), status: undefined, when: 'before it completed' },
+    { name: 'with its status', record: '', status: running.status, when: 'in round 3' },
+    { name: 'with a status of 0.2.0', record: '', status: ofRelease2, when: 'in round 3' },
+  ])('starts from round 1 $name, and says so once', ({ record, status, when }) => {
+    const decision = decide(restored(record, { status }))
+    const after = decision.status ?? {}
+    expect(after).toMatchObject({ phase: 'Training', round: 0, history: [] })
+    expect(after.restarted).toContain(when)
+    expect(after.modelVersion).toBeUndefined()
+    expect(decision.actions.find(({ kind }) => kind === 'applyCampaign')).toMatchObject({
+      plan: { uid: 'uid-new', round: { round: 1 } },
+    })
+    expect(transitions(status, after).map(({ reason }) => reason)).toContain('CampaignRestarted')
+    expect(decide(restored(recordOf(decision), { status: after })).status).toEqual(after)
+  })
+})
+
+describe('a running campaign whose hub was restored from a backup', () => {
+  const allDone = decide(aSight({ hub: hubAt({ current: done(3) }) }))
+
+  it.each([
+    { name: 'before round 1', before: running, current: undefined },
+    { name: 'in an earlier round', before: running, current: aRoundState({ round: 2 }) },
+    { name: 'after an earlier round', before: running, current: done(2) },
+    { name: 'in a round that is done since', before: allDone, current: aRoundState({ round: 3 }) },
+  ])('fails, keeps its history and publishes nothing if that was made $name', ({ before, current }) => {
+    const campaign = aCampaign({ publish: 'EveryRound' }, { status: before.status })
+    const decision = decide(aSight({ campaign, hub: hubAt({ current }) }))
+    expect(ready(decision)).toMatchObject({ status: 'False', reason: 'HubDataLost' })
+    expect(decision.status).toMatchObject({ phase: 'Failed', round: 3, history: before.status?.history })
+    expect(decision.actions).toMatchObject([{ kind: 'applyCampaign', plan: { finished: true } }])
+  })
+
+  it('continues if that was made in the open round, and keeps the version that it published', () => {
+    const campaign = aCampaign({}, { status: { ...running.status, modelVersion: 'v3' } })
+    const { status } = decide(aSight({ campaign, hub: inRound3 }))
+    expect(status).toMatchObject({ phase: 'Training', modelVersion: 'v3' })
+  })
+})
+
+describe('the identity of a campaign', () => {
+  const digest = (campaign: FederatedRound) => identifyCampaign(campaign).specDigest
+
+  it.each([
+    { spec: { suspend: true }, isSame: true },
+    { spec: { rounds: 4 }, isSame: false },
+    { spec: { training: { loss: { type: 'SoftmaxCrossEntropy' }, seed: 7 } }, isSame: false },
+  ])('with $spec is the same: $isSame', ({ spec, isSame }) => {
+    expect(digest(aCampaign(spec)) === digest(aCampaign())).toBe(isSame)
+  })
+
+  it('does not depend on the order of keys', () => {
+    const campaign = aCampaign()
+    const spec = Object.fromEntries(Object.entries(campaign.spec).reverse()) as FederatedRound['spec']
+    expect(digest({ ...campaign, spec })).toBe(digest(campaign))
+  })
+})
