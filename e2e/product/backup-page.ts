@@ -1,0 +1,73 @@
+// Runs the command blocks of docs/backup.md exactly as the page has them, so that the page cannot drift from what works.
+import { mkdtemp, readFile, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import path from 'node:path'
+import type { Cluster } from '#e2e/cluster/cluster.ts'
+import { binFolder, checkoutFolder } from '#e2e/cluster/paths.ts'
+import { run } from '#e2e/cluster/run.ts'
+import { busyboxArchive, busyboxReference } from '#e2e/images/busybox.ts'
+import { cloudNode } from './install.ts'
+
+/** The headings that have commands. */
+export const SECTIONS = [
+  'Prepare the shell',
+  'Back up',
+  'Restore the volume',
+  'Restore the objects',
+  'Restore the Secrets',
+  'Restore into a new cluster',
+  'Adopt or discard earlier versions',
+  'Skip lost versions',
+] as const
+
+type Section = (typeof SECTIONS)[number]
+
+/** The `sh` blocks of the page, by heading. */
+export async function readCommands(): Promise<Map<string, string>> {
+  const page = await readFile(path.join(checkoutFolder, 'docs', 'backup.md'), 'utf8')
+  const sections = page.split(/^## /m).map((text): [string, string] => {
+    const blocks = [...text.matchAll(/^```sh\n(.*?)^```$/gms)].map(([, block]) => block)
+    return [text.slice(0, text.indexOf('\n')), blocks.join('')]
+  })
+  return new Map(sections.filter(([, commands]) => commands !== ''))
+}
+
+/** Runs one section in `directory`, which holds the backup. Any command that fails fails the section. */
+export async function runSection(
+  cluster: Cluster,
+  directory: string,
+  section: Section,
+  variables: Readonly<Record<string, string>> = {},
+): Promise<void> {
+  const commands = await readCommands()
+  const script = ['PATH=$TOOLS:$PATH', commands.get('Prepare the shell'), commands.get(section)].join('\n')
+  // The script goes through standard input, so that an error names the section instead of quoting the script.
+  await run('bash', ['-euo', 'pipefail', '-c', 'eval "$(cat)"', section], {
+    input: script,
+    cwd: directory,
+    timeoutMs: 15 * 60_000,
+    environment: {
+      TOOLS: binFolder,
+      KUBECONFIG: cluster.kubeconfig,
+      BUSYBOX: busyboxReference,
+      ...variables,
+    },
+  })
+}
+
+/** Test clusters have no registry to pull the page's BusyBox from. */
+export async function loadBusybox(cluster: Cluster): Promise<void> {
+  await cluster.loadImage(await busyboxArchive(), [cloudNode(cluster)])
+}
+
+/** Takes a backup as the page describes, and removes its directory after `use`. */
+export async function withBackup<T>(cluster: Cluster, use: (directory: string) => Promise<T>): Promise<T> {
+  const directory = await mkdtemp(path.join(tmpdir(), 'tributary-backup-'))
+  try {
+    await loadBusybox(cluster)
+    await runSection(cluster, directory, 'Back up')
+    return await use(directory)
+  } finally {
+    await rm(directory, { recursive: true, force: true })
+  }
+}
