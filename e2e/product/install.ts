@@ -25,6 +25,8 @@ export interface Release {
   readonly agentsStay?: boolean
   /** Further values of the chart. */
   readonly values?: Readonly<Record<string, unknown>>
+  /** Further values below `hub`, beside its address and volume. */
+  readonly hubValues?: Readonly<Record<string, unknown>>
 }
 
 /** Today's. */
@@ -36,9 +38,10 @@ export async function installRelease(cluster: Cluster, release: Release): Promis
   const cloud = cloudNode(cluster)
   const values = {
     hub: {
-      address: `${cluster.nodeAddress(cloud)}:${HUB_NODE_PORT}`,
+      address: hubAddress(cluster),
       nodeSelector: { 'kubernetes.io/hostname': cloud },
       ...(!cluster.provisionsVolumes && { persistence: await hubFolder(cluster, cloud) }),
+      ...release.hubValues,
     },
     ...(release.tag !== undefined && {
       image: { operator: { tag: release.tag }, edgeAgent: { tag: release.tag } },
@@ -60,6 +63,10 @@ export async function installRelease(cluster: Cluster, release: Release): Promis
     ],
     { input: JSON.stringify(values), timeoutMs: 300_000 },
   )
+}
+
+export function hubAddress(cluster: Cluster): string {
+  return `${cluster.nodeAddress(cloudNode(cluster))}:${HUB_NODE_PORT}`
 }
 
 /** Helm refuses to go on from an install that was interrupted; nothing runs there yet that would be lost. */

@@ -1,0 +1,87 @@
+// The hub loses its volume under three models: one without a rollout, one with a pin and a held node, and one in
+// mid-rollout after a rejected version. Lists of versions are in the order canary, second node, held node.
+import assert from 'node:assert/strict'
+import { HOLD_LABEL } from '#crds/names.ts'
+import type { Cluster } from '#e2e/cluster/cluster.ts'
+import { placeModel } from '#e2e/product/campaign-namespace.ts'
+import { emptyHubVolume } from '#e2e/product/losses.ts'
+import { servedVersions, underRequests, waitForServed } from '#e2e/product/requests.ts'
+import {
+  placeTrainedModel,
+  train,
+  waitForDataLostEvent,
+  waitForRecovery,
+} from '#e2e/product/restore-stories.ts'
+import { CANARY, digestOf, HELD, modelIn, patchSpec, waitForReason, type Scenario } from './scenario.ts'
+
+const PLAIN = modelIn('empty-plain')
+const PINNED = modelIn('empty-pinned')
+const STAGED = modelIn('empty-staged')
+const MODELS = [PLAIN, PINNED, STAGED]
+
+export const emptyVolume: Scenario = {
+  name: 'empty volume',
+  models: MODELS,
+  run: async (cluster, log) => {
+    await Promise.all([placeTrainedModel(cluster, PLAIN), placePinned(cluster), placeStaged(cluster)])
+    await cluster.kubectl(['label', 'node', HELD, `${HOLD_LABEL}=yes`])
+    await patchSpec(cluster, PINNED, { rollout: { version: 3 } })
+    await waitForServed(cluster, PINNED, [3, 3, 2])
+    await underRequests(cluster, MODELS, () => loseAndRecover(cluster), log)
+  },
+}
+
+/** Version 2 is pinned; 3 and 4 wait behind it. */
+async function placePinned(cluster: Cluster): Promise<void> {
+  await placeModel(cluster, PINNED.namespace)
+  await waitForServed(cluster, PINNED, 1)
+  await patchSpec(cluster, PINNED, { rollout: { version: 1 } })
+  await train(cluster, PINNED, 'three-versions', 3)
+  await patchSpec(cluster, PINNED, { rollout: { version: 2 } })
+  await waitForServed(cluster, PINNED, 2)
+}
+
+/** Version 2 is stable, 3 failed a gate, and 4 soaks on the canary. */
+async function placeStaged(cluster: Cluster): Promise<void> {
+  await placeTrainedModel(cluster, STAGED)
+  const steps = [
+    { nodes: 1, nodeSelector: { matchLabels: { 'kubernetes.io/hostname': CANARY } }, minReadySeconds: 3600 },
+    { nodes: '100%', minReadySeconds: 0 },
+  ]
+  const impossible = { metric: 'latencyP95Seconds', atMost: 0.000001 }
+  await patchSpec(cluster, STAGED, { rollout: { steps, gates: [impossible] } })
+  await train(cluster, STAGED, 'rejected')
+  // The gate needs requests. This rollback is intended, so they are not counted.
+  await underRequests(cluster, [STAGED], () => waitForReason(cluster, STAGED, 'RolledOut', 'RolledBack'))
+  await patchSpec(cluster, STAGED, { rollout: { gates: null } })
+  await train(cluster, STAGED, 'candidate')
+  await waitForServed(cluster, STAGED, [4, 2, 2])
+  await waitForReason(cluster, STAGED, 'RolledOut', 'Soaking')
+}
+
+async function loseAndRecover(cluster: Cluster): Promise<void> {
+  const digest = await digestOf(cluster, PLAIN, 2)
+  await emptyHubVolume(cluster)
+
+  await waitForRecovery(cluster, PLAIN, 'v2')
+  assert.equal(await digestOf(cluster, PLAIN, 2), digest)
+
+  await waitForDataLostEvent(cluster, STAGED)
+  const { rollout } = (await waitForReason(cluster, STAGED, 'RolledOut', 'Soaking')).status
+  assert.partialDeepStrictEqual(rollout, { stableVersion: 2, candidateVersion: 4, refusedVersions: [3] })
+
+  await waitForDataLostEvent(cluster, PINNED)
+  const { status } = await waitForReason(cluster, PINNED, 'RolledOut', 'Pinned')
+  assert.partialDeepStrictEqual(status, { history: { highestVersion: 4, lostVersions: [4] } })
+
+  // No node stored version 4 of the pinned model, but its number is taken.
+  assert.equal((await train(cluster, PINNED, 'after')).status?.modelVersion, 'v5')
+  assert.deepEqual(await servedVersions(cluster, PINNED), [3, 3, 2])
+  assert.deepEqual(await servedVersions(cluster, STAGED), [4, 2, 2])
+
+  // The hub can deliver the recovered files to nodes that never had them.
+  await cluster.kubectl(['label', 'node', HELD, `${HOLD_LABEL}-`])
+  await patchSpec(cluster, STAGED, { rollout: { version: 4 } })
+  await waitForServed(cluster, PINNED, 3)
+  await waitForServed(cluster, STAGED, 4)
+}

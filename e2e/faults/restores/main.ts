@@ -1,0 +1,47 @@
+/*
+ * `make faults T=e2e/faults/restores`: loses and restores the hub's volume, the objects and the whole cluster with the commands of
+ * docs/backup.md, while every agent gets inference requests. A scenario that fails ends the run, as it leaves the cluster broken.
+ */
+import { row, type Row } from '#bench/rows.ts'
+import { deleteNamespace } from '#e2e/product/campaign-namespace.ts'
+import { ResponseLog, type ResponseCounts } from '#e2e/product/response-log.ts'
+import { step } from '#e2e/product/up.ts'
+import { onCluster } from '../on-cluster.ts'
+import { emptyVolume } from './empty-volume.ts'
+import { missingObject } from './missing-object.ts'
+import { newCluster } from './new-cluster.ts'
+import { newUids } from './new-uids.ts'
+import { olderBackup } from './older-backup.ts'
+import { CLUSTER, type Scenario } from './scenario.ts'
+
+/** The last one replaces the cluster. */
+const SCENARIOS = [emptyVolume, olderBackup, newUids, missingObject, newCluster]
+
+await onCluster(CLUSTER, async (cluster, progress) => {
+  const rows: Row[] = []
+  for (const scenario of SCENARIOS) {
+    const log = new ResponseLog()
+    await step(progress, scenario.name, () => scenario.run(cluster, log, progress))
+    await Promise.all(scenario.models.map(({ namespace }) => deleteNamespace(cluster, namespace)))
+    rows.push(...rowsOf(scenario, log.counts))
+  }
+  return { rows }
+})
+
+function rowsOf({ name, downtime }: Scenario, counts: ResponseCounts): Row[] {
+  const { answered, older, different, failed, examples } = counts
+  const none = { goal: 0, unit: 'requests', direction: 'atMost' } as const
+  const isWrong = older + different > 0
+  const notes = [`${answered} responses`, ...(downtime ? [`${failed} requests failed: ${downtime}`] : [])]
+  const wrong = row({
+    ...none,
+    name: `${name}: requests answered by an older or different version`,
+    value: older + different,
+    note: [...notes, ...(isWrong ? examples : [])].join('; '),
+  })
+  if (downtime) return [wrong]
+  return [
+    wrong,
+    row({ ...none, name: `${name}: requests that failed`, value: failed, note: examples.join('; ') }),
+  ]
+}

@@ -1,0 +1,55 @@
+// One model loses its object while another waits for a version that no node stores. The first stays on the nodes until
+// that recovery is ended, leaves after the grace period, and returns with its object.
+import assert from 'node:assert/strict'
+import { setTimeout as sleep } from 'node:timers/promises'
+import type { Cluster } from '#e2e/cluster/cluster.ts'
+import { runSection, withBackup } from '#e2e/product/backup-page.ts'
+import { placeModel } from '#e2e/product/campaign-namespace.ts'
+import { waitForRollout } from '#e2e/product/campaign.ts'
+import { CHART, installRelease } from '#e2e/product/install.ts'
+import { loseObjects } from '#e2e/product/losses.ts'
+import { servedVersions, underRequests, waitForServed } from '#e2e/product/requests.ts'
+import { placeTrainedModel, TIMEOUT_MS, train } from '#e2e/product/restore-stories.ts'
+import { modelIn, patchSpec, waitForReason, type Scenario } from './scenario.ts'
+
+const ORPHAN = modelIn('missing-object')
+const UNSERVED = modelIn('missing-version')
+const GRACE_SECONDS = 20
+
+export const missingObject: Scenario = {
+  name: 'model without an object',
+  models: [ORPHAN, UNSERVED],
+  downtime: 'the model leaves the nodes until its object is back',
+  run: async (cluster, log) => {
+    await installRelease(cluster, { chart: CHART, hubValues: { orphanGraceSeconds: GRACE_SECONDS } })
+    await placeModel(cluster, UNSERVED.namespace)
+    await patchSpec(cluster, UNSERVED, { serving: null })
+    await placeTrainedModel(cluster, ORPHAN)
+    const loseAndRestore = async (backup: string): Promise<void> => {
+      await loseUnservedVersion(cluster, backup)
+      await loseObjects(cluster, ORPHAN.namespace)
+      await sleep(3 * GRACE_SECONDS * 1000)
+      assert.equal(log.counts.failed, 0, 'the model left the nodes during a recovery')
+      assert.deepEqual(await servedVersions(cluster, ORPHAN), [2, 2, 2])
+
+      const variables = { MODEL_NS: UNSERVED.namespace, MODEL: UNSERVED.name, VERSION: '2' }
+      await runSection(cluster, backup, 'Skip lost versions', variables)
+      await waitForRollout(cluster, UNSERVED, TIMEOUT_MS, 'v1')
+      await waitForServed(cluster, ORPHAN, 0)
+
+      await runSection(cluster, backup, 'Restore the objects')
+      await waitForServed(cluster, ORPHAN, 2)
+    }
+    await underRequests(cluster, [ORPHAN], () => withBackup(cluster, loseAndRestore), log)
+    await installRelease(cluster, { chart: CHART })
+  },
+}
+
+async function loseUnservedVersion(cluster: Cluster, backup: string): Promise<void> {
+  await train(cluster, UNSERVED, 'not-in-backup')
+  await waitForRollout(cluster, UNSERVED, TIMEOUT_MS, 'v2')
+  await runSection(cluster, backup, 'Restore the volume')
+  const { status, condition } = await waitForReason(cluster, UNSERVED, 'Stalled', 'HubDataLost')
+  assert.equal(condition.status, 'True')
+  assert.equal(status.phase, 'Recovering')
+}

@@ -1,0 +1,52 @@
+// The objects return with new UIDs and without status. Afterwards they are deleted on purpose and created again.
+import assert from 'node:assert/strict'
+import type { Cluster } from '#e2e/cluster/cluster.ts'
+import { runSection, withBackup } from '#e2e/product/backup-page.ts'
+import { placeModel } from '#e2e/product/campaign-namespace.ts'
+import { waitForRollout } from '#e2e/product/campaign.ts'
+import { loseObjects } from '#e2e/product/losses.ts'
+import { underRequests, waitForServed } from '#e2e/product/requests.ts'
+import {
+  completionReason,
+  FIRST_CAMPAIGN,
+  placeTrainedModel,
+  TIMEOUT_MS,
+  train,
+} from '#e2e/product/restore-stories.ts'
+import { modelIn, type Scenario } from './scenario.ts'
+
+const MODEL = modelIn('new-uids')
+
+export const newUids: Scenario = {
+  name: 'objects with new UIDs',
+  models: [MODEL],
+  run: async (cluster, log) => {
+    const before = await placeTrainedModel(cluster, MODEL)
+    const restoreAndTrain = async (backup: string): Promise<void> => {
+      await loseObjects(cluster, MODEL.namespace)
+      await runSection(cluster, backup, 'Restore the objects')
+      const after = await waitForRollout(cluster, MODEL, TIMEOUT_MS, 'v2')
+      assert.notEqual(after.metadata.uid, before.metadata.uid)
+      assert.partialDeepStrictEqual(after.status, { history: { uid: before.metadata.uid } })
+      assert.equal(await completionReason(cluster, MODEL), 'Restored')
+
+      // Version 3 would be taken if the completed campaign had trained again.
+      const { status } = await train(cluster, MODEL, 'after')
+      assert.partialDeepStrictEqual(status, { baseVersion: 2, modelVersion: 'v3' })
+      await waitForServed(cluster, MODEL, 3)
+    }
+    await underRequests(cluster, [MODEL], () => withBackup(cluster, restoreAndTrain), log)
+    await deleteAndCreateAgain(cluster)
+  },
+}
+
+async function deleteAndCreateAgain(cluster: Cluster): Promise<void> {
+  await cluster.kubectl(['delete', 'federatedrounds,edgemodels', '--all', `--namespace=${MODEL.namespace}`])
+  await waitForServed(cluster, MODEL, 0)
+
+  await placeModel(cluster, MODEL.namespace)
+  await waitForServed(cluster, MODEL, 1)
+  const { status } = await train(cluster, MODEL, FIRST_CAMPAIGN)
+  assert.partialDeepStrictEqual(status, { baseVersion: 1, modelVersion: 'v2' })
+  assert.equal(await completionReason(cluster, MODEL), 'RoundsDone')
+}

@@ -1,0 +1,66 @@
+// What the scenarios of this fault campaign share. A scenario throws when the product does not do what docs/backup.md states.
+import type { EdgeModelStatus } from '#crds/edge-model.ts'
+import type { Condition } from '#crds/kubernetes.ts'
+import type { Cluster } from '#e2e/cluster/cluster.ts'
+import type { Progress } from '#e2e/cluster/progress.ts'
+import { waitFor } from '#e2e/cluster/wait.ts'
+import { EXAMPLE } from '#e2e/product/campaign-namespace.ts'
+import { modelOf, type Ref } from '#e2e/product/campaign.ts'
+import type { ResponseLog } from '#e2e/product/response-log.ts'
+import { TIMEOUT_MS } from '#e2e/product/restore-stories.ts'
+import type { ClusterChoice } from '#e2e/product/up.ts'
+
+export const CANARY = 'edge-1'
+export const HELD = 'edge-3'
+
+export const CLUSTER: ClusterChoice = {
+  name: 'restores',
+  topology: {
+    nodes: [
+      { name: 'cloud-1', role: 'cloud' },
+      ...[CANARY, 'edge-2', HELD].map((name) => ({ name, role: 'edge' as const })),
+    ],
+    nodeMonitorGraceSeconds: 60,
+  },
+}
+
+export interface Scenario {
+  readonly name: string
+  /** Deleted after the scenario has passed. */
+  readonly models: readonly Ref[]
+  /** Why some requests must fail; absent if none may. */
+  readonly downtime?: string
+  readonly run: (cluster: Cluster, log: ResponseLog, progress: Progress) => Promise<void>
+}
+
+export function modelIn(namespace: string): Ref {
+  return { namespace, name: EXAMPLE }
+}
+
+export async function patchSpec(cluster: Cluster, { namespace, name }: Ref, spec: object): Promise<void> {
+  const patch = `--patch=${JSON.stringify({ spec })}`
+  await cluster.kubectl(['patch', 'edgemodel', name, `--namespace=${namespace}`, '--type=merge', patch])
+}
+
+/** Waits until the condition of this type has this reason. */
+export async function waitForReason(
+  cluster: Cluster,
+  ref: Ref,
+  type: string,
+  reason: string,
+): Promise<{ status: EdgeModelStatus; condition: Condition }> {
+  const what = `EdgeModel in ${ref.namespace}: ${type} ${reason}`
+  return waitFor({ what, timeoutMs: TIMEOUT_MS, intervalMs: 1000 }, async () => {
+    const status = (await modelOf(cluster, ref))?.status
+    const condition = status?.conditions?.find((entry) => entry.type === type)
+    if (status && condition?.reason === reason) return { status, condition }
+    throw new Error(JSON.stringify(status?.conditions))
+  })
+}
+
+export async function digestOf(cluster: Cluster, ref: Ref, version: number): Promise<string> {
+  const versions = (await modelOf(cluster, ref))?.status?.versions
+  const digest = versions?.find((entry) => entry.version === version)?.digest
+  if (digest === undefined) throw new Error(`EdgeModel in ${ref.namespace} does not list version ${version}`)
+  return digest
+}

@@ -1,0 +1,54 @@
+// Loses the hub's volume or the objects the way an accident does: without the product being notified.
+import type { Cluster } from '#e2e/cluster/cluster.ts'
+import { waitFor } from '#e2e/cluster/wait.ts'
+import { cloudNode, hubVolume, listObjects, NAMESPACE } from './install.ts'
+
+const WORKLOADS = { hub: 'statefulset/tributary-hub', operator: 'deployment/tributary-operator' }
+
+export async function emptyHubVolume(cluster: Cluster): Promise<void> {
+  const volume = await hubVolume(cluster)
+  await whileStopped(cluster, 'hub', async () => {
+    await cluster.execOnNode(cloudNode(cluster), ['find', volume, '-mindepth', '1', '-delete'])
+  })
+}
+
+/** Removes all objects of Tributary from the namespace. The operator is stopped meanwhile, so it records no deletion. */
+export async function loseObjects(cluster: Cluster, namespace: string): Promise<void> {
+  const scope = `--namespace=${namespace}`
+  await whileStopped(cluster, 'operator', async () => {
+    const names = (await cluster.kubectl(['get', 'tributary', scope, '--output=name'])).trim().split('\n')
+    await cluster.kubectl([
+      'patch',
+      ...names,
+      scope,
+      '--type=merge',
+      '--patch={"metadata":{"finalizers":null}}',
+    ])
+    await cluster.kubectl(['delete', ...names, scope])
+  })
+}
+
+async function whileStopped(
+  cluster: Cluster,
+  component: keyof typeof WORKLOADS,
+  work: () => Promise<void>,
+): Promise<void> {
+  const scope = `--namespace=${NAMESPACE}`
+  const workload = [WORKLOADS[component], scope]
+  await cluster.kubectl(['scale', ...workload, '--replicas=0'])
+  try {
+    await waitFor({ what: `the ${component} stopped`, timeoutMs: 120_000, intervalMs: 500 }, async () => {
+      const pods = await listObjects(
+        cluster,
+        'pods',
+        scope,
+        `--selector=app.kubernetes.io/component=${component}`,
+      )
+      return pods.length === 0 ? true : undefined
+    })
+    await work()
+  } finally {
+    await cluster.kubectl(['scale', ...workload, '--replicas=1'])
+    await cluster.kubectl(['rollout', 'status', ...workload, '--timeout=180s'], { timeoutMs: 200_000 })
+  }
+}
