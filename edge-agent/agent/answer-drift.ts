@@ -3,6 +3,7 @@
 import { z } from 'zod'
 
 import { readRecord, writeRecord } from '#federation/coordinator/store/files.ts'
+import { formatVersion } from '#federation/format-version.ts'
 
 import type { ModelVersionManifest } from '#federation/artefact/manifest.ts'
 
@@ -38,6 +39,12 @@ const Watch = z.object({
 })
 type Watch = z.infer<typeof Watch>
 
+/** Keys of models have a slash, so none collides with the version marker. */
+const DriftRecord = z
+  .looseObject({ formatVersion })
+  .transform((record) => Object.entries(record).filter(([key]) => key !== 'formatVersion'))
+  .pipe(z.array(z.tuple([z.string(), Watch])))
+
 export interface AnswerDriftOptions {
   /** What was counted outlives the process here. */
   readonly file: string
@@ -57,8 +64,8 @@ export class AnswerDrift {
 
   /** A damaged file is no reason to serve nothing: the first day begins anew. */
   async load(): Promise<void> {
-    const known = await readRecord(this.#options.file, z.record(z.string(), Watch)).catch(() => undefined)
-    this.#watches = new Map(Object.entries(known ?? {}))
+    const known = await readRecord(this.#options.file, DriftRecord).catch(() => undefined)
+    this.#watches = new Map(known)
   }
 
   /** @param models that the node has; what was counted of others is forgotten */

@@ -1,17 +1,19 @@
 // What the owner of a node says of a model there: to keep the version that is loaded, or that the next one may take over. It lies in
-// the model's folder and goes with it, so that nothing is held that nobody remembers. The agent's port has no authentication, so it
-// takes no such word.
+// the model's folder and goes with it, so that nothing is held that nobody remembers. The agent's port may have no authentication, so
+// it takes no such word.
 import { join } from 'node:path'
 
 import { z } from 'zod'
 
 import { readRecord, writeRecord } from '#federation/coordinator/store/files.ts'
+import { formatVersion } from '#federation/format-version.ts'
 
 import type { ModelStore } from './model-store.ts'
 import type { OwnersCommand } from './owners-commands.ts'
 import type { ModelName } from './verify.ts'
 
 const OwnersWord = z.object({
+  formatVersion,
   /** Since when nothing may take over. */
   heldSinceUnixMs: z.number().optional(),
   /** The version that may, by its name in the store. */
@@ -38,7 +40,8 @@ export async function giveOwnersWord(
 ): Promise<string> {
   const model = await modelAt(store, path)
   const word = await readOwnersWord(store, model)
-  const say = async (next: OwnersWord) => await writeRecord(fileOf(store, model), next)
+  const say = async (next: OwnersWord) =>
+    await writeRecord(fileOf(store, model), { ...next, formatVersion: undefined })
   switch (command) {
     case 'hold':
       await say({ heldSinceUnixMs: nowMs, ...word })

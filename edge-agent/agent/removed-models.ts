@@ -3,6 +3,7 @@
 import { z } from 'zod'
 
 import { readRecord, writeRecord } from '#federation/coordinator/store/files.ts'
+import { formatVersion } from '#federation/format-version.ts'
 
 import type { SignedVersion } from './succession.ts'
 import type { ModelName } from './verify.ts'
@@ -10,7 +11,9 @@ import type { ModelName } from './verify.ts'
 /** Those that went first are forgotten first. */
 const MAXIMUM_MODELS = 1000
 
+/** The file is an array, so each entry carries the version marker. */
 const Removed = z.object({
+  formatVersion,
   namespace: z.string(),
   name: z.string(),
   uid: z.string().optional(),
