@@ -25,6 +25,8 @@ export interface ServeFlags extends CommonFlags {
   host?: string
   stateFolder: string
   port: string
+  tlsFolder?: string
+  tokensFolder?: string
 }
 
 export interface FetchFlags extends CommonFlags {
@@ -73,6 +75,14 @@ const MODELS_FOLDER = [
 ] as const
 const HOST = ['--host <address>', 'address to listen on; all of this machine unless given'] as const
 const PORT = ['--port <number>', 'port of the Open Inference Protocol, health and metrics', '8000'] as const
+const TLS_FOLDER = [
+  '--tls-folder <path>',
+  'folder with tls.crt and tls.key; plain HTTP unless given',
+] as const
+const TOKENS_FOLDER = [
+  '--tokens-folder <path>',
+  'folder with the files inference and feedback, one bearer token per line; no authentication unless given',
+] as const
 
 export function commands(version: string, actions: Actions): Command {
   const edge = new Command('tributary-edge').version(version)
@@ -123,6 +133,8 @@ function addAgentCommands(edge: Command, { serve, fetch, agent }: Actions): void
     .option(...MODELS_FOLDER)
     .option(...HOST)
     .option(...PORT)
+    .option(...TLS_FOLDER)
+    .option(...TOKENS_FOLDER)
     .action(serve)
   edge
     .command('fetch')
@@ -137,6 +149,8 @@ function addAgentCommands(edge: Command, { serve, fetch, agent }: Actions): void
     .option(...MODELS_FOLDER)
     .option(...HOST)
     .option(...PORT)
+    .option(...TLS_FOLDER)
+    .option(...TOKENS_FOLDER)
     .action(agent)
 }
 

@@ -151,6 +151,8 @@ function servingOptions(flags: ServeFlags, { entry, environment, log, ending }: 
     stateFolder: flags.stateFolder,
     host: readHost(flags.host),
     port: readNumber('--port', flags.port, 65_535),
+    tlsFolder: flags.tlsFolder,
+    tokensFolder: flags.tokensFolder,
     threadEntry: entry,
     softwareVersion,
     log,

@@ -19,6 +19,8 @@ interface VersionCounts {
   readonly version: number
   readonly digest: string
   readonly metrics: Map<Metric, Share>
+  /** errorRate since the last healthy stretch. */
+  recent: Share
 }
 
 interface ModelCounts {
@@ -30,6 +32,9 @@ interface ModelCounts {
 /** The loaded version and those before it, one of which the hub may compare it with. */
 const KEPT_VERSIONS = 4
 const MAXIMUM_REPORTED = 8
+/** Fewer requests say too little. */
+const RECENT_REQUESTS = 20
+const NONE: Share = { bad: 0, total: 0 }
 
 export class AnswerCounts {
   readonly #models = new Map<string, ModelCounts>()
@@ -56,22 +61,45 @@ export class AnswerCounts {
   begin(version: Version): void {
     const counts = this.#of(version)
     const same = counts.versions.find((known) => isSame(known, version))
-    const begun = same ?? { version: version.version, digest: version.model.digest, metrics: new Map() }
+    const begun = same ?? {
+      version: version.version,
+      digest: version.model.digest,
+      metrics: new Map(),
+      recent: NONE,
+    }
     const others = counts.versions.filter((known) => known.version !== version.version)
     counts.versions = [begun, ...others].slice(0, KEPT_VERSIONS)
   }
 
   /** Counts nothing for a version that was forgotten meanwhile. */
   add(version: Version, metric: Metric, { bad, total }: Share): void {
-    const counts = this.#models.get(keyOf(version))?.versions.find((known) => isSame(known, version))
+    const counts = this.#find(version)
     if (!counts) return
-    const before = counts.metrics.get(metric) ?? { bad: 0, total: 0 }
+    const before = counts.metrics.get(metric) ?? NONE
     counts.metrics.set(metric, { bad: before.bad + bad, total: before.total + total })
+    if (metric !== 'errorRate') return
+    const recent = { bad: counts.recent.bad + bad, total: counts.recent.total + total }
+    counts.recent = recent.total >= RECENT_REQUESTS && recent.bad <= recent.total / 2 ? NONE : recent
   }
 
   of(version: Version, metric: Metric): Share {
-    const counts = this.#models.get(keyOf(version))?.versions.find((known) => isSame(known, version))
-    return counts?.metrics.get(metric) ?? { bad: 0, total: 0 }
+    return this.#find(version)?.metrics.get(metric) ?? NONE
+  }
+
+  /** The counts of the latest requests, if the version failed most of them. A long healthy past does not hide that. */
+  recentFailures(version: Version): Share | undefined {
+    const recent = this.#find(version)?.recent
+    return recent && recent.total >= RECENT_REQUESTS ? recent : undefined
+  }
+
+  restartRecent(version: Version): void {
+    const counts = this.#find(version)
+    if (counts) counts.recent = NONE
+  }
+
+  reset(version: Version): void {
+    this.#find(version)?.metrics.clear()
+    this.restartRecent(version)
   }
 
   /** Counts whether an inference was slow, its waiting included. One that fails at once was not fast. */
@@ -102,6 +130,10 @@ export class AnswerCounts {
       [...metrics].map(([metric, share]) => ({ version, metric, ...share })),
     )
     return counts.slice(0, MAXIMUM_REPORTED)
+  }
+
+  #find(version: Version): VersionCounts | undefined {
+    return this.#models.get(keyOf(version))?.versions.find((known) => isSame(known, version))
   }
 
   #of(model: ModelName): ModelCounts {

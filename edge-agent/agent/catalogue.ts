@@ -7,7 +7,7 @@ import type { ModelVersionManifest } from '#federation/artefact/manifest.ts'
 import { AnswerCounts } from './answer-counts.ts'
 import type { AnswerDrift } from './answer-drift.ts'
 import type { ModelThread } from './model-thread.ts'
-import type { ModelRefused } from './refusals.ts'
+import type { ModelRefused, RefusalReason } from './refusals.ts'
 import { type ModelIdentity, type ModelName, keyOf } from './verify.ts'
 
 export interface Serving {
@@ -18,6 +18,8 @@ export interface Serving {
 }
 
 const MAXIMUM_MESSAGE_LENGTH = 1024
+/** The agent retries these soon. */
+const TRANSIENT: readonly RefusalReason[] = ['DownloadFailed', 'LoadInterrupted']
 
 interface Entry {
   readonly model: ModelName
@@ -27,7 +29,7 @@ interface Entry {
 
 export type Lookup =
   | { readonly kind: 'found'; readonly serving: Serving }
-  | { readonly kind: 'missing'; readonly message: string }
+  | { readonly kind: 'missing' | 'loading'; readonly message: string }
 
 type Notes = Pick<ServedDetails, 'heldSinceUnixMs' | 'preparedVersion' | 'floorUnixMs'>
 const NOTHING: Notes = { heldSinceUnixMs: 0, preparedVersion: 0, floorUnixMs: 0 }
@@ -37,6 +39,7 @@ export class Catalogue {
   readonly #drift: Pick<AnswerDrift, 'of'> | undefined
   readonly #entries = new Map<string, Entry>()
   readonly #notes = new Map<string, Notes>()
+  #expected: readonly ModelName[] = []
 
   constructor(drift?: Pick<AnswerDrift, 'of'>) {
     this.#drift = drift
@@ -57,6 +60,11 @@ export class Catalogue {
   /** Every model that is wanted or was installed has a version that answers. */
   get complete(): boolean {
     return this.#sorted().every(({ serving }) => serving?.thread.alive === true)
+  }
+
+  /** The models that are installed or wanted, loaded or not. Their names are taken already, and clients can wait for them. */
+  expect(models: readonly ModelName[]): void {
+    this.#expected = models
   }
 
   /** From now on this answers; returns what answered before, for the caller to retire. */
@@ -95,22 +103,34 @@ export class Catalogue {
     return entry?.serving
   }
 
-  /** @param path `<name>` where only one namespace has it, or `<namespace>.<name>` */
+  /** @param path `<namespace>.<name>`, or `<name>` where only one namespace has it */
   find(path: string): Lookup {
-    const exact = this.#sorted().filter(({ model }) => `${model.namespace}.${model.name}` === path)
-    const matches = exact.length > 0 ? exact : this.#sorted().filter(({ model }) => model.name === path)
-    const [first, second] = matches
-    if (first && second) {
-      const choices = matches.map(({ model }) => `${model.namespace}.${model.name}`).join(', ')
+    const matches = this.#matching(path)
+    const [model] = matches
+    if (!model) return { kind: 'missing', message: `no model ${path} on this node${hintFor(path)}` }
+    if (matches.length > 1) {
+      const choices = matches.map(qualifiedName).sort().join(', ')
       return {
         kind: 'missing',
         message: `several namespaces have a model ${path}; ask for one of ${choices}`,
       }
     }
-    if (!first) return { kind: 'missing', message: `no model ${path} on this node` }
-    if (first.serving) return { kind: 'found', serving: first.serving }
-    const why = first.failure ? `: ${first.failure.refusal.reason}: ${first.failure.refusal.message}` : ' yet'
-    return { kind: 'missing', message: `model ${path} has no version loaded${why}` }
+    const { serving, failure } = this.#entries.get(keyOf(model)) ?? {}
+    if (serving) return { kind: 'found', serving }
+    if (!failure) return { kind: 'loading', message: `model ${path} is still loading` }
+    const { reason, message } = failure.refusal
+    const kind = TRANSIENT.includes(reason) ? 'loading' : 'missing'
+    return { kind, message: `model ${path} has no version loaded: ${reason}: ${message}` }
+  }
+
+  /** Namespaces have no dots, so a path with a dot names one, and matches nothing outside it. */
+  #matching(path: string): ModelName[] {
+    const unloaded = this.#expected.filter((model) => !this.#entries.has(keyOf(model)))
+    const known = [...this.names(), ...unloaded]
+    const exact = known.filter((model) => qualifiedName(model) === path)
+    if (exact.length > 0) return exact
+    const named = known.filter(({ name }) => name === path)
+    return path.includes('.') ? named.filter(({ namespace }) => path.startsWith(`${namespace}.`)) : named
   }
 
   /** What the hub is told. */
@@ -137,6 +157,14 @@ export class Catalogue {
   #sorted(): Entry[] {
     return [...this.#entries.entries()].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, entry]) => entry)
   }
+}
+
+function qualifiedName({ namespace, name }: ModelName): string {
+  return `${namespace}.${name}`
+}
+
+function hintFor(path: string): string {
+  return path.includes('.') ? '; a name with a dot is read as <namespace>.<name>' : ''
 }
 
 function reportOf({ model, serving, failure }: Entry): ServedModel {

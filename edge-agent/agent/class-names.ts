@@ -2,7 +2,7 @@
 import type { DataDescription } from '#training/data/data-description.ts'
 
 import type { ModelDescription, TensorValue } from './model-jobs.ts'
-import { BadTensor } from './tensors.ts'
+import { BadOutput, BadTensor } from './tensors.ts'
 
 export const PREDICT = 'predict'
 
@@ -49,7 +49,8 @@ function classNames(outputs: readonly TensorValue[], data: DataDescription): Ten
   const [samples = 0, width = 1] = found.shape
   const names = Array.from({ length: samples }, (_, sample) => {
     const row = numbers.subarray(sample * width, (sample + 1) * width)
-    if (row.some(Number.isNaN)) throw new Error(`output ${found.name} is not a number for sample ${sample}`)
+    if (row.some(Number.isNaN))
+      throw new BadOutput(`output ${found.name} is not a number for sample ${sample}`)
     const best = width === 1 ? Number((row[0] ?? 0) > (threshold ?? 0)) : row.indexOf(Math.max(...row))
     return classes[best] ?? ''
   })

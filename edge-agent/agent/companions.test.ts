@@ -4,17 +4,21 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 
 import { pino } from 'pino'
-import { afterEach, beforeEach, expect, it } from 'vitest'
+import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+
+import { SerialQueue } from '#federation/serial-queue.ts'
 
 import { KEYS, publish, scalingModel } from '../testing/published.ts'
 import { Catalogue } from './catalogue.ts'
 import { FirstMinutes } from './first-minutes.ts'
 import { HubSilence } from './hub-silence.ts'
 import type { InstallerContext } from './installation.ts'
+import { rollBackFailingCanaries } from './local-rollback.ts'
 import { AgentMetrics } from './metrics.ts'
 import { ModelStore } from './model-store.ts'
 import { ModelThread } from './model-thread.ts'
 import { openInference } from './open-inference.ts'
+import { giveOwnersWord } from './owners-word.ts'
 import { restoreModels } from './restoring.ts'
 import { Shadow } from './shadow.ts'
 import { UnseenTrials } from './unseen-trials.ts'
@@ -49,6 +53,7 @@ function start(memoryLeft = 1e9): ServingContext & InstallerContext {
     trials: new UnseenTrials({ store, circumstances: 'test', counts: catalogue.counts }),
     catalogue,
     silence: new HubSilence(),
+    passes: new SerialQueue(),
     shadow: new Shadow({ counts: catalogue.counts, log, memoryLeft: () => memoryLeft }),
     keys: [KEYS.publicKey],
     downloadFolder: join(folder, 'downloads'),
@@ -185,4 +190,88 @@ it('the next version takes over without a trial where there is no memory for bot
   expect(answering(context)).toBe(1)
   await want(context, 2, { shadowPercent: 100 })
   expect(answering(context)).toBe(2)
+})
+
+const { manifest: second } = versions[1] as (typeof versions)[number]
+const CANARY = { candidate: true }
+
+it('a version that failed its shadow trial gets another one with a higher attempt', async () => {
+  const context = start()
+  const shadow = { shadowPercent: 100, ...CANARY }
+  await want(context, 1)
+  await want(context, 2, shadow)
+  context.catalogue.counts.add(second, 'errorRate', { bad: 100, total: 100 })
+  expect(await want(context, 2, shadow)).toBe(false)
+  expect(await want(context, 2, { ...shadow, attempt: 1 })).toBe(true)
+  expect(context.catalogue.report()).toMatchObject([
+    { version: 1, failureReason: '', details: { counts: [] } },
+  ])
+  expect(alive()).toEqual([true, false, true])
+  context.catalogue.counts.add(second, 'errorRate', { bad: 0, total: 100 })
+  await want(context, 2, { ...shadow, attempt: 1 })
+  expect(answering(context)).toBe(2)
+})
+
+describe('a canary', () => {
+  const ROLLED_BACK = {
+    ...{ version: 1, failedVersion: 2, failureReason: 'ModelFailing' },
+    failureMessage: expect.stringContaining('failed 11 of its last 20 requests') as string,
+  }
+
+  /** It has worked for long, and the agent has restarted without the hub. */
+  async function failing({ rules = CANARY, bad = 11, total = 20, silentSeconds = 30, isHeld = false } = {}) {
+    const before = start()
+    await want(before, 1)
+    await want(before, 2, { ...rules, comparedPercent: 0 })
+    const context = start()
+    await restoreModels(context)
+    if (isHeld) await giveOwnersWord(context.store, { command: 'hold', path: 'city/traffic', nowMs: 1 })
+    context.catalogue.counts.add(second, 'errorRate', { bad: 0, total: 1000 })
+    context.catalogue.counts.add(second, 'errorRate', { bad, total })
+    context.silence.heard(silentSeconds)
+    await rollBackFailingCanaries(context)
+    return context
+  }
+
+  it('that is cut off and fails most requests is rolled back, also after a restart', async () => {
+    expect((await failing()).catalogue.report()).toMatchObject([ROLLED_BACK])
+    const restarted = start()
+    await restoreModels(restarted)
+    expect(restarted.catalogue.report()).toMatchObject([ROLLED_BACK])
+    expect(await want(restarted, 2, CANARY)).toBe(false)
+    expect(restarted.catalogue.report()).toMatchObject([ROLLED_BACK])
+  })
+
+  it.each([
+    { name: 'the hub is in reach', silentSeconds: 0 },
+    { name: 'it fails only half', bad: 10 },
+    { name: 'it had few requests', total: 19 },
+    { name: 'it is rolled out already', rules: { candidate: false } },
+    { name: 'the node is held', isHeld: true },
+  ])('stays when $name', async (circumstances) => {
+    expect((await failing(circumstances)).catalogue.report()).toMatchObject([
+      { version: 2, failureReason: '' },
+    ])
+  })
+
+  it.each([
+    { name: 'a retry', rules: { candidate: true, attempt: 1 } },
+    { name: 'a pin', rules: { candidate: false } },
+  ])('comes back with $name, and without its old counts', async ({ rules }) => {
+    const context = await failing()
+    expect(await want(context, 2, rules)).toBe(true)
+    await rollBackFailingCanaries(context)
+    expect(context.catalogue.report()).toMatchObject([
+      { version: 2, failureReason: '', details: { counts: [] } },
+    ])
+  })
+
+  it('goes through its shadow trial again when it is retried', async () => {
+    const context = await failing()
+    const retry = { ...CANARY, attempt: 1, shadowPercent: 100 }
+    await want(context, 2, retry)
+    await ask(context)
+    await expect.poll(() => agreement(context)).toMatchObject([{ version: 2, total: 2 }])
+    expect(answering(context)).toBe(1)
+  })
 })

@@ -1,11 +1,13 @@
 // Keeps another version in memory beside the loaded one for as long as the hub wants to know how often they agree: the one before, or the
 // next one until it takes over. It comes from the node's disk, also after a restart, and gives its memory back before a version is loaded.
+import type { SerialQueue } from '#federation/serial-queue.ts'
 import { digestOf } from '#federation/wire/digest.ts'
 
 import type { HubSilence } from './hub-silence.ts'
 import type { InstallerContext, WantedModel } from './installation.ts'
 import { installModels } from './installer.ts'
 import type { LoadingContext } from './loading.ts'
+import { companionKey } from './model-loader.ts'
 import type { StoredFolder } from './model-store.ts'
 import type { Companion, Shadow } from './shadow.ts'
 import { checkManifest, checkModel, keyOf } from './verify.ts'
@@ -13,6 +15,8 @@ import { checkManifest, checkModel, keyOf } from './verify.ts'
 export interface ServingContext extends LoadingContext {
   readonly shadow: Shadow
   readonly silence: HubSilence
+  /** Whatever changes which versions are loaded takes turns here. */
+  readonly passes: SerialQueue
 }
 
 /** One pass over everything that is wanted, as the installer does it. */
@@ -25,7 +29,7 @@ export async function installAndCompare(
   const kept = await companionsOf(context, wanted)
   await shadow.keep(kept)
   const onTrial = new Set(kept.filter(({ isNext }) => isNext).map(({ manifest }) => keyOf(manifest)))
-  for (const model of wanted) if (!onTrial.has(keyOf(model))) await trials.end(model)
+  for (const model of wanted) if (!onTrial.has(keyOf(model))) trials.end(model)
   const complete = await installModels(context, wanted, signal)
   for (const companion of await companionsOf(context, wanted)) {
     const isAnswering = await shadow.accompany(companion)
@@ -84,7 +88,7 @@ async function load(
   stored: StoredFolder,
   manifest: Companion['manifest'],
 ): ReturnType<Companion['load']> {
-  return await loader.guarded(`beside another: ${manifest.model.digest}`, async () => {
+  return await loader.guarded(companionKey(manifest.model.digest), async () => {
     return await loader.load(checkModel(manifest, await store.readModel(stored, manifest)).bytes)
   })
 }

@@ -3,23 +3,24 @@
 import { z } from 'zod'
 
 import { PREDICT } from './class-names.ts'
-import { Refusal } from './inference-request.ts'
+import { Refusal } from './http-errors.ts'
 import { type Prediction, type Share, differences, predictionOf } from './predictions.ts'
 import type { RememberedAnswer } from './remembered-answers.ts'
+import { AnyArray, boundedArray } from './request-body.ts'
 import { listed } from './table-request.ts'
 import { DATATYPES } from './tensors.ts'
 
 const Label = z.object({
   name: z.string(),
-  shape: z.array(z.int().min(0)).max(16),
+  shape: boundedArray(z.int().min(0), 16),
   datatype: z.enum(Object.values(DATATYPES)),
-  data: z.array(z.unknown()),
+  data: AnyArray,
 })
 type Label = z.infer<typeof Label>
 
 export const Feedback = z.object({
   id: z.string().max(1024),
-  outputs: z.array(Label).min(1).max(64),
+  outputs: boundedArray(Label, 64).refine(({ length }) => length > 0, 'expected at least one output'),
 })
 export type Feedback = z.infer<typeof Feedback>
 

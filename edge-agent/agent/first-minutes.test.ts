@@ -6,6 +6,7 @@ import { afterEach, beforeEach, expect, it } from 'vitest'
 
 import { FirstMinutes } from './first-minutes.ts'
 import { ModelStore } from './model-store.ts'
+import type { InferenceObserver } from './model-thread.ts'
 
 const TRAFFIC = { namespace: 'city', name: 'traffic' }
 const [OLD, NEW] = ['sha256:1', 'sha256:2']
@@ -19,24 +20,25 @@ afterEach(async () => {
 })
 
 /** A process that has just started. */
-const start = (circumstances = 'a pod', watchedMs = 600_000) =>
-  new FirstMinutes({ store: new ModelStore(folder), circumstances, watchedMs })
+const start = (circumstances = 'a pod') => new FirstMinutes({ store: new ModelStore(folder), circumstances })
 
-/** Processes that die while the version answers, one after the other. */
-async function dying(times: number): Promise<void> {
-  await start().begin(TRAFFIC, NEW, { isNew: true })
-  for (let death = 1; death < times; death++) {
+type Life = (infer: InferenceObserver, process: FirstMinutes) => unknown
+const crashInInference: Life = (infer) => infer()
+
+/** Processes that serve the version and end, one after the other. */
+async function live(times: number, life = crashInInference): Promise<void> {
+  for (let count = 0; count < times; count++) {
     const process = start()
     await process.admit(TRAFFIC, NEW)
-    await process.begin(TRAFFIC, NEW, { isNew: false })
+    await life(await process.begin(TRAFFIC, NEW, { isNew: count === 0 }), process)
   }
 }
 
-it('a new version that has ended the process three times is set aside, and stays so', async () => {
-  await dying(3)
+it('a new version that has crashed the process in three inferences is set aside, and stays so', async () => {
+  await live(3)
   const refusal = {
     reason: 'ModelSetAside',
-    message: expect.stringContaining('ended the serving process 3 times within ten minutes') as string,
+    message: expect.stringContaining('ended the serving process 3 times in its first inferences') as string,
   }
   await expect(start().admit(TRAFFIC, NEW)).rejects.toMatchObject(refusal)
   const later = start()
@@ -48,27 +50,44 @@ it('a new version that has ended the process three times is set aside, and stays
 it.each([
   { name: 'another pod serves', then: async () => await start('another pod').admit(TRAFFIC, NEW) },
   { name: 'it ended the process only twice', deaths: 2, then: async () => await start().admit(TRAFFIC, NEW) },
+  {
+    name: 'a person retries it',
+    then: async () => {
+      await start().forget(TRAFFIC, NEW)
+      await start().admit(TRAFFIC, NEW)
+    },
+  },
 ])('it is tried again when $name', async ({ deaths = 3, then }) => {
-  await dying(deaths)
+  await live(deaths)
   await expect(then()).resolves.toBeUndefined()
 })
 
-it('a process that ends in order was not ended by the version', async () => {
-  await dying(2)
-  for (let restart = 0; restart < 3; restart++) {
-    const process = start()
-    await process.admit(TRAFFIC, NEW)
-    await process.begin(TRAFFIC, NEW, { isNew: false })
-    await process.close()
-  }
-  await start().admit(TRAFFIC, NEW)
+it.each<{ name: string; life: Life }>([
+  { name: 'is killed before any request', life: () => undefined },
+  { name: 'is killed between two inferences', life: (infer) => infer()?.() },
+  {
+    name: 'is stopped during an inference',
+    life: (infer, process) => {
+      infer()
+      process.close()
+    },
+  },
+  {
+    name: 'crashes on one request after it has answered ten',
+    life: (infer) => {
+      for (let count = 0; count < 10; count++) infer()?.()
+      infer()
+    },
+  },
+])('a process that $name is no evidence against the version', async ({ life }) => {
+  await live(5, life)
+  await expect(start().admit(TRAFFIC, NEW)).resolves.toBeUndefined()
 })
 
-it('a version that has answered for ten minutes is watched no more, nor one that was there before', async () => {
-  const process = start('a pod', 1)
-  await process.begin(TRAFFIC, NEW, { isNew: true })
+it('a version that has survived ten inferences is watched no more, nor one that was there before', async () => {
+  await live(10, (infer) => infer()?.())
   const notes = async () => await readdir(join(folder, 'city/traffic'))
-  await expect.poll(notes).toEqual([])
-  await process.begin(TRAFFIC, NEW, { isNew: false })
+  expect(await notes()).toEqual([])
+  await start().begin(TRAFFIC, NEW, { isNew: false })
   expect(await notes()).toEqual([])
 })

@@ -7,7 +7,6 @@ import { createAdaptorServer } from '@hono/node-server'
 import { Hono } from 'hono'
 import { bodyLimit } from 'hono/body-limit'
 
-import { SerialQueue } from '#federation/serial-queue.ts'
 import { sleep } from '#federation/wire/backoff.ts'
 import { DownloadRefused, blobFile, isWhole } from '#federation/wire/download.ts'
 
@@ -47,7 +46,6 @@ async function listen(context: ServingContext, socket: string): Promise<() => vo
 }
 
 function handOverApp(context: ServingContext): Hono {
-  const queue = new SerialQueue()
   const app = new Hono()
   app.get(PATHS.report, (c) => {
     const heard = c.req.query(HEARD)
@@ -57,7 +55,7 @@ function handOverApp(context: ServingContext): Hono {
   app.post(PATHS.wish, bodyLimit({ maxSize: MAXIMUM_MESSAGE_BYTES }), async (c) => {
     const wish = Wish.parse(await c.req.json())
     // The one who asked ends a pass by hanging up; the next one waits until it has ended.
-    return c.json(await queue.run(async () => await passOver(context, wish, c.req.raw.signal)))
+    return c.json(await passOver(context, wish, c.req.raw.signal))
   })
   app.onError((error, c) => c.text(error.message, 500))
   return app
@@ -78,6 +76,8 @@ export async function passOver(
     missing.push({ digest: blob.digest, size: blob.size, mirror })
     throw new NotFetched()
   }
-  const complete = await installAndCompare({ ...context, download }, wish.models, signal)
+  const complete = await context.passes.run(
+    async () => await installAndCompare({ ...context, download }, wish.models, signal),
+  )
   return { complete, missing }
 }

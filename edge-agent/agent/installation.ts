@@ -8,8 +8,9 @@ import { type BlobReference, DownloadRefused } from '#federation/wire/download.t
 import type { Parent, SwitchRules } from '#federation/wire/generated/tributary.ts'
 import { MAXIMUM_BLOB_BYTES } from '#federation/wire/names.ts'
 
+import { applyRolloutRules } from './attempts.ts'
 import type { Serving } from './catalogue.ts'
-import { type LoadingContext, loaded, usable } from './loading.ts'
+import { type LoadingContext, loaded, tryOutIfInterrupted, usable } from './loading.ts'
 import { type ModelStore, readBounded, versionName } from './model-store.ts'
 import type { OwnersWord } from './owners-word.ts'
 import { type OfferedDelta, rebuild } from './rebuilding.ts'
@@ -66,6 +67,7 @@ export async function install(
   const last = (await installedManifest(context, model)) ?? (await store.removed.lastOf(model))
   catalogue.note(model, { floorUnixMs: last ? Date.parse(last.created) : 0 })
   refuseStepBack(last, manifest)
+  await applyRolloutRules(context, manifest, model.rules)
   const serving = catalogue.serving(model)
   if (await renewed(context, serving, { manifest, envelope })) return
   await firstMinutes.admit(model, manifest.model.digest)
@@ -75,6 +77,7 @@ export async function install(
   const isTried = isBack || (model.rules?.shadowPercent ?? 0) === 0 || trials.isOver(manifest)
   if (serving && !mayTakeOver({ name, isGoingBack: isBack, isTried, rules: model.rules, word })) {
     if (arrived !== undefined) await store.prepare(manifest, envelope, arrived)
+    else if (!isBack) await store.prepareAgain(manifest, envelope)
     catalogue.settle(model, manifest.version)
     return
   }
@@ -144,8 +147,12 @@ async function tried(
   { mirror, deltas = [], signal }: Pick<WantedModel, 'mirror' | 'deltas'> & { signal: AbortSignal },
 ): Promise<string | undefined> {
   const { store, loader } = context
-  if (await store.find(manifest)) return undefined
   const { model } = manifest
+  const stored = await store.find(manifest)
+  if (stored) {
+    await tryOutIfInterrupted(context, store.modelFile(stored), model, signal)
+    return undefined
+  }
   const fetchModel = async (blob: BlobReference): Promise<string> =>
     await fetch(context, blob, { maximumBytes: MAXIMUM_BLOB_BYTES, mirror, signal })
   const rebuilt = await rebuild(context, manifest, { deltas, fetch: fetchModel, signal })
@@ -166,7 +173,7 @@ async function takeOver(context: InstallerContext, candidate: Candidate, signal:
     if (arrived !== undefined) await store.prepare(manifest, envelope, arrived)
     await store.takeOver(manifest, envelope)
     const isNew = before !== undefined && !isGoingBack(before.manifest, manifest)
-    await firstMinutes.begin(manifest, manifest.model.digest, { isNew })
+    serving.thread.observe(await firstMinutes.begin(manifest, manifest.model.digest, { isNew }))
   } catch (error) {
     await serving.thread.terminate()
     throw error

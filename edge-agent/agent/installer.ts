@@ -1,4 +1,5 @@
 // Brings the models on this node to what is wanted. Whatever fails, the version that is loaded goes on answering.
+import { applyRolloutRules } from './attempts.ts'
 import {
   type InstallerContext,
   NotFetched,
@@ -22,6 +23,7 @@ export async function installModels(
   signal: AbortSignal,
 ): Promise<boolean> {
   const { catalogue, store } = context
+  catalogue.expect(wanted)
   for (const model of [...catalogue.names(), ...(await store.models())]) {
     if (wanted.some(({ namespace, name }) => namespace === model.namespace && name === model.name)) continue
     await remove(context, model)
@@ -50,6 +52,7 @@ async function ensure(context: InstallerContext, model: WantedModel, signal: Abo
     catalogue.note(model, { heldSinceUnixMs: word.heldSinceUnixMs ?? 0 })
     const serving = catalogue.serving(model)
     if (serving?.thread.alive && isSame(serving, model)) {
+      await applyRolloutRules(context, serving.manifest, model.rules)
       await store.discardPrepared(model)
       catalogue.settle(model)
     } else await install(context, { model, word }, signal)

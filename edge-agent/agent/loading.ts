@@ -4,12 +4,14 @@ import type { KeyObject } from 'node:crypto'
 import type { Logger } from 'pino'
 
 import { digestOf } from '#federation/wire/digest.ts'
+import type { BlobReference } from '#federation/wire/download.ts'
 
 import type { Catalogue, Serving } from './catalogue.ts'
 import type { FirstMinutes } from './first-minutes.ts'
 import type { ModelLoader } from './model-loader.ts'
 import type { ModelStore } from './model-store.ts'
-import { ModelRefused } from './refusals.ts'
+import { InferenceError } from './model-thread.ts'
+import { ModelRefused, type RefusalReason } from './refusals.ts'
 import type { UnseenTrials } from './unseen-trials.ts'
 import type { VerifiedModel } from './verify.ts'
 
@@ -33,11 +35,34 @@ export async function loaded(
   return { manifest, manifestDigest: digestOf(envelope), thread }
 }
 
+/**
+ * The journal blames a model only for running out of memory, as any other end of the process may be a restart. Whether loading
+ * crashes is found out here, in a process that may fail.
+ */
+export async function tryOutIfInterrupted(
+  { loader }: Pick<LoadingContext, 'loader'>,
+  file: string,
+  model: BlobReference,
+  signal = new AbortController().signal,
+): Promise<void> {
+  if (loader.wasInterrupted?.(model.digest)) await usable(loader.tryOut(file, model, signal))
+}
+
+/** Only a failure of the model itself is ModelUnusable: the hub takes that as evidence against the version. */
 export async function usable<Outcome>(loading: Promise<Outcome>): Promise<Outcome> {
   try {
     return await loading
   } catch (error) {
     if (error instanceof ModelRefused) throw error
-    throw new ModelRefused('ModelUnusable', error instanceof Error ? error.message : String(error))
+    throw new ModelRefused(reasonOf(error), error instanceof Error ? error.message : String(error))
   }
+}
+
+function reasonOf(error: unknown): RefusalReason {
+  if (!(error instanceof Error)) return 'InternalError'
+  // From the trial's process, which checks nothing but the digest.
+  if (error.name === 'ModelRefused') return 'DigestMismatch'
+  const isSystemError = 'code' in error && /^(E[A-Z]+|ERR_WORKER_INIT_FAILED)$/.test(String(error.code))
+  const isThreadGone = error instanceof InferenceError && error.kind === 'gone'
+  return isSystemError || isThreadGone ? 'LoadInterrupted' : 'ModelUnusable'
 }

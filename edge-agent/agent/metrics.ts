@@ -8,6 +8,7 @@ import type { ModelName } from './verify.ts'
 export class AgentMetrics {
   readonly #registry = new Registry()
   readonly #requests: Counter<'namespace' | 'name' | 'status'>
+  readonly #rejections: Counter<'reason'>
   readonly #seconds: Histogram<'namespace' | 'name'>
 
   constructor(catalogue: Catalogue, silence = new HubSilence()) {
@@ -17,6 +18,12 @@ export class AgentMetrics {
       name: 'tributary_agent_inference_requests_total',
       help: 'Inference requests answered, by HTTP status.',
       labelNames: ['namespace', 'name', 'status'],
+      registers,
+    })
+    this.#rejections = new Counter({
+      name: 'tributary_agent_rejections_total',
+      help: 'Requests without a valid token, and connections that were closed at the connection limit.',
+      labelNames: ['reason'],
       registers,
     })
     this.#seconds = new Histogram({
@@ -54,6 +61,10 @@ export class AgentMetrics {
       stop()
       this.#requests.inc({ namespace, name, status })
     }
+  }
+
+  countRejection(reason: 'Unauthorized' | 'TooManyConnections'): void {
+    this.#rejections.inc({ reason })
   }
 
   async text(): Promise<string> {

@@ -67,6 +67,8 @@ export interface ModelDescription {
   readonly data?: DataDescription | undefined
   /** Why the CPU answers although a GPU was wanted. */
   readonly whyNoGpu?: string | undefined
+  /** Working memory for each further sample of a batch; absent where it is not known. */
+  readonly bytesPerSample?: number | undefined
 }
 
 export type ModelRequest =
@@ -103,4 +105,5 @@ export interface ModelThreadSettings {
   readonly role: 'model'
   /** Whether to answer on a GPU where one works. */
   readonly gpu: boolean
+  readonly profileFolder?: string | undefined
 }

@@ -93,11 +93,13 @@ function unfolding(bytes: number): Uint8Array {
   })
 }
 
-it('a version whose trial takes too long is refused with what would help', async () => {
+it('a version whose trial takes too long twice is refused with what would help', async () => {
   const entry = new URL('./thread.ts', import.meta.url)
   const journal = await Journal.open(join(folder, 'journal'), () => 0)
   const loader = new CarefulLoader({ entry, journal, softwareVersion: 'test', memoryBytes, trialMs: 1 })
-  await expect(loader.tryOut('model.onnx', { digest: 'sha256:0', size: 1 }, never)).rejects.toMatchObject({
+  const tryOut = async () => await loader.tryOut('model.onnx', { digest: 'sha256:0', size: 1 }, never)
+  await expect(tryOut()).rejects.toMatchObject({ reason: 'LoadInterrupted' })
+  await expect(tryOut()).rejects.toMatchObject({
     reason: 'ModelUnusable',
     message: expect.stringMatching(
       /^loading the model failed: it took longer .*agent\.resources\.requests\.cpu/,
@@ -122,6 +124,23 @@ it('a version whose trial has failed twice is tried again after an hour', async 
   expect(await trialsAfterAnother()).toBe(2)
   nowMs = 3_600_000
   expect(await trialsAfterAnother()).toBe(3)
+  expect(await trialsAfterAnother()).toBe(4)
+  await loader.forget('sha256:1')
+  expect(await trialsAfterAnother()).toBe(5)
+})
+
+it.each([
+  { signal: 'SIGTERM', reason: 'LoadInterrupted' },
+  { signal: 'SIGKILL', reason: 'LoadInterrupted' },
+  { signal: 'SIGABRT', reason: 'ModelUnusable' },
+])('a trial that ends with $signal is reported as $reason', async ({ signal, reason }) => {
+  const entry = pathToFileURL(join(folder, 'ends.mjs'))
+  await writeFile(entry, `process.kill(process.pid, '${signal}')`)
+  const journal = await Journal.open(join(folder, 'journal'), () => 0)
+  const loader = new CarefulLoader({ entry, journal, softwareVersion: 'test', memoryBytes })
+  await expect(loader.tryOut('model.onnx', { digest: 'sha256:1', size: 1 }, never)).rejects.toMatchObject({
+    reason,
+  })
 })
 
 describe('a version that takes too much memory', () => {
@@ -155,5 +174,8 @@ describe('a version that takes too much memory', () => {
     expect(after.catalogue.report()).toMatchObject([
       { version: 1, failureReason: 'ModelSetAside', failedVersion: 2 },
     ])
+    const rules = { slowerThanSeconds: 0, comparedPercent: 0, shadowPercent: 0, confirm: false, attempt: 1 }
+    expect(await installModels(after, [{ ...second.wanted, rules }], never)).toBe(true)
+    expect(after.catalogue.report()).toMatchObject([{ version: 2, failureReason: '' }])
   })
 })

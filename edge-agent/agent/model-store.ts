@@ -88,6 +88,19 @@ export class ModelStore {
     await sync(folder)
   }
 
+  /** Lets a version that the disk has wait like a new one, with this manifest: a shadow trial and a confirmation need that. */
+  async prepareAgain(manifest: ModelVersionManifest, envelope: Uint8Array): Promise<void> {
+    const found = await this.find(manifest)
+    if (!found || basename(found.folder) === (await this.#current(manifest))) return
+    const folder = join(this.folder(manifest), NEXT + versionName(manifest))
+    if (found.folder !== folder) {
+      await this.discardPrepared(manifest)
+      await rename(found.folder, folder)
+    }
+    const stored = await this.readManifest({ folder }).catch(() => new Uint8Array())
+    if (digestOf(stored) !== digestOf(envelope)) await writeDurably(join(folder, MANIFEST), envelope)
+  }
+
   /** The signed manifest with this digest, if the disk has it. */
   async findManifest(model: ModelName, digest: string): Promise<Uint8Array | undefined> {
     const prepared = await this.prepared(model)

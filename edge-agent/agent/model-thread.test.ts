@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 
-import { scalingModel } from '../testing/published.ts'
-import { ModelThread } from './model-thread.ts'
+import { scalingModel, slowModel } from '../testing/published.ts'
+import { DEFAULT_LIMITS, type InferenceError, ModelThread } from './model-thread.ts'
 
 it('answers a request that was still arriving when the next version took over', async () => {
   const thread = await ModelThread.load(new URL('./thread.ts', import.meta.url), scalingModel(2))
@@ -17,3 +17,51 @@ it('answers a request that was still arriving when the next version took over', 
   await retiring
   expect(thread.alive).toBe(false)
 })
+
+const ONE = [{ name: 'x', type: 'float32', shape: [1, 1], data: Float32Array.of(1) }] as const
+const kindOf = async (running: Promise<unknown>) =>
+  await running.then(
+    () => 'answered',
+    (error: unknown) => (error as InferenceError).kind,
+  )
+
+it('computes no request that timed out or was aborted while it waited, and retires without aborting the process', async () => {
+  const limits = { ...DEFAULT_LIMITS, inferenceMs: 1 }
+  const thread = await ModelThread.load(new URL('./thread.ts', import.meta.url), slowModel(1500), limits)
+  const finished = Promise.withResolvers<undefined>()
+  let computed = 0
+  thread.observe(() => {
+    computed += 1
+    return () => finished.resolve(undefined)
+  })
+  const client = new AbortController()
+  const requests = [{}, {}, { signal: client.signal }].map(
+    async (options) => await kindOf(thread.run(ONE, [], options)),
+  )
+  client.abort()
+  expect(await Promise.all(requests)).toEqual(['timeout', 'timeout', 'aborted'])
+  await thread.retire()
+  await finished.promise
+  expect([computed, thread.alive]).toEqual([1, false])
+})
+
+it.each([
+  { samples: 64, isModelFailure: true },
+  { samples: 65, isModelFailure: false },
+])(
+  'a timeout of $samples samples is a failure of the model: $isModelFailure',
+  async ({ samples, isModelFailure }) => {
+    const description = JSON.stringify({ inputs: [{ name: 'x', type: 'float32', shape: [-1] }], outputs: [] })
+    const hanging = new URL(
+      `data:text/javascript,import { parentPort as port } from 'node:worker_threads'; port.once('message', () => { port.postMessage({ kind: 'loaded', description: ${description} }); port.on('message', () => {}) })`,
+    )
+    const thread = await ModelThread.load(hanging, new Uint8Array(), { ...DEFAULT_LIMITS, inferenceMs: 1 })
+    const inputs = [
+      { name: 'x', type: 'float32', shape: [samples], data: new Float32Array(samples) },
+    ] as const
+    const [running, waiting] = await Promise.allSettled([thread.run(inputs, []), thread.run(inputs, [])])
+    expect(running).toMatchObject({ reason: { kind: 'timeout', isModelFailure } })
+    expect(waiting).toMatchObject({ reason: { kind: isModelFailure ? 'timeout' : 'busy', isModelFailure } })
+    await thread.terminate()
+  },
+)

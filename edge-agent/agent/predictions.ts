@@ -33,7 +33,10 @@ export function predictionOf({ name, type, shape, data }: TensorValue, threshold
       bestOf(numbers.subarray(sample * width, (sample + 1) * width))
     return { name, kind: 'class', width, values: Float64Array.from({ length: samples }, best) }
   }
-  const values = Float64Array.from(numbers, Number)
+  // from() would first copy the elements into an array on the heap.
+  const values = new Float64Array(numbers.length).map((_, index) =>
+    Number((data as ArrayLike<unknown>)[index]),
+  )
   if (!isFloat) return { name, kind: 'class', width, values }
   if (threshold === undefined) return { name, kind: 'number', width, values }
   const classes = values.map((value) => (Number.isNaN(value) ? NaN : Number(value > threshold)))

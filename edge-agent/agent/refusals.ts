@@ -10,7 +10,11 @@ export const REFUSAL_REASONS = {
   DigestMismatch: "The model's bytes do not have the digest that the manifest signs.",
   ModelUnusable:
     'ONNX Runtime does not load the model, it fails on zeros, or it needs more memory or time than there is.',
-  ModelSetAside: 'Loading the model has ended the serving process twice. It is not tried again by this pod.',
+  ModelSetAside:
+    'The model has repeatedly crashed the serving process, while loading or in its first inferences. This pod does not try it again.',
+  ModelFailing:
+    'The canary failed most requests while the node was cut off from the hub, and the node rolled it back.',
+  LoadInterrupted: 'Loading was stopped from outside, or the node was short of resources; it is tried again.',
   DiskUnusable: "The agent's folder cannot be written: it is full, read-only or not permitted.",
   AgentSilent: 'The process that serves on the node does not answer; nothing counts as loaded there.',
   InternalError: 'Something that should not happen; the message has what is known.',

@@ -1,9 +1,10 @@
 // Serves what is installed on the node, with no hub in reach. Everything is verified as if it had just arrived.
 import { mkdir } from 'node:fs/promises'
 
-import { type LoadingContext, loaded } from './loading.ts'
+import { type LoadingContext, loaded, tryOutIfInterrupted } from './loading.ts'
 import type { StoredVersion } from './model-store.ts'
-import { type RefusalReason, asModelRefused } from './refusals.ts'
+import { ModelRefused, type RefusalReason, asModelRefused } from './refusals.ts'
+import { readRolloutState } from './rollout-record.ts'
 import { type ModelName, checkManifest, checkModel } from './verify.ts'
 
 /** Loads the installed models that do not answer yet. */
@@ -24,12 +25,20 @@ export async function reviveModels(context: LoadingContext): Promise<void> {
 
 async function restoreModel(context: LoadingContext, { namespace, name }: ModelName): Promise<boolean> {
   const model = { namespace, name }
-  let isSetAside = false
-  for (const candidate of await context.store.candidates(model)) {
-    const refusal = await restore(context, model, candidate)
+  const { store, catalogue } = context
+  const candidates = await store.candidates(model)
+  const rolledBack = await findRolledBack(context, model, candidates)
+  // A version that was rolled back is better than none.
+  const ordered = candidates.toSorted(
+    (a, b) => Number(a === rolledBack?.stored) - Number(b === rolledBack?.stored),
+  )
+  let isSetAside = ordered[0] !== candidates[0]
+  for (const candidate of ordered) {
+    const refusal = await restoreVersion(context, model, candidate)
     if (refusal === undefined) {
       // The next version to come keeps the one on disk that it follows: that must be one that answers.
-      if (isSetAside) await context.store.prefer(model, candidate)
+      if (isSetAside) await store.prefer(model, candidate)
+      if (rolledBack) catalogue.refuse({ ...model, version: rolledBack.stored.version }, rolledBack.refusal)
       return true
     }
     isSetAside ||= refusal === 'ModelSetAside'
@@ -37,8 +46,29 @@ async function restoreModel(context: LoadingContext, { namespace, name }: ModelN
   return false
 }
 
+async function findRolledBack(
+  { store, keys }: LoadingContext,
+  model: ModelName,
+  candidates: readonly StoredVersion[],
+): Promise<{ stored: StoredVersion; refusal: ModelRefused } | undefined> {
+  for (const stored of candidates) {
+    try {
+      const manifest = checkManifest(
+        await store.readManifest(stored),
+        { ...model, version: stored.version },
+        keys,
+      )
+      const { failure } = await readRolloutState(store, manifest)
+      if (failure !== undefined) return { stored, refusal: new ModelRefused('ModelFailing', failure) }
+    } catch {
+      // Logged when the version is loaded.
+    }
+  }
+  return undefined
+}
+
 /** Why the version does not answer; undefined when it does. */
-async function restore(
+export async function restoreVersion(
   context: LoadingContext,
   model: ModelName,
   candidate: StoredVersion,
@@ -50,12 +80,17 @@ async function restore(
     const manifest = checkManifest(envelope, identity, keys)
     const { digest } = manifest.model
     await firstMinutes.admit(model, digest)
+    await tryOutIfInterrupted(context, store.modelFile(candidate), manifest.model)
     const serving = await loader.guarded(digest, async () => {
       const verified = checkModel(manifest, await store.readModel(candidate, manifest))
       return await loaded(context, verified, envelope)
     })
-    await firstMinutes.begin(model, digest, { isNew: false })
-    await catalogue.serve(serving)?.thread.terminate()
+    serving.thread.observe(await firstMinutes.begin(model, digest, { isNew: false }))
+    // Not awaited: a stalled upload to the replaced version must not delay what follows.
+    catalogue
+      .serve(serving)
+      ?.thread.retire()
+      .catch(() => undefined)
     log.info(identity, 'installed model serves')
     return undefined
   } catch (error) {

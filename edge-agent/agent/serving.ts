@@ -1,25 +1,29 @@
 // What serves on a node: the models that are installed there, answered over HTTP, and loaded again when their thread
 // dies. It needs no hub and no token; whoever has them brings further versions to its installer.
 import type { KeyObject } from 'node:crypto'
-import type { AddressInfo } from 'node:net'
+import { mkdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 
-import { type ServerType, serve } from '@hono/node-server'
 import { Hono } from 'hono'
 import type { Logger } from 'pino'
 
 import { Journal } from '#federation/process/journal.ts'
-import { memoryLimit } from '#federation/process/memory.ts'
+import { memoryKills, memoryLimit } from '#federation/process/memory.ts'
+import { SerialQueue } from '#federation/serial-queue.ts'
 
 import { AnswerDrift } from './answer-drift.ts'
+import { BearerTokens } from './bearer-tokens.ts'
 import { Catalogue } from './catalogue.ts'
 import { FirstMinutes } from './first-minutes.ts'
 import { HubSilence } from './hub-silence.ts'
+import { rollBackFailingCanaries } from './local-rollback.ts'
 import { downloadFolderOf } from './messages.ts'
 import { CarefulLoader } from './model-loader.ts'
 import { AgentMetrics } from './metrics.ts'
 import { ModelStore } from './model-store.ts'
 import { openInference } from './open-inference.ts'
+import { openPort, type Port } from './port.ts'
+import { RequestBudget } from './request-budget.ts'
 import { restoreModels, reviveModels } from './restoring.ts'
 import { type Answered, Shadow } from './shadow.ts'
 import type { ServingContext } from './companions.ts'
@@ -36,6 +40,10 @@ export interface ServingOptions {
   /** Address to listen on; all unless given. */
   readonly host?: string | undefined
   readonly port: number
+  /** Has `tls.crt` and `tls.key`; plain HTTP unless given. */
+  readonly tlsFolder?: string | undefined
+  /** Has `inference` or `feedback`, or both; no authentication unless given. */
+  readonly tokensFolder?: string | undefined
   /** Called once the port is open. */
   readonly onListening?: (port: number) => void
   /** Module that imports thread.ts. */
@@ -47,10 +55,18 @@ export interface ServingOptions {
 
 const MAXIMUM_BODY_BYTES = 16 * 1024 * 1024
 const REVIVE_INTERVAL_MS = 10_000
+const CANARY_INTERVAL_MS = 2_000
+/** Polled, as the kubelet updates a mounted Secret by swapping links. */
+const SECRETS_INTERVAL_MS = 2_000
 /** What an installed model was refused for may pass, such as a lack of memory while all pods of a node start. */
 const RESTORE_INTERVAL_MS = 3_600_000
 /** A crash loses what was counted since. */
 const SAVE_DRIFT_INTERVAL_MS = 3_600_000
+
+interface ProcessContext extends ServingContext {
+  readonly drift: AnswerDrift
+  readonly budget: RequestBudget
+}
 
 /**
  * Serves for as long as the work takes, which starts once the installed models answer.
@@ -61,42 +77,45 @@ export async function whileServing<Outcome>(
   work: (context: ServingContext) => Promise<Outcome>,
 ): Promise<Outcome> {
   const { stateFolder, log, signal } = options
-  const journal = await Journal.open(join(stateFolder, 'journal'), Date.now)
+  // Only a crash for lack of memory counts against the model being loaded: a restart is no evidence.
+  const journal = await Journal.open(join(stateFolder, 'journal'), Date.now, memoryKills)
   const drift = new AnswerDrift({ file: join(stateFolder, 'answer-drift.json') })
   await drift.load()
+  await emptyProfileFolder(options)
   const context = loadingContext(options, journal, drift)
+  const { catalogue, store, passes } = context
   // What is loaded, or being loaded, when the process is told to end did not end it.
-  const close = () => {
-    Promise.all([journal.close(), context.firstMinutes.close(), context.trials.close()]).catch(
-      (error: unknown) => log.error({ error: String(error) }, 'closing the journal failed'),
-    )
+  const close = async () => {
+    context.firstMinutes.close()
+    context.trials.close()
+    await journal.close()
   }
-  signal.addEventListener('abort', close, { once: true })
-  const { catalogue, store } = context
-  const revive = repeatedly(async () => await reviveModels(context), REVIVE_INTERVAL_MS, options)
-  const restore = repeatedly(async () => await restoreModels(context), RESTORE_INTERVAL_MS, options)
+  const onAbort = () => {
+    close().catch((error: unknown) => log.error({ error: String(error) }, 'closing the journal failed'))
+  }
+  signal.addEventListener('abort', onAbort, { once: true })
   // Also of installed models that cannot be loaded for now: they may be later.
   const saveDrift = async () => await drift.save(await store.models())
-  const saving = repeatedly(saveDrift, SAVE_DRIFT_INTERVAL_MS, options)
+  const inTurn = (task: typeof reviveModels) => async () => await passes.run(async () => await task(context))
+  const tasks = [
+    repeatedly(inTurn(reviveModels), REVIVE_INTERVAL_MS, options),
+    repeatedly(inTurn(restoreModels), RESTORE_INTERVAL_MS, options),
+    repeatedly(async () => await rollBackFailingCanaries(context), CANARY_INTERVAL_MS, options),
+    repeatedly(saveDrift, SAVE_DRIFT_INTERVAL_MS, options),
+  ]
   let started = false
-  const server = await listen(
-    servingApp(options, { ...context, drift }, () => started),
-    options,
-  )
+  catalogue.expect(await store.models())
+  const port = await listen(options, context, () => started)
   try {
     await restoreModels(context)
     started = true
-    revive.start()
-    restore.start()
-    saving.start()
+    for (const task of tasks) task.start()
     return await work(context)
   } finally {
-    signal.removeEventListener('abort', close)
-    await Promise.all([journal.close(), context.firstMinutes.close(), context.trials.close()])
-    revive.stop()
-    restore.stop()
-    saving.stop()
-    server.close()
+    signal.removeEventListener('abort', onAbort)
+    await close()
+    for (const task of tasks) task.stop()
+    port.close()
     await saveDrift().catch((error: unknown) =>
       log.warn({ error: String(error) }, 'counts of answers are lost'),
     )
@@ -105,7 +124,24 @@ export async function whileServing<Outcome>(
   }
 }
 
-function loadingContext(options: ServingOptions, journal: Journal, drift: AnswerDrift): ServingContext {
+function profileFolderOf({ stateFolder }: ServingOptions): string {
+  return join(stateFolder, 'profiles')
+}
+
+/** A crash during loading leaves a profile behind. */
+async function emptyProfileFolder(options: ServingOptions): Promise<void> {
+  try {
+    await rm(profileFolderOf(options), { recursive: true, force: true })
+    await mkdir(profileFolderOf(options), { recursive: true })
+  } catch (error) {
+    options.log.warn(
+      { error: String(error) },
+      'cannot measure the working memory of models; large batches may crash the agent',
+    )
+  }
+}
+
+function loadingContext(options: ServingOptions, journal: Journal, drift: AnswerDrift): ProcessContext {
   const { stateFolder, keys, threadEntry: entry, softwareVersion, pod, log } = options
   const memoryBytes = memoryLimit()
   const store = new ModelStore(join(stateFolder, 'models'))
@@ -116,25 +152,42 @@ function loadingContext(options: ServingOptions, journal: Journal, drift: Answer
       ? log.info('the model answers on the GPU')
       : log.warn({ reason }, 'the model answers on the CPU')
   const gpu = options.gpu ? { onLoaded } : undefined
+  const budget = new RequestBudget(memoryBytes)
+  const profileFolder = profileFolderOf(options)
   return {
+    drift,
+    budget,
+    passes: new SerialQueue(),
     store,
     catalogue,
     silence: new HubSilence(),
-    shadow: new Shadow({ counts: catalogue.counts, log }),
+    shadow: new Shadow({ counts: catalogue.counts, budget, log }),
     keys,
     downloadFolder: downloadFolderOf(stateFolder),
-    loader: new CarefulLoader({ entry, journal, softwareVersion, pod, memoryBytes, gpu }),
+    loader: new CarefulLoader({
+      entry,
+      journal,
+      softwareVersion,
+      pod,
+      memoryBytes,
+      gpu,
+      budget,
+      profileFolder,
+    }),
     firstMinutes: new FirstMinutes({ store, circumstances }),
     trials: new UnseenTrials({ store, circumstances, counts: catalogue.counts }),
     log,
   }
 }
 
-function servingApp(
-  { softwareVersion }: ServingOptions,
-  { catalogue, shadow, silence, drift }: ServingContext & { drift: AnswerDrift },
+async function listen(
+  options: ServingOptions,
+  context: ProcessContext,
   started: () => boolean,
-): Hono {
+): Promise<Pick<Port, 'close'>> {
+  const { softwareVersion, tokensFolder, log } = options
+  const { catalogue, shadow, silence, drift, budget } = context
+  const tokens = tokensFolder === undefined ? undefined : await BearerTokens.open(tokensFolder, log)
   const metrics = new AgentMetrics(catalogue, silence)
   const app = new Hono()
   app.get('/healthz', (c) => c.text('ok'))
@@ -143,30 +196,22 @@ function servingApp(
     shadow.offer(answered)
     drift.add(answered)
   }
-  const inference = {
-    catalogue,
-    metrics,
-    onAnswer,
-    softwareVersion,
-    started,
-    maximumBodyBytes: MAXIMUM_BODY_BYTES,
+  const inference = { catalogue, metrics, onAnswer, softwareVersion, started, budget, tokens }
+  app.route('/', openInference({ ...inference, maximumBodyBytes: MAXIMUM_BODY_BYTES }))
+  const onEvicted = () => metrics.countRejection('TooManyConnections')
+  const port = await openPort(app, { ...options, maximumConnections: budget.maximumConnections, onEvicted })
+  const reloadSecrets = async () => {
+    await port.reloadCertificate()
+    await tokens?.reload()
   }
-  app.route('/', openInference(inference))
-  return app
-}
-
-async function listen(app: Hono, { host, port, onListening }: ServingOptions): Promise<ServerType> {
-  const serverOptions = { requestTimeout: 30_000, headersTimeout: 10_000, keepAliveTimeout: 60_000 }
-  return await new Promise((resolve, reject) => {
-    const server = serve(
-      { fetch: app.fetch, port, serverOptions, ...(host !== undefined && { hostname: host }) },
-      (address: AddressInfo) => {
-        onListening?.(address.port)
-        resolve(server)
-      },
-    )
-    server.once('error', reject)
-  })
+  const reloading = repeatedly(reloadSecrets, SECRETS_INTERVAL_MS, options)
+  reloading.start()
+  options.onListening?.(port.number)
+  const close = () => {
+    reloading.stop()
+    port.close()
+  }
+  return { close }
 }
 
 /** Runs a task every so often, never twice at once. */
@@ -177,7 +222,7 @@ function repeatedly(task: () => Promise<void>, intervalMs: number, { log }: Serv
     if (under) return
     under = true
     task()
-      .catch((error: unknown) => log.error({ error: String(error) }, 'looking after the models failed'))
+      .catch((error: unknown) => log.error({ error: String(error) }, 'periodic maintenance failed'))
       .finally(() => (under = false))
   }
   return {

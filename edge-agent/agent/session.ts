@@ -10,9 +10,10 @@ import {
   type TensorDescription,
   type TensorValue,
 } from './model-jobs.ts'
+import { Profile } from './working-memory.ts'
 
 export class Session {
-  readonly description: ModelDescription
+  description: ModelDescription
   readonly #session: ort.InferenceSession
 
   private constructor(session: ort.InferenceSession, data?: DataDescription, whyNoGpu?: string) {
@@ -25,12 +26,38 @@ export class Session {
     }
   }
 
-  /** The bytes are gone afterwards. */
-  static async load(bytes: Uint8Array, gpu = false): Promise<Session> {
+  /**
+   * The bytes are gone afterwards.
+   * @param profileFolder where given, the model's working memory is measured
+   */
+  static async load(bytes: Uint8Array, gpu = false, profileFolder?: string): Promise<Session> {
+    const profile =
+      gpu || profileFolder === undefined ? undefined : await Profile.create(bytes, profileFolder)
+    try {
+      const session = await Session.#create(bytes, gpu, profile)
+      const run = async (batchSize: number) =>
+        await session.run(
+          session.description.inputs.map((input) => zeros(input, batchSize)),
+          [],
+        )
+      if (!profile) await run(1)
+      const endProfiling = () => session.#session.endProfiling()
+      const bytesPerSample = await profile?.measureBytesPerSample({ run, endProfiling })
+      if (bytesPerSample !== undefined) session.description = { ...session.description, bytesPerSample }
+      return session
+    } finally {
+      await profile?.remove()
+    }
+  }
+
+  static async #create(bytes: Uint8Array, gpu: boolean, profile: Profile | undefined): Promise<Session> {
     const onCpu = await ort.InferenceSession.create(bytes, {
       intraOpNumThreads: 1,
       interOpNumThreads: 1,
       executionMode: 'sequential',
+      // The arena would keep the memory of the largest batch for ever.
+      enableCpuMemArena: false,
+      ...profile?.sessionOptions,
       // Errors are thrown. In the log they would quote what was asked.
       logSeverityLevel: 4,
     })
@@ -41,7 +68,6 @@ export class Session {
       : { session: onCpu }
     const session = new Session(chosen.session, descriptionIn(bytes), chosen.whyNoGpu)
     release(bytes)
-    await session.run(session.description.inputs.map(zeros), [])
     return session
   }
 
@@ -87,8 +113,8 @@ function withColumns(
   }))
 }
 
-function zeros({ name, type, shape }: TensorDescription): TensorValue {
-  const sizes = shape.map((size) => (size < 0 ? 1 : size))
+function zeros({ name, type, shape }: TensorDescription, batchSize = 1): TensorValue {
+  const sizes = shape.map((size, axis) => (size >= 0 ? size : axis === 0 ? batchSize : 1))
   const length = sizes.reduce((product, size) => product * size, 1)
   const data = type === 'string' ? new Array<string>(length).fill('') : new ELEMENT_ARRAYS[type](length)
   return { name, type, shape: sizes, data }

@@ -7,10 +7,13 @@ import { memoryLimit } from '#federation/process/memory.ts'
 
 import type { AnswerCounts } from './answer-counts.ts'
 import type { Serving } from './catalogue.ts'
+import { workingBytesOf } from './input-traits.ts'
 import type { TensorValue } from './model-jobs.ts'
+import { InferenceError } from './model-thread.ts'
 import { differences, predictionsOf } from './predictions.ts'
 import type { RememberedAnswer } from './remembered-answers.ts'
-import { keyOf } from './verify.ts'
+import type { RequestBudget } from './request-budget.ts'
+import { type ModelName, keyOf } from './verify.ts'
 
 /** An answer that a client has. */
 export interface Answered extends RememberedAnswer {
@@ -42,6 +45,8 @@ interface Answering extends Companion {
 export interface ShadowOptions {
   readonly counts: AnswerCounts
   readonly log: Logger
+  /** A comparison needs as much memory as its request did. */
+  readonly budget?: RequestBudget | undefined
   /** Uniform in [0, 1). */
   readonly random?: () => number
   /** Bytes that this process may still use. */
@@ -52,7 +57,7 @@ export interface ShadowOptions {
 const MEMORY_OF_FILE = 3
 
 export class Shadow {
-  readonly #options: Required<ShadowOptions>
+  readonly #options: ShadowOptions & Required<Pick<ShadowOptions, 'random' | 'memoryLeft'>>
   readonly #loaded = new Map<string, Loaded>()
 
   constructor(options: ShadowOptions) {
@@ -80,6 +85,11 @@ export class Shadow {
       this.#loaded.delete(key)
       await loaded.thread?.retire()
     }
+  }
+
+  /** Frees the memory of this model's other version. */
+  async drop(model: ModelName): Promise<void> {
+    await this.keep([...this.#loaded].flatMap(([key, loaded]) => (key === keyOf(model) ? [] : loaded)))
   }
 
   /** To be called with every answer. */
@@ -119,8 +129,12 @@ export class Shadow {
 
   async #compare({ manifest, isNext, thread }: Answering, answered: Answered): Promise<void> {
     const { inputs, names, predictions } = answered
+    const memory = this.#options.budget?.open()
+    memory?.add(workingBytesOf(inputs, thread.description))
     const infer = async () => await thread.run(inputs, names)
-    const outputs = isNext ? await this.#counted(manifest, infer) : await infer()
+    const outputs = await (isNext ? this.#counted(manifest, infer) : infer()).finally(() =>
+      memory?.shrinkTo(0),
+    )
     const others = predictionsOf(outputs, thread.description.data)
     const judged = isNext ? manifest : answered.manifest
     this.#options.counts.add(judged, 'agreement', differences(predictions, others))
@@ -129,13 +143,14 @@ export class Shadow {
   /** What the next version does unseen counts as if a client had seen it. */
   async #counted<Outcome>(next: Serving['manifest'], infer: () => Promise<Outcome>): Promise<Outcome> {
     const { counts } = this.#options
-    let bad = 1
     try {
       const outcome = await counts.timed(next, infer)
-      bad = 0
+      counts.add(next, 'errorRate', { bad: 0, total: 1 })
       return outcome
-    } finally {
-      counts.add(next, 'errorRate', { bad, total: 1 })
+    } catch (error) {
+      if (error instanceof InferenceError && error.isModelFailure)
+        counts.add(next, 'errorRate', { bad: 1, total: 1 })
+      throw error
     }
   }
 }

@@ -2,7 +2,7 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 
 import type { ElementType, TensorDescription } from './model-jobs.ts'
-import { DATATYPES, type JsonTensor, fromJson, toJson } from './tensors.ts'
+import { DATATYPES, type JsonTensor, fromJson, toJsonElements } from './tensors.ts'
 
 function input(type: ElementType = 'float32', shape: readonly number[] = [-1, 2]): TensorDescription {
   return { name: 'x', type, shape }
@@ -137,24 +137,19 @@ describe('fromJson', () => {
   })
 })
 
-describe('toJson', () => {
-  it.each<{ type: ElementType; data: Parameters<typeof toJson>[0]['data']; want: unknown[] }>([
+describe('toJsonElements', () => {
+  it.each<{ type: ElementType; data: Parameters<typeof toJsonElements>[0]['data']; want: unknown[] }>([
     { type: 'float32', data: Float32Array.of(0.5), want: [0.5] },
     { type: 'int64', data: BigInt64Array.of(-5n), want: [-5] },
     { type: 'bool', data: Uint8Array.of(1, 0), want: [true, false] },
     { type: 'string', data: ['a'], want: ['a'] },
   ])('writes $type', ({ type, data, want }) => {
-    expect(toJson({ name: 'y', type, shape: [want.length], data })).toEqual({
-      name: 'y',
-      datatype: DATATYPES[type],
-      shape: [want.length],
-      data: want,
-    })
+    expect(toJsonElements({ name: 'y', type, shape: [want.length], data })).toEqual(want)
   })
 
   it('refuses a number that JSON would turn into null', () => {
     const broken = { name: 'y', type: 'float32', shape: [2], data: Float32Array.of(1, NaN) } as const
-    expect(() => toJson(broken)).toThrow('output y: element 1 is NaN')
+    expect(() => toJsonElements(broken, 1)).toThrow('output y: element 1 is NaN')
   })
 
   it('gives back what was read, through JSON', () => {
@@ -163,7 +158,7 @@ describe('toJson', () => {
       fc.property(fc.array(finite, { minLength: 2, maxLength: 40 }), (values) => {
         const data = values.slice(0, values.length - (values.length % 2))
         const written = given({ shape: [data.length / 2, 2], data })
-        expect(JSON.parse(JSON.stringify(toJson(fromJson(written, input()))))).toEqual(written)
+        expect(JSON.parse(JSON.stringify(toJsonElements(fromJson(written, input()))))).toEqual(data)
       }),
     )
   })

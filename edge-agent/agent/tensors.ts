@@ -15,6 +15,11 @@ export class BadTensor extends Error {
   override readonly name = 'BadTensor'
 }
 
+/** An output that the response cannot express, such as NaN in JSON. */
+export class BadOutput extends Error {
+  override readonly name = 'BadOutput'
+}
+
 export const DATATYPES: Record<ElementType, string> = {
   float32: 'FP32',
   float64: 'FP64',
@@ -74,15 +79,13 @@ export function assertFits(given: Omit<JsonTensor, 'data'>, expected: TensorDesc
   }
 }
 
-/** @throws Error when an output holds a number that JSON cannot */
-export function toJson({ name, type, shape, data }: TensorValue): JsonTensor {
-  const values: unknown[] = Array.from(data as Iterable<unknown>, (value) => fromElement(value, type))
+/** The elements from `start` up to `end`. @throws BadOutput */
+export function toJsonElements({ name, type, data }: TensorValue, start = 0, end = data.length): unknown[] {
+  const values = Array.from(data.slice(start, end) as Iterable<unknown>, (value) => fromElement(value, type))
   const broken = values.findIndex((value) => typeof value === 'number' && !Number.isFinite(value))
-  if (broken >= 0)
-    throw new Error(
-      `output ${name}: element ${broken} is ${String(values[broken])}, which JSON cannot hold; ask for binary data`,
-    )
-  return { name, datatype: DATATYPES[type], shape, data: values }
+  if (broken < 0) return values
+  const element = `element ${start + broken} is ${String(values[broken])}`
+  throw new BadOutput(`output ${name}: ${element}, which JSON cannot hold; ask for binary data`)
 }
 
 /** -1 in the model's shape takes any size from 1. */

@@ -2,17 +2,28 @@
 // that tries one.
 import { type MessagePort, isMainThread, parentPort, workerData } from 'node:worker_threads'
 
+import { collectGarbage } from '#federation/process/memory.ts'
 import { SerialQueue } from '#federation/serial-queue.ts'
 
 import { inGpuTurn } from './gpu-turns.ts'
+import { bytesOf } from './input-traits.ts'
 import type { ModelReply, ModelRequest, ModelThreadSettings } from './model-jobs.ts'
 import { Session } from './session.ts'
 
-function serveModel(port: MessagePort, gpu: boolean): void {
+/** An idle thread never collects garbage, and the tensors of past requests would stay in memory. */
+const COLLECT_AFTER_BYTES = 16 * 1024 * 1024
+
+function serveModel(port: MessagePort, { gpu = false, profileFolder }: Partial<ModelThreadSettings>): void {
   let session: Session | undefined
+  let garbageBytes = 0
   const queue = new SerialQueue()
   port.on('message', (request: ModelRequest) => {
-    const reply = async (): Promise<void> => port.postMessage(await answer(request))
+    const reply = async (): Promise<void> => {
+      port.postMessage(await answer(request))
+      if (garbageBytes < COLLECT_AFTER_BYTES) return
+      garbageBytes = 0
+      setImmediate(collectGarbage)
+    }
     queue.add(
       async () => await (gpu && session?.description.whyNoGpu === undefined ? inGpuTurn(reply) : reply()),
     )
@@ -22,11 +33,14 @@ function serveModel(port: MessagePort, gpu: boolean): void {
     const { id } = request
     try {
       if (request.kind === 'load') {
-        session = await Session.load(request.bytes, gpu)
+        session = await Session.load(request.bytes, gpu, profileFolder)
         return { id, kind: 'loaded', description: session.description }
       }
       if (!session) throw new Error('no model is loaded')
-      return { id, kind: 'ran', outputs: await session.run(request.inputs, request.outputs) }
+      garbageBytes += bytesOf(request.inputs)
+      const outputs = await session.run(request.inputs, request.outputs)
+      garbageBytes += bytesOf(outputs)
+      return { id, kind: 'ran', outputs }
     } catch (error) {
       return { id, kind: 'failed', message: error instanceof Error ? error.message : String(error) }
     }
@@ -34,5 +48,5 @@ function serveModel(port: MessagePort, gpu: boolean): void {
 }
 
 const settings = workerData as Partial<ModelThreadSettings> | null
-if (parentPort && settings?.role === 'model') serveModel(parentPort, settings.gpu === true)
+if (parentPort && settings?.role === 'model') serveModel(parentPort, settings)
 else if (isMainThread) await import('./trial.ts')

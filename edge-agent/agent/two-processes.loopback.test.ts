@@ -113,7 +113,7 @@ describe('an agent of two processes', () => {
     }
   })
 
-  it('has the version before answer when a new one ends the process three times, with no hub in reach', async () => {
+  it('holds no restart against a new version', async () => {
     distribution.want({ version: 1 })
     const fetching = await fetchModels()
     let serving = serve()
@@ -121,15 +121,14 @@ describe('an agent of two processes', () => {
     distribution.want({ version: 2 })
     await expect.poll(reported).toBe(2)
     await fetching.kill('SIGKILL')
-    for (const version of [2, 2, 1]) {
+    for (const version of [2, 2, 2]) {
       await serving.kill('SIGKILL')
       serving = serve()
       await expect.poll(answering).toBe(version)
     }
+    distribution.reports.length = 0
     await fetchModels()
-    await expect
-      .poll(() => distribution.reported)
-      .toMatchObject({ version: 1, failureReason: 'ModelSetAside', failedVersion: 2 })
+    await expect.poll(() => distribution.reported).toMatchObject({ version: 2, failureReason: '' })
   })
 
   it('says why a version cannot be had, and goes on with the one before', async () => {

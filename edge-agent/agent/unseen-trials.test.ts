@@ -11,7 +11,9 @@ import { ModelStore } from './model-store.ts'
 import { UnseenTrials } from './unseen-trials.ts'
 
 const { manifest } = publish()
-const load = async () => Promise.resolve({} as unknown as ModelThread)
+/** Its first inference begins at once, and never ends. */
+const thread: Pick<ModelThread, 'observe'> = { observe: (observer) => void observer() }
+const load = async () => Promise.resolve(thread as ModelThread)
 
 let folder: string
 beforeEach(async () => {
@@ -48,13 +50,17 @@ it('a version that ends the process three times is refused', async () => {
   trials.skip(manifest)
   expect(() => trials.isOver(manifest)).toThrow(expect.objectContaining(refusal) as Error)
   expect(trials.isOpen(manifest)).toBe(false)
+  await trials.forget(manifest)
+  expect(trials.isOpen(manifest)).toBe(true)
+  await expect(trials.begin(manifest, load)).resolves.toBeDefined()
 })
 
 it('a process that ends in order, or after the trial, was not ended by the version', async () => {
   for (let restart = 0; restart < 4; restart++) {
     const trials = start()
     await trials.begin(manifest, load)
-    await (restart % 2 === 0 ? trials.close() : trials.end(manifest))
+    if (restart % 2 === 0) trials.close()
+    else trials.end(manifest)
   }
   await expect(start().begin(manifest, load)).resolves.toBeDefined()
 })

@@ -27,13 +27,15 @@ export class UnseenTrials {
   /** Notes, over the death of the process, what it died of. */
   readonly #minutes: FirstMinutes
   readonly #trials = new Map<string, Trial>()
+  /** Models whose next version is loaded for its trial. */
+  readonly #running = new Set<string>()
 
   constructor({ store, circumstances, counts, now = () => performance.now() }: UnseenTrialsOptions) {
     this.#counts = counts
     this.#now = now
     const period = 'while it answered requests unseen'
     const file = 'unseen-minutes.json'
-    this.#minutes = new FirstMinutes({ store, circumstances, file, period, watchedMs: UNSEEN_MS })
+    this.#minutes = new FirstMinutes({ store, circumstances, file, period })
   }
 
   /** Loads the version for its trial, which begins with that. */
@@ -45,8 +47,10 @@ export class UnseenTrials {
       if (error instanceof ModelRefused) this.#trials.set(keyOf(next), { digest, untilMs: 0, refusal: error })
       throw error
     }
-    await this.#minutes.begin(next, digest, { isNew: true })
+    const observer = await this.#minutes.begin(next, digest, { isNew: true })
     const thread = await load()
+    thread.observe(observer)
+    this.#running.add(keyOf(next))
     this.#counts.begin(next)
     this.#trials.set(keyOf(next), { digest, untilMs: this.#now() + UNSEEN_MS })
     return thread
@@ -59,8 +63,17 @@ export class UnseenTrials {
   }
 
   /** The next version answers no more, for whatever reason. */
-  async end(model: ModelName): Promise<void> {
-    await this.#minutes.end(model)
+  end(model: ModelName): void {
+    this.#running.delete(keyOf(model))
+    this.#minutes.end(model)
+  }
+
+  /** The version gets a new trial. One that is under way continues, as its thread stays loaded. */
+  async forget(next: Serving['manifest']): Promise<void> {
+    const { digest } = next.model
+    const key = keyOf(next)
+    if (this.#trials.get(key)?.digest === digest && !this.#running.has(key)) this.#trials.delete(key)
+    await this.#minutes.forget(next, digest)
   }
 
   /** Whether the version has to answer further requests. */
@@ -73,8 +86,8 @@ export class UnseenTrials {
   }
 
   /** Before the process ends in order. */
-  async close(): Promise<void> {
-    await this.#minutes.close()
+  close(): void {
+    this.#minutes.close()
   }
 
   /** Throws ModelRefused when the version has failed. */

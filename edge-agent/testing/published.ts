@@ -26,6 +26,15 @@ export function scalingModel(factor: number): Uint8Array {
   })
 }
 
+/** Multiplies two square matrices of this size for each request. x has the shape [1, 1]. */
+export function slowModel(size: number): Uint8Array {
+  return modelBytes({
+    nodes: [node('Expand', ['x', 's'], 'a'), node('MatMul', ['a', 'a'], 'b'), node('ReduceMean', ['b'], 'y')],
+    initializers: { s: { type: 'int64', shape: [2], data: BigInt64Array.of(BigInt(size), BigInt(size)) } },
+    inputs: [x(1, 1)],
+  })
+}
+
 /** Its first output is factor · the first input. Nearly all of it are weights that differ little from version to version. */
 export function largeModel(factor: number): Uint8Array {
   const shape = [3, 1000]

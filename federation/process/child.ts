@@ -23,11 +23,14 @@ export class ChildEnded extends Error {
   readonly why: 'memory' | 'time' | 'crash'
   /** By the kernel, as the container or the machine was short of memory: others may have taken it. */
   readonly wasKilled: boolean
+  /** By a signal that asks a process to stop, as when the machine shuts down. */
+  readonly wasStopped: boolean
 
-  constructor(why: ChildEnded['why'], message: string, wasKilled = false) {
+  constructor(why: ChildEnded['why'], message: string, wasKilled = false, wasStopped = false) {
     super(message)
     this.why = why
     this.wasKilled = wasKilled
+    this.wasStopped = wasStopped
   }
 }
 
@@ -112,7 +115,8 @@ class Died extends Error {
       const message = `it was killed, as happens when memory runs out, though it may have ${inMebibytes(memoryBytes)}`
       return new ChildEnded('memory', message, true)
     }
-    return new ChildEnded('crash', `its process ended with ${this.#how}: ${this.#said.trim().slice(0, 500)}`)
+    const message = `its process ended with ${this.#how}: ${this.#said.trim().slice(0, 500)}`
+    return new ChildEnded('crash', message, false, ['SIGTERM', 'SIGINT', 'SIGHUP'].includes(this.#how))
   }
 }
 

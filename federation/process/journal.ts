@@ -4,6 +4,7 @@
 import { readFile, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { z } from 'zod'
+import { formatVersion } from '../format-version.ts'
 import { SerialQueue } from '../serial-queue.ts'
 import { listDirectory, readRecord, writeRecord } from '../coordinator/store/files.ts'
 import { digestHex, digestOf } from '../wire/digest.ts'
@@ -15,6 +16,7 @@ const COUNTED_MS = 86_400_000
 const KEPT_MS = 365 * COUNTED_MS
 
 const Note = z.object({
+  formatVersion,
   key: z.string(),
   deaths: z.int().min(0),
   /** Of the last death. */
@@ -45,6 +47,7 @@ export class Journal {
   readonly #boot: string
   readonly #memoryKills: MemoryKills
   readonly #notes = new Map<string, Note>()
+  readonly #interrupted = new Set<string>()
   readonly #suspects = new SerialQueue()
   readonly #changes = new SerialQueue()
   #isClosed = false
@@ -84,6 +87,17 @@ export class Journal {
     return this.#suspects.run(async () => this.#noted(key, work))
   }
 
+  /** Whether the process before this one ended during this work, whatever the cause, and the work has not succeeded since. */
+  wasInterrupted(key: string): boolean {
+    return this.#interrupted.has(key)
+  }
+
+  /** Lets work that was set aside be tried again. */
+  async forget(key: string): Promise<void> {
+    const note = this.#notes.get(key)
+    if (note && !note.isRunning) await this.#end({ ...note, deaths: 0 })
+  }
+
   /** Before the process ends in order: work that is still under way is not to blame. */
   async close(): Promise<void> {
     this.#isClosed = true
@@ -96,6 +110,7 @@ export class Journal {
       await this.#change(async () => rm(path, { recursive: true, force: true }))
       return
     }
+    if (note.isRunning) this.#interrupted.add(note.key)
     const deaths = this.#deathsOf(note)
     const isToBlame = note.isRunning && note.boot === this.#boot && (await this.#mayHaveTakenMemory(note))
     await this.#end(isToBlame ? { ...note, deaths: deaths + 1, diedMs: this.#now() } : { ...note, deaths })
@@ -119,7 +134,9 @@ export class Journal {
     const memoryKills = await this.#memoryKills()
     if (!this.#isClosed) await this.#write({ ...note, isRunning: true, memoryKills })
     try {
-      return await work()
+      const outcome = await work()
+      this.#interrupted.delete(key)
+      return outcome
     } finally {
       if (!this.#isClosed) await this.#end({ ...note, deaths: 0 })
     }

@@ -1,0 +1,38 @@
+// Applies what the hub says about the rollout of a wanted version. A higher attempt clears everything that the node holds against the
+// version. A version that is wanted outright, and not as a canary, overrides a local rollback.
+import type { ModelVersionManifest } from '#federation/artefact/manifest.ts'
+import type { SwitchRules } from '#federation/wire/generated/tributary.ts'
+
+import type { LoadingContext } from './loading.ts'
+import { ModelRefused } from './refusals.ts'
+import { readRolloutState, writeRolloutState } from './rollout-record.ts'
+
+/** @throws ModelRefused while a local rollback of the version stands */
+export async function applyRolloutRules(
+  context: LoadingContext,
+  manifest: ModelVersionManifest,
+  rules: SwitchRules | undefined,
+): Promise<void> {
+  const { store, catalogue } = context
+  const before = await readRolloutState(store, manifest)
+  const candidate = rules?.candidate === true
+  const attempt = rules ? (rules.attempt ?? 0) : before.attempt
+  const isRetry = attempt > before.attempt
+  const failure = candidate && !isRetry ? before.failure : undefined
+  if (isRetry) await forgetFailures(context, manifest)
+  else if (failure !== before.failure) catalogue.counts.reset(manifest)
+  if (candidate !== before.candidate || attempt !== before.attempt || failure !== before.failure)
+    await writeRolloutState(store, manifest, { candidate, attempt, failure })
+  if (failure !== undefined) throw new ModelRefused('ModelFailing', failure)
+}
+
+async function forgetFailures(context: LoadingContext, manifest: ModelVersionManifest): Promise<void> {
+  const { catalogue, loader, firstMinutes, trials, log } = context
+  const { namespace, name, version, model } = manifest
+  catalogue.settle(manifest)
+  catalogue.counts.reset(manifest)
+  await loader.forget?.(model.digest)
+  await firstMinutes.forget(manifest, model.digest)
+  await trials.forget(manifest)
+  log.info({ namespace, name, version }, 'retrying model version; earlier failures are cleared')
+}

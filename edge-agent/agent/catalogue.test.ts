@@ -1,0 +1,39 @@
+import { expect, it } from 'vitest'
+
+import { publish } from '../testing/published.ts'
+import { Catalogue } from './catalogue.ts'
+import type { ModelThread } from './model-thread.ts'
+
+function modelOf(path: string) {
+  const [namespace = '', name = ''] = path.split('/')
+  return { namespace, name }
+}
+
+it.each([
+  { loaded: ['other/city.traffic'], path: 'city.traffic', want: 'missing: no model city.traffic' },
+  { loaded: ['other/city.traffic'], path: 'other.city.traffic', want: 'other/city.traffic' },
+  { loaded: ['other/city.traffic', 'city/traffic'], path: 'city.traffic', want: 'city/traffic' },
+  { loaded: ['city/city.traffic'], path: 'city.traffic', want: 'city/city.traffic' },
+  { loaded: ['city/traffic'], path: 'traffic', want: 'city/traffic' },
+  { loaded: ['port/traffic', 'city/traffic'], path: 'traffic', want: 'one of city.traffic, port.traffic' },
+  {
+    loaded: ['port/traffic'],
+    expected: ['city/traffic'],
+    path: 'traffic',
+    want: 'one of city.traffic, port.traffic',
+  },
+  { loaded: ['port/traffic'], expected: ['city/traffic'], path: 'city.traffic', want: 'loading: ' },
+])('$path among $loaded and $expected: $want', ({ loaded, expected = [], path, want }) => {
+  const catalogue = new Catalogue()
+  catalogue.expect([...loaded, ...expected].map(modelOf))
+  for (const model of loaded)
+    catalogue.serve({
+      manifest: publish(modelOf(model)).manifest,
+      manifestDigest: '',
+      thread: {} as unknown as ModelThread,
+    })
+  const lookup = catalogue.find(path)
+  const found =
+    lookup.kind === 'found' && `${lookup.serving.manifest.namespace}/${lookup.serving.manifest.name}`
+  expect(lookup.kind === 'found' ? found : `${lookup.kind}: ${lookup.message}`).toContain(want)
+})

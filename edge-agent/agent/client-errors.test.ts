@@ -1,0 +1,121 @@
+// What clients do wrong is answered with a status of its own, frees its memory, and never counts against the version.
+import { mkdtemp, readFile, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { gzipSync } from 'node:zlib'
+
+import { afterAll, beforeAll, expect, it } from 'vitest'
+
+import { modelBytes, node, x } from '#training/testdata/models.ts'
+
+import { publish } from '../testing/published.ts'
+import { Catalogue } from './catalogue.ts'
+import { AgentMetrics } from './metrics.ts'
+import { DEFAULT_LIMITS, ModelThread } from './model-thread.ts'
+import { openInference } from './open-inference.ts'
+import { RequestBudget } from './request-budget.ts'
+
+const catalogue = new Catalogue()
+const heap = () => ({ limitBytes: Infinity, usedBytes: 0 })
+const budget = new RequestBudget(16 * 2 ** 20, { usedBytes: () => 0, heap, collect: () => {} })
+const options = { catalogue, budget, metrics: new AgentMetrics(catalogue), softwareVersion: '' }
+const app = openInference({ ...options, started: () => true, maximumBodyBytes: 2 ** 24 })
+
+beforeAll(async () => {
+  const profileFolder = await mkdtemp(join(tmpdir(), 'profiles-'))
+  const models = {
+    traffic: publish().model,
+    digits: await readFile(new URL('../../examples/digits/model.onnx', import.meta.url)),
+    sum: modelBytes({ nodes: [node('Add', ['x', 'z'], 'y')], inputs: [x('n'), { ...x('n'), name: 'z' }] }),
+  }
+  for (const [name, model] of Object.entries(models)) {
+    const { manifest } = publish({ name, model })
+    const thread = await ModelThread.load(new URL('thread.ts', import.meta.url), model, {
+      ...DEFAULT_LIMITS,
+      profileFolder,
+    })
+    catalogue.serve({ manifest, manifestDigest: '', thread })
+  }
+  await rm(profileFolder, { recursive: true })
+})
+afterAll(async () => {
+  for (const { thread } of catalogue.all()) await thread.terminate()
+})
+
+function binary(values: number[], parameters = {}): RequestInit {
+  const input = { name: 'x', shape: [1, 3], datatype: 'FP32', parameters: { binary_data_size: 12 } }
+  const head = Buffer.from(JSON.stringify({ inputs: [input], parameters }))
+  const body = Buffer.concat([head, Buffer.from(Float32Array.from(values).buffer)])
+  return { body, headers: { 'Inference-Header-Content-Length': String(head.length) } }
+}
+
+const zeros = (name: string, size: number) => ({
+  name,
+  shape: [size],
+  datatype: 'FP32',
+  data: Array<number>(size).fill(0),
+})
+const aborted = new ReadableStream({ pull: (controller) => controller.error(new Error('aborted')) })
+
+it.each<{ name: string; model?: string; init: RequestInit; status: number; text: string }>([
+  {
+    name: 'an aborted upload',
+    init: { body: aborted, duplex: 'half' },
+    status: 400,
+    text: 'upload was aborted',
+  },
+  {
+    name: 'deep nesting',
+    init: { body: `{"inputs":[],"parameters":{"binary_data_output":${'['.repeat(2e4)}${']'.repeat(2e4)}}}` },
+    ...{ status: 400, text: 'nested 20002 levels deep' },
+  },
+  {
+    name: 'JSON that unfolds in memory',
+    init: { body: gzipSync(`{"inputs":[${'{},'.repeat(3e5)}{}]}`), headers: { 'Content-Encoding': 'gzip' } },
+    ...{ status: 413, text: 'raise agent.resources.limits.memory' },
+  },
+  {
+    name: 'a batch that unfolds in the model',
+    model: 'digits',
+    init: { body: Buffer.alloc(800 * 784 * 4), headers: { 'Inference-Header-Content-Length': '0' } },
+    ...{ status: 413, text: 'send a smaller batch' },
+  },
+  { name: 'NaN', init: binary([1, NaN, 1]), status: 400, text: 'input x: element 1 is NaN' },
+  {
+    name: 'infinity, answered in binary',
+    init: binary([Infinity, 1, 1], { binary_data_output: true }),
+    status: 200,
+    text: 'outputs',
+  },
+  {
+    name: 'inputs of different batch sizes',
+    model: 'sum',
+    init: { body: JSON.stringify({ inputs: [zeros('x', 2), zeros('z', 3)] }) },
+    ...{ status: 400, text: 'different batch sizes: 2, 3' },
+  },
+  {
+    name: 'a client that has left',
+    init: { ...binary([1, 1, 1]), signal: AbortSignal.abort() },
+    status: 400,
+    text: 'closed',
+  },
+])('$name gets $status, and is not counted', async ({ model = 'traffic', init, status, text }) => {
+  const response = await app.request(`/v2/models/city.${model}/infer`, { method: 'POST', ...init })
+  expect([response.status, await response.text()]).toEqual([status, expect.stringContaining(text)])
+  expect(catalogue.all().map(({ manifest }) => catalogue.counts.of(manifest, 'errorRate').total)).toEqual([
+    0, 0, 0,
+  ])
+  expect(budget.reservedBytes).toBe(0)
+})
+
+it('an agent that is still loading answers 503', async () => {
+  const statusOf = async (started: boolean, name: string) => {
+    const loading = new Catalogue()
+    loading.expect([{ namespace: 'city', name: 'wanted' }])
+    const api = openInference({ ...options, catalogue: loading, started: () => started, maximumBodyBytes: 1 })
+    return (await api.request(`/v2/models/${name}/infer`, { method: 'POST' })).status
+  }
+  expect([await statusOf(false, 'any'), await statusOf(true, 'wanted'), await statusOf(true, 'any')]).toEqual(
+    [503, 503, 404],
+  )
+})

@@ -1,0 +1,51 @@
+// Measures JSON without parsing it. Three bytes of `{},` become 64 bytes of memory, so the size of a body says little.
+
+export interface JsonSize {
+  /** Offset behind the outermost array or object; the whole length if that is never closed. */
+  readonly end: number
+  readonly isClosed: boolean
+  readonly depth: number
+  /** Estimated peak while it is parsed. */
+  readonly memoryBytes: number
+  /** The part of it that is on the JavaScript heap. */
+  readonly heapBytes: number
+}
+
+const codeOf = (character: string): number => character.charCodeAt(0)
+const [QUOTE, BACKSLASH] = [codeOf('"'), codeOf('\\')]
+
+/** Heap bytes of what a character introduces, measured on 64-bit V8: a slot, a boxed number, a string, a container, a property. */
+const HEAP_COST = costsOf({ ',': 8, '.': 16, e: 16, E: 16, '"': 32, '[': 56, '{': 72, ':': 160 })
+/** The parser keeps a handle for each element until its array is closed. */
+const PARSER_COST = costsOf({ ',': 24, ':': 48 })
+const NESTING = costsOf({ '[': 1, '{': 1, ']': -1, '}': -1 })
+
+function costsOf(costs: Record<string, number>): Int16Array {
+  const table = new Int16Array(256)
+  for (const [character, cost] of Object.entries(costs)) table[codeOf(character)] = cost
+  return table
+}
+
+/** Takes any bytes: only JSON.parse decides whether they are valid. */
+export function measureJson(bytes: Uint8Array): JsonSize {
+  let [end, level, depth, heap, parser] = [0, 0, 0, 0, 0]
+  while (end < bytes.length && (level > 0 || depth === 0)) {
+    const byte = bytes[end] as number
+    heap += HEAP_COST[byte] as number
+    parser += PARSER_COST[byte] as number
+    level += NESTING[byte] as number
+    if (level > depth) depth = level
+    const next = byte === QUOTE ? endOfString(bytes, end + 1) : end + 1
+    // A string is copied out of the text, with up to two bytes a character.
+    heap += 2 * (next - end - 1)
+    end = next
+  }
+  const heapBytes = heap + 2 * bytes.length
+  return { end, isClosed: depth > 0 && level === 0, depth, heapBytes, memoryBytes: heapBytes + parser }
+}
+
+function endOfString(bytes: Uint8Array, start: number): number {
+  let at = start
+  while (at < bytes.length && bytes[at] !== QUOTE) at += bytes[at] === BACKSLASH ? 2 : 1
+  return Math.min(at + 1, bytes.length)
+}

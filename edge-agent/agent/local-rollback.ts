@@ -1,0 +1,67 @@
+// Rolls a canary back on the node when it fails most requests and the hub, which would otherwise decide, is out of reach.
+import type { ModelVersionManifest } from '#federation/artefact/manifest.ts'
+
+import type { ServingContext } from './companions.ts'
+import type { StoredVersion } from './model-store.ts'
+import { readOwnersWord } from './owners-word.ts'
+import { ModelRefused } from './refusals.ts'
+import { restoreVersion } from './restoring.ts'
+import { readRolloutState, writeRolloutState } from './rollout-record.ts'
+import { checkManifest } from './verify.ts'
+
+/** Longer than a reconnect takes. */
+const CUT_OFF_SECONDS = 30
+
+/** To be called every few seconds. */
+export async function rollBackFailingCanaries(context: ServingContext): Promise<void> {
+  const { catalogue, silence, passes } = context
+  for (const serving of catalogue.all()) {
+    const recent = catalogue.counts.recentFailures(serving.manifest)
+    if (!recent || silence.seconds < CUT_OFF_SECONDS) continue
+    const counts = `${recent.bad} of its last ${recent.total} requests`
+    const message = `it failed ${counts} while the node was cut off from the hub, and was rolled back locally`
+    await passes.run(async () => {
+      if (catalogue.serving(serving.manifest) === serving) await rollBack(context, serving.manifest, message)
+    })
+  }
+}
+
+async function rollBack(
+  context: ServingContext,
+  canary: ModelVersionManifest,
+  failure: string,
+): Promise<void> {
+  const { store, catalogue, shadow, log } = context
+  const state = await readRolloutState(store, canary)
+  if (!state.candidate || (await readOwnersWord(store, canary)).heldSinceUnixMs !== undefined) return
+  const { namespace, name, version } = canary
+  const previous = await findPrevious(context, canary)
+  // Whatever comes of it, the next decision needs new failures.
+  catalogue.counts.restartRecent(canary)
+  // Frees the memory of a version that is loaded for comparison.
+  if (previous) await shadow.drop(canary)
+  if (!previous || (await restoreVersion(context, { namespace, name }, previous)) !== undefined) {
+    log.error({ namespace, name, version }, 'canary is failing, but no earlier version can be loaded')
+    return
+  }
+  catalogue.refuse({ namespace, name, version }, new ModelRefused('ModelFailing', failure))
+  log.error({ namespace, name, version, to: previous.version, detail: failure }, 'rolled back failing canary')
+  await writeRolloutState(store, canary, { ...state, failure })
+  await store.prefer(canary, previous)
+}
+
+async function findPrevious(
+  { store, keys }: ServingContext,
+  canary: ModelVersionManifest,
+): Promise<StoredVersion | undefined> {
+  const { namespace, name } = canary
+  const stored = (await store.candidates(canary)).find(({ version }) => version < canary.version)
+  if (!stored) return undefined
+  const manifest = checkManifest(
+    await store.readManifest(stored),
+    { namespace, name, version: stored.version },
+    keys,
+  )
+  // Release 0.1.0 signed no UID.
+  return manifest.uid === undefined || manifest.uid === canary.uid ? stored : undefined
+}

@@ -1,0 +1,171 @@
+// One memory budget for everything that clients make the agent hold: connections, bodies, parsed JSON, tensors, a model's working
+// memory and responses. Memory is reserved before it is allocated, and compared with what the process really uses, so loaded models
+// shrink the budget without any bookkeeping.
+import { setTimeout as delay } from 'node:timers/promises'
+import { getHeapStatistics } from 'node:v8'
+
+import { collectGarbage, privateMemory } from '#federation/process/memory.ts'
+
+import { Refusal } from './http-errors.ts'
+
+const KIB = 1024
+const MIB = 1024 * KIB
+/** The rest of the limit is for code, socket buffers, garbage and small requests. */
+const USABLE_SHARE = 7 / 8
+/** Small requests have a pool of their own: they are answered while large ones, or large models, take all the rest. */
+const SMALL_BYTES = 512 * KIB
+const SMALL_SHARE = 1 / 32
+/** A connection with a half-sent request takes about 64 KiB, so connections stay within an eighth of the limit. */
+const LIMIT_PER_CONNECTION = 512 * KIB
+const MAXIMUM_CONNECTIONS = 16_384
+/** A collection blocks the process for tens of milliseconds, so it needs a prospect of freeing something. */
+const WORTH_COLLECTING_BYTES = 8 * MIB
+const COLLECT_INTERVAL_MS = 1_000
+const DRAIN_STEP_MS = 100
+const DRAIN_STEPS = 300
+
+/** The share of one request. */
+export interface Reservation {
+  readonly bytes: number
+  /**
+   * @param heapBytes the part of them that is on the JavaScript heap, which has a limit of its own
+   * @throws Refusal 413 if the request can never fit, 503 if it does not fit now
+   */
+  readonly add: (bytes: number, heapBytes?: number) => void
+  /** @throws Refusal 413 if the request can never have this much more */
+  readonly assertPossible: (bytes: number) => void
+  /** Returns everything above this size to the budget. */
+  readonly shrinkTo: (bytes: number) => void
+}
+
+export interface MemoryProbe {
+  readonly usedBytes: () => number
+  readonly heap: () => { readonly limitBytes: number; readonly usedBytes: number }
+  readonly collect: () => void
+}
+
+const OWN_PROCESS: MemoryProbe = {
+  usedBytes: privateMemory,
+  heap: () => {
+    const { heap_size_limit: limit, used_heap_size: usedBytes } = getHeapStatistics()
+    // The limit includes the young generation, where nothing large stays.
+    return { limitBytes: limit * 0.8, usedBytes }
+  },
+  collect: collectGarbage,
+}
+
+export class RequestBudget {
+  readonly maximumConnections: number
+  readonly #usableBytes: number
+  readonly #smallPoolBytes: number
+  readonly #probe: MemoryProbe
+  #reserved = 0
+  #reservedBySmall = 0
+  #loadingBytes = 0
+  /** The lowest use since a model was last loaded. */
+  #idleBytes: number
+  #garbageBytes = 0
+  #collectedMs = -Infinity
+
+  constructor(limitBytes: number, probe: MemoryProbe = OWN_PROCESS) {
+    this.maximumConnections = Math.min(MAXIMUM_CONNECTIONS, Math.ceil(limitBytes / LIMIT_PER_CONNECTION))
+    this.#usableBytes = limitBytes * USABLE_SHARE
+    this.#smallPoolBytes = limitBytes * SMALL_SHARE
+    this.#probe = probe
+    this.#idleBytes = probe.usedBytes()
+  }
+
+  get reservedBytes(): number {
+    return this.#reserved
+  }
+
+  /** An empty reservation. The caller ends it with `shrinkTo(0)`. */
+  open(): Reservation {
+    const resize = (bytes: number) => {
+      this.#reserved += bytes - reservation.bytes
+      this.#reservedBySmall += smallPart(bytes) - smallPart(reservation.bytes)
+      this.#garbageBytes += Math.max(0, reservation.bytes - bytes)
+      reservation.bytes = bytes
+    }
+    const reservation = {
+      bytes: 0,
+      add: (bytes: number, heapBytes = 0) => {
+        this.#admit(reservation.bytes, bytes, heapBytes)
+        resize(reservation.bytes + Math.ceil(bytes))
+      },
+      assertPossible: (bytes: number) => this.#assertPossible(reservation.bytes + bytes, 0),
+      shrinkTo: (bytes: number) => resize(Math.min(bytes, reservation.bytes)),
+    }
+    return reservation
+  }
+
+  /** Bytes that were received and dropped. They are garbage, too. */
+  noteDiscarded(bytes: number): void {
+    this.#garbageBytes += bytes
+    if (this.#garbageBytes >= WORTH_COLLECTING_BYTES && this.#probe.usedBytes() > this.#usableBytes)
+      this.#collect()
+  }
+
+  /** Loading a model goes before large requests: it must not fail for memory that clients hold. */
+  async whileLoading<Outcome>(bytes: number, load: () => Promise<Outcome>): Promise<Outcome> {
+    this.#loadingBytes += bytes
+    try {
+      const mustWait = () => this.#reserved > this.#reservedBySmall && !this.#fits(0, 0)
+      for (let step = 0; step < DRAIN_STEPS && mustWait(); step++) await delay(DRAIN_STEP_MS)
+      if (!this.#fits(0, 0)) this.#collect()
+      return await load()
+    } finally {
+      this.#loadingBytes -= bytes
+      this.#idleBytes = this.#probe.usedBytes()
+    }
+  }
+
+  #admit(held: number, bytes: number, heapBytes: number): void {
+    const total = held + bytes
+    if (total <= SMALL_BYTES && this.#reservedBySmall + bytes <= this.#smallPoolBytes) return
+    // What this request holds is allocated already, and so part of the measured use.
+    if (this.#fits(bytes - held, heapBytes)) return
+    const isDue = performance.now() - this.#collectedMs >= COLLECT_INTERVAL_MS
+    if (isDue || this.#garbageBytes >= WORTH_COLLECTING_BYTES) this.#collect()
+    if (this.#fits(bytes - held, heapBytes)) return
+    this.#assertPossible(total, heapBytes)
+    const message = `the agent has no memory for this request now (about ${mebibytes(total)}); retry, or send a smaller batch`
+    throw new Refusal(503, message)
+  }
+
+  #assertPossible(bytes: number, heapBytes: number): void {
+    if (bytes <= SMALL_BYTES) return
+    const most = Math.max(SMALL_BYTES, this.#usableBytes - this.#idleBytes)
+    const { limitBytes } = this.#probe.heap()
+    if (bytes <= most && heapBytes <= limitBytes) return
+    const [needed, limit] = bytes > most ? [bytes, most] : [heapBytes, limitBytes]
+    const remedy = 'send a smaller batch, or raise agent.resources.limits.memory'
+    throw new Refusal(
+      413,
+      `the request needs about ${mebibytes(needed)} of memory, the limit is ${mebibytes(limit)}; ${remedy}`,
+    )
+  }
+
+  #fits(bytes: number, heapBytes: number): boolean {
+    const used = this.#probe.usedBytes()
+    this.#idleBytes = Math.min(this.#idleBytes, used)
+    if (used + this.#reserved + this.#loadingBytes + bytes > this.#usableBytes) return false
+    if (heapBytes === 0) return true
+    const heap = this.#probe.heap()
+    return heap.usedBytes + heapBytes <= heap.limitBytes
+  }
+
+  #collect(): void {
+    this.#probe.collect()
+    this.#garbageBytes = 0
+    this.#collectedMs = performance.now()
+  }
+}
+
+function smallPart(bytes: number): number {
+  return bytes <= SMALL_BYTES ? bytes : 0
+}
+
+function mebibytes(bytes: number): string {
+  return `${Math.ceil(bytes / MIB)} MiB`
+}

@@ -1,0 +1,55 @@
+// Ties a request's share of the memory budget to its life: from its headers until the client has read the response or is gone.
+import { finished } from 'node:stream/promises'
+
+import type { HttpBindings } from '@hono/node-server'
+import type { Context } from 'hono'
+
+import { bindingsOf } from './request-body.ts'
+import type { RequestBudget, Reservation } from './request-budget.ts'
+
+/** Objects and headers of any request. */
+const OVERHEAD_BYTES = 16 * 1024
+const DISCARD_MS = 2_000
+
+export async function withReservation(
+  c: Context,
+  budget: RequestBudget,
+  handle: (memory: Reservation) => Promise<Response>,
+): Promise<Response> {
+  const memory = budget.open()
+  const release = () => memory.shrinkTo(0)
+  try {
+    memory.add(OVERHEAD_BYTES)
+    const response = await handle(memory)
+    afterResponse(bindingsOf(c), release)
+    return response
+  } catch (error) {
+    release()
+    throw error
+  }
+}
+
+function afterResponse(bindings: HttpBindings | undefined, callback: () => void): void {
+  if (!bindings || bindings.incoming.socket.destroyed) {
+    callback()
+    return
+  }
+  const { socket } = bindings.incoming
+  const done = () => {
+    socket.off('close', done)
+    callback()
+  }
+  bindings.outgoing.once('close', done)
+  // A pipelined response that never got its turn has no event of its own.
+  socket.setMaxListeners(0).once('close', done)
+}
+
+/** Drops the rest of a rejected request's body. Many clients read no response before they have sent everything. */
+export async function discardBody(c: Context, budget: RequestBudget): Promise<void> {
+  const { incoming, outgoing } = bindingsOf(c) ?? {}
+  if (!incoming || incoming.readableEnded || incoming.destroyed) return
+  incoming.on('data', (chunk: Buffer) => budget.noteDiscarded(chunk.byteLength)).resume()
+  // Without keep-alive the response closes the connection, and a client that is still sending would see only a reset.
+  if (outgoing?.shouldKeepAlive === false)
+    await finished(incoming, { signal: AbortSignal.timeout(DISCARD_MS) }).catch(() => undefined)
+}

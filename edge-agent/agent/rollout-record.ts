@@ -1,0 +1,58 @@
+// What the node knows about the rollout of its latest versions, kept in the model's folder so that it holds after a restart without a
+// hub: whether a version is a canary, which attempt it is on, and whether the node rolled it back.
+import { join } from 'node:path'
+
+import { z } from 'zod'
+
+import type { ModelVersionManifest } from '#federation/artefact/manifest.ts'
+import { readRecord, writeRecord } from '#federation/coordinator/store/files.ts'
+import { formatVersion } from '#federation/format-version.ts'
+
+import { type ModelStore, versionName } from './model-store.ts'
+
+const KEPT_VERSIONS = 8
+
+const RolloutState = z.object({
+  candidate: z.boolean(),
+  attempt: z.int().min(0),
+  /** Why the node rolled the version back. */
+  failure: z.string().optional(),
+})
+export type RolloutState = z.infer<typeof RolloutState>
+
+const RolloutRecord = z.object({
+  formatVersion,
+  versions: z.array(z.object({ key: z.string(), state: RolloutState })),
+})
+
+export async function readRolloutState(
+  store: ModelStore,
+  manifest: ModelVersionManifest,
+): Promise<RolloutState> {
+  const known = (await readVersions(store, manifest)).find(({ key }) => key === keyOf(manifest))
+  return known?.state ?? { candidate: false, attempt: 0 }
+}
+
+export async function writeRolloutState(
+  store: ModelStore,
+  manifest: ModelVersionManifest,
+  state: RolloutState,
+): Promise<void> {
+  const others = (await readVersions(store, manifest)).filter(({ key }) => key !== keyOf(manifest))
+  const versions = [...others, { key: keyOf(manifest), state }].slice(-KEPT_VERSIONS)
+  await writeRecord(fileOf(store, manifest), { versions })
+}
+
+/** A damaged file must not stop the node from serving. The hub repeats what it needs. */
+async function readVersions(store: ModelStore, manifest: ModelVersionManifest) {
+  return (await readRecord(fileOf(store, manifest), RolloutRecord).catch(() => undefined))?.versions ?? []
+}
+
+/** A recreated EdgeModel can have the same number and bytes. */
+function keyOf(manifest: ModelVersionManifest): string {
+  return `${versionName(manifest)} ${manifest.uid ?? ''}`
+}
+
+function fileOf(store: ModelStore, manifest: ModelVersionManifest): string {
+  return join(store.folder(manifest), 'rollout.json')
+}
