@@ -67,6 +67,11 @@ export const RELIABILITY: Page = {
         'An agent is killed at every operation on the disk while it installs a version, goes back to one, or lets one take over that waited. ' +
         'After the restart the old or the new version must answer, whole.',
     },
+    'agent-load': {
+      text:
+        'An agent with 512 MiB gets malformed, oversized and stalled requests, first alone and then mixed for ten minutes, beside a ' +
+        'well-behaved client. It must not restart, and nothing may count against its model.',
+    },
     models: {
       text:
         'Twenty model files that unfold to gigabytes, compute for minutes, are broken or simply large, beside a campaign that goes on. Each must be ' +

@@ -1,0 +1,124 @@
+// A real agent process in a control group with the chart's memory limit, and a scripted hub that it follows.
+import { type ChildProcess, spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { basename, join } from 'node:path'
+
+import { PROGRAM } from '#edge-agent/testing/edge-process.ts'
+import { publish, SIGNING } from '#edge-agent/testing/published.ts'
+import { ScriptedDistribution } from '#edge-agent/testing/scripted-distribution.ts'
+import { COMPILED_ONCE } from '#federation/process/testing/startable.ts'
+import { formatHubAddress } from '#federation/wire/endpoint.ts'
+import type { ServedModel } from '#federation/wire/generated/tributary.ts'
+import { lastingPort } from '#federation/wire/testing/lasting-port.ts'
+
+import { ensureNodeCgroup, killProcessesIn, limitMemory, removeCgroup } from '../../cluster/netns/cgroups.ts'
+import { waitFor } from '../../cluster/wait.ts'
+
+export const LIMIT_MIB = 512
+const CANARY = { slowerThanSeconds: 0, comparedPercent: 0, shadowPercent: 0, confirm: false, candidate: true }
+
+export interface ServedVersion {
+  readonly name: string
+  readonly version: number
+  readonly model: Uint8Array
+}
+
+export class LimitedAgent {
+  readonly port: number
+  readonly #folder: string
+  readonly #distribution: ScriptedDistribution
+  #process: ChildProcess | undefined
+  #log = ''
+
+  private constructor(port: number, folder: string, distribution: ScriptedDistribution) {
+    this.port = port
+    this.#folder = folder
+    this.#distribution = distribution
+  }
+
+  /** Needs root. */
+  static async start(): Promise<LimitedAgent> {
+    const folder = await mkdtemp(join(tmpdir(), 'tributary-agent-load-'))
+    const agent = new LimitedAgent(await lastingPort(), folder, await ScriptedDistribution.start())
+    await agent.#spawn()
+    return agent
+  }
+
+  get isRunning(): boolean {
+    return this.#process?.exitCode === null && this.#process.signalCode === null
+  }
+
+  /** Everything that the hub has received. */
+  get reports(): ServedModel[] {
+    return this.#distribution.reports.flatMap(({ models }) => models)
+  }
+
+  /** Rolls these versions out as canaries, and resolves when they are loaded. */
+  async serve(versions: readonly ServedVersion[]): Promise<void> {
+    const distribution = this.#distribution
+    const published = versions.map((version) => publish(version))
+    for (const { envelope, model } of published)
+      for (const blob of [envelope, model]) distribution.hub.addBlob(blob)
+    distribution.desire(published.map(({ wanted }) => ({ ...wanted, rules: CANARY })))
+    const isLoaded = (wanted: ServedVersion) =>
+      distribution.reports
+        .at(-1)
+        ?.models.some(({ name, version }) => name === wanted.name && version === wanted.version)
+    await waitFor({ what: 'the agent to load its models', timeoutMs: 180_000 }, async () =>
+      Promise.resolve(versions.every(isLoaded) || !this.isRunning || undefined),
+    )
+    if (!this.isRunning) throw new Error(`the agent has exited: ${this.#log}`)
+  }
+
+  /** The most that the kernel has charged to the control group; undefined before Linux 5.19 with cgroup v2. */
+  async peakMebibytes(): Promise<number | undefined> {
+    const procs = await limitMemory(this.#cgroup, LIMIT_MIB * 2 ** 20)
+    const read = async (file: string) =>
+      await readFile(join(procs, '..', file), 'utf8').catch(() => undefined)
+    const bytes = (await read('memory.max_usage_in_bytes')) ?? (await read('memory.peak'))
+    return bytes === undefined ? undefined : Math.round(Number(bytes) / 2 ** 20)
+  }
+
+  async stop(): Promise<void> {
+    const exit = this.isRunning && this.#process && once(this.#process, 'exit')
+    this.#process?.kill('SIGKILL')
+    if (exit) await exit
+    this.#distribution.hub.close()
+    await killProcessesIn(this.#cgroup)
+    await removeCgroup(this.#cgroup)
+    await rm(this.#folder, { recursive: true })
+  }
+
+  get #cgroup(): string {
+    return basename(this.#folder)
+  }
+
+  async #spawn(): Promise<void> {
+    const { endpoint } = this.#distribution.hub
+    const tokenFile = join(this.#folder, 'token')
+    await writeFile(tokenFile, await endpoint.readToken())
+    await ensureNodeCgroup(this.#cgroup)
+    const procs = await limitMemory(this.#cgroup, LIMIT_MIB * 2 ** 20)
+    const flags = ['--state-folder', join(this.#folder, 'state'), '--token-file', tokenFile]
+    const command = [
+      process.execPath,
+      PROGRAM,
+      'agent',
+      ...flags,
+      '--host',
+      '127.0.0.1',
+      '--port',
+      String(this.port),
+    ]
+    const hub = { TRIBUTARY_HUB_ADDRESS: formatHubAddress(endpoint), TRIBUTARY_HUB_CA: endpoint.authority }
+    // Node.js sizes its heap when it starts, so it has to start inside the group.
+    this.#process = spawn('/bin/sh', ['-c', 'echo $$ > "$0" && exec "$@"', procs, ...command], {
+      env: { ...SIGNING, ...COMPILED_ONCE, ...hub },
+      stdio: ['ignore', 'pipe', 'pipe'],
+    })
+    for (const stream of [this.#process.stdout, this.#process.stderr])
+      stream?.on('data', (data) => (this.#log = `${this.#log}${String(data)}`.slice(-4096)))
+  }
+}

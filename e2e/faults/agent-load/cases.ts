@@ -1,0 +1,133 @@
+// The requests that once crashed an agent or rolled its model back, and large valid ones that it has to go on answering.
+import { once } from 'node:events'
+import { setTimeout as delay } from 'node:timers/promises'
+import { gzipSync } from 'node:zlib'
+
+import { headOf, type Payload, send, stall } from './clients.ts'
+
+const MIB = 1024 * 1024
+const PIXELS = 784
+
+export interface Case {
+  readonly name: string
+  /** Outcomes that are right. */
+  readonly allowed: readonly string[]
+  readonly run: (port: number) => Promise<string[]>
+  /** Waits for a timeout, and is left out of the short form. */
+  readonly isSlow?: boolean
+}
+
+function withData(images: number, data: string): Buffer {
+  return Buffer.from(
+    `{"inputs":[{"name":"pixels","shape":[${images},1,28,28],"datatype":"FP32","data":[${data}]}]}`,
+  )
+}
+
+function repeated(element: string, count: number): string {
+  return `${element},`.repeat(count).slice(0, -1)
+}
+
+/** A valid request of just below this size. */
+function imagesOf(bytes: number, pixel: string): Payload {
+  const images = Math.floor((bytes - 100) / (PIXELS * (pixel.length + 1)))
+  return { body: withData(images, repeated(pixel, images * PIXELS)) }
+}
+
+export const GOOD: Payload = { body: withData(1, repeated('0', PIXELS)) }
+const RAW = { 'Inference-Header-Content-Length': '0' }
+const gzipped = (body: string | Uint8Array): Payload => ({
+  body: gzipSync(body),
+  headers: { 'Content-Encoding': 'gzip' },
+})
+
+/** The payload is built when it is first needed. */
+function sending(name: string, allowed: readonly string[], build: () => Payload, count = 1): Case {
+  let payload: Payload | undefined
+  const one = async (port: number) => await send(port, (payload ??= build()))
+  return {
+    name,
+    allowed,
+    run: async (port) => await Promise.all(Array.from({ length: count }, async () => await one(port))),
+  }
+}
+
+/** The outcome is that of a good request while the others stall. */
+function stalling(name: string, count: number, parts: () => (string | Uint8Array)[]): Case {
+  const run = async (port: number) => {
+    const sockets = await stall(port, count, parts())
+    await delay(200)
+    const outcome = await send(port, GOOD)
+    for (const socket of sockets) socket.destroy()
+    return [outcome]
+  }
+  return { name, allowed: ['200', '503'], run }
+}
+
+const endlessHeaders: Case = {
+  name: 'headers that never end',
+  allowed: ['closed'],
+  isSlow: true,
+  run: async (port) => {
+    const [socket] = await stall(port, 1, ['POST /v2 HTTP/1.1\r\nHost: agent\r\n'])
+    if (!socket) return []
+    const trickle = setInterval(() => socket.write('A: b\r\n'), 1_000)
+    const closed = once(socket, 'close').catch(() => undefined)
+    const outcome = await Promise.race([
+      closed.then(() => 'closed'),
+      delay(15_000, 'open after 15 s', { ref: false }),
+    ])
+    clearInterval(trickle)
+    socket.destroy()
+    return [outcome]
+  },
+}
+
+const nonFinite = () => Buffer.from(new Float32Array(PIXELS).fill(NaN).buffer)
+
+function nonFiniteForJson(): Payload {
+  const input = {
+    name: 'pixels',
+    shape: [1, 1, 28, 28],
+    datatype: 'FP32',
+    parameters: { binary_data_size: PIXELS * 4 },
+  }
+  const head = Buffer.from(JSON.stringify({ inputs: [input] }))
+  return {
+    body: Buffer.concat([head, nonFinite()]),
+    headers: { 'Inference-Header-Content-Length': String(head.length) },
+  }
+}
+
+const VALID = ['200', '503']
+const ANY_SIZE = ['200', '413', '503']
+const INVALID = ['400', '413', '503']
+
+export const CASES: readonly Case[] = [
+  sending('16 MiB of JSON, pixels with four digits', VALID, () => imagesOf(16 * MIB, '0.1234')),
+  sending('8 MiB of JSON, pixels of one digit', VALID, () => imagesOf(8 * MIB, '0')),
+  sending('16 MiB in binary', VALID, () => ({ body: Buffer.alloc(5_349 * PIXELS * 4), headers: RAW })),
+  sending('16 MiB of JSON, pixels of one digit', ANY_SIZE, () => imagesOf(16 * MIB, '0')),
+  sending('16 requests of 6 MB at once', VALID, () => imagesOf(6e6, '0'), 16),
+  stalling('10 aborted uploads', 10, () => [headOf(GOOD.body.length), GOOD.body.slice(0, 100)]),
+  stalling('22 uploads that lack their last bytes', 22, () => [
+    headOf(16 * MIB),
+    Buffer.alloc(16 * MIB - 10, ' '),
+  ]),
+  stalling('3,000 half-sent requests', 3_000, () => [headOf(GOOD.body.length), GOOD.body.slice(0, 100)]),
+  endlessHeaders,
+  sending('a parameter nested 20,000 deep', ['400'], () => ({
+    body: `{"inputs":[],"parameters":{"binary_data_output":${'['.repeat(20_000)}${']'.repeat(20_000)}}}`,
+  })),
+  sending('5 million empty objects, compressed', INVALID, () =>
+    gzipped(withData(1, repeated('{}', 5_592_000))),
+  ),
+  sending('a million empty inputs, compressed', INVALID, () =>
+    gzipped(`{"inputs":[${repeated('{}', 1e6)}]}`),
+  ),
+  sending('feedback of 5 million arrays, compressed', INVALID, () => ({
+    ...gzipped(`{"id":"a","outputs":[${repeated('[]', 5e6)}]}`),
+    path: '/v2/models/city.digits/feedback',
+  })),
+  sending('inputs that are NaN', ['200', '400'], nonFiniteForJson, 10),
+  sending('bodies that are not JSON', ['400'], () => ({ body: '{"inputs":[' }), 10),
+]

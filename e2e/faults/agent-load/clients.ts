@@ -1,0 +1,59 @@
+// Clients of an agent on loopback: those that send whole requests, and those that stall.
+import { once } from 'node:events'
+import { Agent, type IncomingMessage, request } from 'node:http'
+import { connect, type Socket } from 'node:net'
+import { finished } from 'node:stream/promises'
+
+const HOST = '127.0.0.1'
+const PATIENCE_MS = 60_000
+/** The agent's listen backlog is 511. */
+const CONNECT_AT_ONCE = 250
+
+export interface Payload {
+  readonly body: string | Uint8Array
+  readonly headers?: Record<string, string>
+  /** Of the model digits unless given. */
+  readonly path?: string
+}
+
+const INFER = '/v2/models/city.digits/infer'
+/** A new connection for each request, on which the client asks for keep-alive as most do. */
+const ONE_USE = { agent: new Agent(), headers: { Connection: 'keep-alive' } }
+
+/** The status, or the code of the connection's error. */
+export async function send(port: number, { body, headers, path = INFER }: Payload): Promise<string> {
+  const outgoing = request({
+    ...{ host: HOST, port, path, method: 'POST', agent: ONE_USE.agent },
+    headers: { ...ONE_USE.headers, ...headers },
+    signal: AbortSignal.timeout(PATIENCE_MS),
+  })
+  outgoing.on('error', () => {})
+  try {
+    const [response] = (await once(outgoing.end(body), 'response')) as [IncomingMessage]
+    await finished(response.resume())
+    return String(response.statusCode)
+  } catch (error) {
+    return (error as NodeJS.ErrnoException).code ?? String(error)
+  }
+}
+
+export function headOf(contentLength: number): string {
+  return `POST ${INFER} HTTP/1.1\r\nHost: agent\r\nContent-Length: ${contentLength}\r\n\r\n`
+}
+
+/** Opens connections that send these parts and nothing more. The caller destroys them. */
+export async function stall(
+  port: number,
+  count: number,
+  parts: readonly (string | Uint8Array)[],
+): Promise<Socket[]> {
+  const sockets: Socket[] = []
+  const open = async () => {
+    const socket = connect(port, HOST).on('error', () => {})
+    sockets.push(socket.resume())
+    for (const part of parts) await new Promise((resolve) => socket.write(part, resolve))
+  }
+  while (sockets.length < count)
+    await Promise.all(Array.from({ length: Math.min(CONNECT_AT_ONCE, count - sockets.length) }, open))
+  return sockets
+}

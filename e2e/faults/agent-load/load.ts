@@ -1,0 +1,116 @@
+// Sends every case to an agent once, then mixed traffic for a while, with a well-behaved client beside it all the time.
+import { readFile } from 'node:fs/promises'
+import { setTimeout as delay } from 'node:timers/promises'
+
+import { slowModel } from '#edge-agent/testing/published.ts'
+
+import { LimitedAgent } from './agent.ts'
+import { type Case, CASES, GOOD } from './cases.ts'
+import { send } from './clients.ts'
+
+const GOOD_PAUSE_MS = 50
+const CASE_PAUSE_MS = 3_000
+const DIGITS = new URL('../../../examples/digits/model.onnx', import.meta.url)
+
+export interface LoadOptions {
+  /** Of mixed traffic. With 0, whatever waits for a timeout is left out, too. */
+  readonly seconds: number
+  readonly print?: (line: string) => void
+}
+
+export interface LoadResult {
+  /** Counts by case and outcome. */
+  readonly outcomes: Record<string, Record<string, number>>
+  readonly wrongOutcomes: string[]
+  readonly isRunning: boolean
+  /** Failures and bad errorRate counts that the hub received: either could roll a version back. */
+  readonly evidence: string[]
+  readonly peakMebibytes: number | undefined
+}
+
+export const GOOD_CLIENT: Case = {
+  name: 'good requests',
+  allowed: ['200', '503'],
+  run: async (port) => [await send(port, GOOD)],
+}
+
+const SLOW_REQUEST = {
+  path: '/v2/models/city.slow/infer',
+  body: JSON.stringify({ inputs: [{ name: 'x', shape: [1, 1], datatype: 'FP32', data: [1] }] }),
+}
+const FULL_QUEUE: Case = {
+  name: '64 requests for a slow model, which is then replaced',
+  allowed: ['200', '503'],
+  run: async (port) =>
+    await Promise.all(Array.from({ length: 64 }, async () => await send(port, SLOW_REQUEST))),
+}
+
+export async function loadAgent({ seconds, print = () => {} }: LoadOptions): Promise<LoadResult> {
+  const agent = await LimitedAgent.start()
+  const outcomes: LoadResult['outcomes'] = {}
+  const wrongOutcomes: string[] = []
+  const run = async ({ name, allowed, run }: Case) => {
+    const counts = (outcomes[name] ??= {})
+    for (const outcome of await run(agent.port)) {
+      counts[outcome] = (counts[outcome] ?? 0) + 1
+      if (!allowed.includes(outcome)) wrongOutcomes.push(`${name}: ${outcome}`)
+    }
+  }
+  const ending = new AbortController()
+  const keepAsking = async () => {
+    while (!ending.signal.aborted) await run(GOOD_CLIENT).then(async () => await delay(GOOD_PAUSE_MS))
+  }
+  try {
+    const digits = { name: 'digits', model: await readFile(DIGITS) }
+    for (const version of [1, 2]) await agent.serve([{ ...digits, version }])
+    const asking = keepAsking()
+    for (const each of CASES.filter(({ isSlow }) => seconds > 0 || !isSlow)) {
+      await run(each)
+      print(
+        `${each.name}: ${JSON.stringify(outcomes[each.name])}, peak so far ${await agent.peakMebibytes()} MiB`,
+      )
+    }
+    if (seconds > 0) {
+      const withSlow = (version: number) => [
+        { ...digits, version: 2 },
+        { name: 'slow', version, model: slowModel(2048) },
+      ]
+      await agent.serve(withSlow(1))
+      await Promise.all([run(FULL_QUEUE), agent.serve(withSlow(2))])
+      await mix(run, seconds)
+    }
+    // Counts are reported at once when another version is loaded.
+    await agent.serve([{ ...digits, version: 3 }])
+    ending.abort()
+    await asking
+    const { isRunning } = agent
+    return {
+      outcomes,
+      wrongOutcomes,
+      isRunning,
+      evidence: evidenceIn(agent),
+      peakMebibytes: await agent.peakMebibytes(),
+    }
+  } finally {
+    ending.abort()
+    await agent.stop()
+  }
+}
+
+/** Two cases at a time. The pairs change with each cycle. */
+async function mix(run: (each: Case) => Promise<void>, seconds: number): Promise<void> {
+  const end = performance.now() + seconds * 1000
+  for (let turn = 0; performance.now() < end; turn++) {
+    const indices = [turn, turn + 1 + Math.floor(turn / CASES.length)]
+    await Promise.all(indices.flatMap((index) => CASES[index % CASES.length] ?? []).map(run))
+    await delay(CASE_PAUSE_MS)
+  }
+}
+
+function evidenceIn({ reports }: LimitedAgent): string[] {
+  const evidence = reports.flatMap(({ name, failureReason, failureMessage, details }) => [
+    ...(failureReason === '' ? [] : [`${name}: ${failureReason}: ${failureMessage}`]),
+    ...(details?.counts ?? []).filter(({ bad }) => bad > 0).map(({ metric }) => `${name}: ${metric}`),
+  ])
+  return [...new Set(evidence)]
+}

@@ -1,0 +1,41 @@
+/*
+ * An agent in a control group of 512 MiB takes malformed, oversized and stalled requests, alone and then mixed for ten minutes. Needs root.
+ *
+ *   node e2e/faults/agent-load/main.ts [--out FILE]
+ */
+import { report, row } from '#bench/rows.ts'
+
+import { LIMIT_MIB } from './agent.ts'
+import { GOOD_CLIENT, loadAgent } from './load.ts'
+
+const print = (line: string) => process.stdout.write(`${line}\n`)
+const { outcomes, wrongOutcomes, isRunning, evidence, peakMebibytes } = await loadAgent({
+  seconds: 600,
+  print,
+})
+
+const inWords = (counts: Record<string, number> = {}) =>
+  Object.entries(counts)
+    .map(([outcome, count]) => `${count} × ${outcome}`)
+    .join(', ')
+for (const [name, counts] of Object.entries(outcomes)) print(`${name}: ${inWords(counts)}`)
+
+const none = { goal: 0, direction: 'atMost' } as const
+report({
+  rows: [
+    row({ name: 'restarts of the agent', value: Number(!isRunning), unit: 'restarts', ...none }),
+    row({
+      name: 'reports that count against a version',
+      ...{ value: evidence.length, unit: 'reports', note: evidence.join('; '), ...none },
+    }),
+    row({
+      name: 'requests with a wrong status, or none',
+      ...{ value: wrongOutcomes.length, unit: 'requests', ...none },
+      note: [`good requests: ${inWords(outcomes[GOOD_CLIENT.name])}`, ...new Set(wrongOutcomes)].join('; '),
+    }),
+    row({
+      name: 'peak memory of the control group',
+      ...{ value: peakMebibytes ?? null, goal: LIMIT_MIB, unit: 'MiB', direction: 'atMost' },
+    }),
+  ],
+})
