@@ -57,6 +57,15 @@ describe('a run', () => {
     expect(assess([completed, failed], models, NOW)).toEqual({ failed })
   })
 
+  it('has failed when an agent cannot load the model, unless a rollout will roll it back', () => {
+    const failed = {
+      ...model({ agents: [{ node: 'a', reason: 'ModelUnusable' }] }),
+      spec: {},
+    } as EdgeModelResource
+    expect(assess([], [failed], NOW)).toEqual({ failed })
+    expect(assess([], [{ ...failed, spec: { rollout: {} } as never }], NOW)).toBeUndefined()
+  })
+
   it('has failed when a model needs a person', () => {
     const failed = model({ conditions: condition('Stalled') })
     expect(assess([round({ phase: 'Waiting' })], [failed], NOW)).toEqual({ failed })

@@ -9,6 +9,7 @@ export type Outcome = 'completed' | { readonly failed: FederatedRoundResource | 
 /** All devices are there from the start: who waits for nodes for so long waits in vain. */
 const PATIENCE_MS = 60_000
 const LOOK_EVERY_MS = 1000
+const LOAD_FAILURES = ['ModelUnusable', 'ModelSetAside']
 
 /** Rejects with the signal's reason. @param onLook is called every second, and at the end */
 export async function outcomeOf(
@@ -58,7 +59,16 @@ export function assess(
   if (failed) return { failed }
   const isOver = campaigns.every(({ status }) => status?.phase === 'Completed')
   const isServed = models.every((model) => isServing(model, campaigns))
-  return isOver && isServed ? 'completed' : undefined
+  if (!isOver) return undefined
+  if (isServed) return 'completed'
+  const unusable = models.find(isUnusable)
+  return unusable && { failed: unusable }
+}
+
+/** An agent cannot load the model, and no staged rollout will roll it back. */
+function isUnusable({ spec, status }: EdgeModelResource): boolean {
+  const reasons = status?.agents?.map(({ reason }) => reason) ?? []
+  return reasons.some((reason) => LOAD_FAILURES.includes(reason)) && spec.rollout === undefined
 }
 
 /** The version that a campaign has published last, by all agents, unless they gave it back. */
