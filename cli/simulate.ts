@@ -63,10 +63,10 @@ async function follow(prepared: Prepared, { entry }: Options, signal: AbortSigna
   try {
     return await simulate(prepared, {
       crew: { entry, shardEntry: entry, threads },
-      startCompiler: (own) =>
-        startModelCompiler({ entry, folder: own, onWarning: (text) => say(`warning: ${text}`) }),
+      startCompiler: (own) => startModelCompiler({ entry, folder: own, onWarning: warn }),
       log: pino({ level: 'fatal' }, pino.destination(2)),
       onRound: (name, { round }) => replaceLine(`${name}: round ${round}`),
+      onWarning: warn,
       signal,
     })
   } finally {
@@ -85,4 +85,8 @@ function openingLines({ campaign: { nodes, rounds, leftOut } }: Prepared): strin
 
 function say(text: string): void {
   process.stdout.write(`${text}\n`)
+}
+
+function warn(warning: string): void {
+  say(`warning: ${warning}`)
 }

@@ -22,6 +22,8 @@ export interface SimulationOptions {
   readonly startCompiler: (folder: string) => ModelCompiler
   readonly log: Logger
   readonly onRound: (campaign: string, round: FinishedRound) => void
+  /** Receives warnings about the devices' data. */
+  readonly onWarning?: (warning: string) => void
   readonly signal: AbortSignal
 }
 
@@ -33,7 +35,7 @@ export async function simulate(prepared: Prepared, options: SimulationOptions): 
   const copies = Math.max(...campaign.rounds.map(({ spec }) => copiesOf(spec, campaign.nodes.length)))
   const root = await mkdtemp(join(await scratchFolder(copies, largest), 'tributary-'))
   const compiler = startCompiler(root)
-  const crews = new Crews(prepared, options.crew)
+  const crews = new Crews(prepared, options)
   const shared = { seed: fleet.seed, campaign, compiler, kernels: loadKernels().kernels, log, signal }
   const outcomes: ArmOutcome[] = []
   try {
@@ -58,6 +60,12 @@ export async function simulate(prepared: Prepared, options: SimulationOptions): 
   }
 }
 
+/** Once for each file, however many devices share it. */
+function warningsIn(data: ReadonlyMap<string, DeviceData>): string[] {
+  const tables = new Set([...data.values()].flatMap((own) => ('table' in own ? [own.table] : [])))
+  return [...tables].flatMap(({ path, warnings = [] }) => warnings.map((warning) => `${path}: ${warning}`))
+}
+
 interface Manned {
   readonly data: ReadonlyMap<string, DeviceData>
   readonly crew: Crew
@@ -66,10 +74,10 @@ interface Manned {
 /** Campaigns on the same data set have the same threads, which hold it. */
 class Crews {
   readonly #prepared: Prepared
-  readonly #options: CrewOptions
+  readonly #options: SimulationOptions
   #last: (Manned & { readonly dataset: string }) | undefined
 
-  constructor(prepared: Prepared, options: CrewOptions) {
+  constructor(prepared: Prepared, options: SimulationOptions) {
     this.#prepared = prepared
     this.#options = options
   }
@@ -80,8 +88,9 @@ class Crews {
     if (this.#last?.dataset !== dataset) {
       await this.close()
       const data = await dataOf(this.#prepared, candidates)
+      for (const warning of warningsIn(data)) this.#options.onWarning?.(warning)
       const test = await testSetOf(this.#prepared, candidates)
-      this.#last = { dataset, data, crew: new Crew(this.#options, data, test) }
+      this.#last = { dataset, data, crew: new Crew(this.#options.crew, data, test) }
     }
     const { data, crew } = this.#last
     return { crew, devices: devicesOf(this.#prepared, candidates, data) }
