@@ -9,6 +9,7 @@ import { passOver } from './hand-over.ts'
 import type { InstallerContext } from './installation.ts'
 import { type Wish, downloadFolderOf } from './messages.ts'
 import { type ServingOptions, whileServing } from './serving.ts'
+import { VersionUploads } from './version-uploads.ts'
 import type { ServingContext } from './companions.ts'
 
 export interface AgentOptions extends ServingOptions {
@@ -22,7 +23,11 @@ export async function runAgent(options: AgentOptions): Promise<never> {
   const source = blobSource(options, downloadFolderOf(options.stateFolder))
   try {
     return await whileServing(options, async (loading) => {
-      return await new Follower({ ...options, node: ownModels(loading, source) }).run()
+      return await new Follower({
+        ...options,
+        node: ownModels(loading, source),
+        uploads: new VersionUploads(options),
+      }).run()
     })
   } finally {
     source.destroy()

@@ -8,6 +8,7 @@ import { blobSource } from './blob-source.ts'
 import { Follower } from './follower.ts'
 import { downloadFolderOf } from './messages.ts'
 import { ServingLink } from './serving-link.ts'
+import { VersionUploads } from './version-uploads.ts'
 
 export interface FetchingOptions {
   readonly hub: HubEndpoint
@@ -32,7 +33,7 @@ export async function runFetching(options: FetchingOptions): Promise<never> {
   try {
     // Until then an agent of another release may serve here, and be the one that the hub hears.
     await node.ready(signal)
-    return await new Follower({ ...options, node }).run()
+    return await new Follower({ ...options, node, uploads: new VersionUploads(options) }).run()
   } finally {
     source.destroy()
   }

@@ -19,6 +19,8 @@ import type { WantedModel } from './installation.ts'
 import { isObjectName } from './model-store.ts'
 import { SteadyCounts } from './steady-counts.ts'
 import { windowAfter } from './switch-rules.ts'
+import { keyOf } from './verify.ts'
+import type { VersionUploads } from './version-uploads.ts'
 
 /** Seldom: the hub keeps what it was told for as long as the stream lasts. */
 const REPORT_INTERVAL_MS = 120_000
@@ -41,6 +43,8 @@ export interface NodeModels {
 export interface FollowerOptions {
   readonly hub: HubEndpoint
   readonly node: NodeModels
+  /** Absent: this node cannot give versions back to the hub. */
+  readonly uploads?: Pick<VersionUploads, 'listEnvelopes' | 'onStreamOpened' | 'handle'>
   readonly softwareVersion: string
   readonly log: Logger
   /** Uniform in [0, 1). */
@@ -66,6 +70,8 @@ export class Follower {
   #send: (report: AgentReport) => void = () => {}
   /** What the stream was told last, and lately. */
   #reported = ''
+  /** The loaded versions when this stream was last sent the stored ones. */
+  #listedFor: string | undefined
   #looks = 0
   /** The latest look that has ended. */
   #seen = 0
@@ -95,10 +101,13 @@ export class Follower {
         onOpen: (send) => {
           this.#send = send
           this.#reported = ''
+          this.#listedFor = undefined
+          this.#options.uploads?.onStreamOpened()
           this.#report()
         },
-        onMessage: ({ models }) => {
+        onMessage: ({ models, upload }) => {
           this.#isHeard = true
+          this.#options.uploads?.handle(upload)
           this.#want(models)
         },
         onRetry: (error, waitMs) => {
@@ -131,13 +140,27 @@ export class Follower {
     const served = await node.report(
       this.#heardMs === undefined ? undefined : (performance.now() - this.#heardMs) / 1000,
     )
+    const loaded = served.map((model) => `${keyOf(model)} ${model.version} ${model.digest}`).join()
+    const envelopes = loaded === this.#listedFor ? undefined : await this.#listEnvelopes()
     if (look < this.#seen) return
     this.#seen = look
-    const models = this.#counts.in(served)
+    const isMeasuring = this.#current?.wanted.some(({ rules }) => rules?.candidate) ?? false
+    const models = this.#counts.in(served, isMeasuring)
     const report = JSON.stringify(models)
-    if (report === this.#reported) return
+    // A stream that opened during this look needs the stored versions in its first report; its own look sends them.
+    if (!envelopes && this.#options.uploads && loaded !== this.#listedFor) return
+    if (report === this.#reported && !envelopes) return
     this.#reported = report
-    this.#send({ softwareVersion, models })
+    this.#listedFor = loaded
+    this.#send({ softwareVersion, models, ...(envelopes && { stored: { envelopes } }) })
+  }
+
+  async #listEnvelopes(): Promise<Buffer[] | undefined> {
+    const { uploads, log } = this.#options
+    return await uploads?.listEnvelopes().catch((error: unknown) => {
+      log.warn({ error: String(error) }, 'failed to list the stored versions')
+      return []
+    })
   }
 
   /**

@@ -1,5 +1,5 @@
-// Counts change with each answer. The hub hears them once a minute, and at once when another version is loaded: in between a
-// report repeats what was told, so that it is no news.
+// Counts change with each answer. They are reported once a minute, at once when another version is loaded, and with every report
+// while the node is on a rollout step. In between, a report repeats the last counts, so that it is not sent.
 import type { ServedModel } from '#federation/wire/generated/tributary.ts'
 
 import { keyOf } from './verify.ts'
@@ -22,10 +22,10 @@ export class SteadyCounts {
     this.#now = now
   }
 
-  /** The models with the counts that the hub should hear now. */
-  in(models: readonly ServedModel[]): ServedModel[] {
+  /** The models with the counts to report now. */
+  in(models: readonly ServedModel[], isMeasuring = false): ServedModel[] {
     const loaded = JSON.stringify(models.map((model) => [keyOf(model), model.version, model.digest]))
-    if (loaded !== this.#loaded || this.#now() >= this.#due) {
+    if (isMeasuring || loaded !== this.#loaded || this.#now() >= this.#due) {
       this.#loaded = loaded
       this.#told = models
       // Agents that a new version reached together do not go on in step.
