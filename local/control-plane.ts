@@ -161,8 +161,6 @@ async function startHub(
     port: 0,
     healthPort: 0,
     host: '127.0.0.1',
-    // No agent serves anything that an earlier hub had published.
-    fleetHoldMs: 0,
   })
   const signingPublicKey = signing.publicKey.export({ type: 'spki', format: 'pem' }).toString()
   return { hub, authority, signingPublicKey }

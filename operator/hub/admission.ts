@@ -1,5 +1,5 @@
-// Gives a model its first version: fetches its file, checks that it can be trained, and signs it. When something fails
-// the status says why, and the hub tries again, unless the model itself is at fault.
+// Fetches a model's source file and checks that it can be served. When something fails the status says why, and the hub retries,
+// unless the model itself is at fault. Whether the file becomes version 1 is decided in recovery/.
 import type { Logger } from 'pino'
 import type { Clock } from '#federation/coordinator/clock.ts'
 import { ModelRefused, type ModelCompiler } from '#federation/coordinator/compiler.ts'
@@ -10,6 +10,7 @@ import type { VersionRecord } from '#federation/coordinator/store/records.ts'
 import { type ManifestsContext, notBefore, putManifest } from './manifests.ts'
 import { SourceUnreachable, type ModelSource } from './model-source.ts'
 import type { Model } from './model.ts'
+import { highestVersion } from './recovery/lost-versions.ts'
 
 export interface AdmissionContext extends ManifestsContext {
   readonly source: ModelSource
@@ -17,16 +18,24 @@ export interface AdmissionContext extends ManifestsContext {
   readonly clock: Clock
   readonly logger: Logger
   readonly onChange: (model: Model) => void
+  /** Persists a result, unless the model is gone by then. */
+  readonly commit: (change: () => Promise<void>) => Promise<void>
+  /** Publishes the file, or compares it with an earlier model's. To be called within `commit`. */
+  readonly useSource: (file: BlobReference) => Promise<void>
 }
 
 type Origin = Pick<VersionRecord, 'metrics' | 'participants' | 'samples' | 'rounding'> & {
   readonly campaign: string
   readonly round: number
   readonly parent: string
+  /** Version numbers that agents report. The hub may have lost these versions, and must not reuse a number. */
+  readonly onAgents?: readonly number[]
 }
 
 const FIRST_RETRY_MS = 1_000
 const LONGEST_RETRY_MS = 60_000
+/** How far the unverified report of an agent can raise the next version number. */
+const MAXIMUM_VERSION_GAP = 10_000
 
 /** Tries until the model is admitted, refused or deleted. */
 export async function admit(model: Model, context: AdmissionContext): Promise<void> {
@@ -37,7 +46,10 @@ export async function admit(model: Model, context: AdmissionContext): Promise<vo
       await admitOnce(model, context)
     } catch (error) {
       if (isDeleted()) return
-      await noteTrouble(model, error, context.logger)
+      await noteTrouble(model, error, context).catch((failure: unknown) => {
+        if (!isDeleted())
+          context.logger.error({ err: failure, model: model.plan.uid }, 'failed to persist an admission')
+      })
     }
     context.onChange(model)
     if (model.admission) return
@@ -49,13 +61,15 @@ export async function addVersion(
   context: ManifestsContext & Pick<AdmissionContext, 'clock'>,
   model: Model,
   file: BlobReference,
-  { parent: parentDigest, campaign, round, metrics, participants, samples, rounding }: Origin,
+  { parent: parentDigest, campaign, round, metrics, participants, samples, rounding, onAgents = [] }: Origin,
 ): Promise<VersionRecord> {
-  const version = (model.latest?.version ?? 0) + 1
+  const highest = highestVersion(model.known)
+  const plausible = onAgents.filter((each) => each <= highest + MAXIMUM_VERSION_GAP)
+  const version = plausible.reduce((most, each) => Math.max(most, each), highest) + 1
   const createdMs = notBefore(model, context.clock.now())
   const facts = { createdMs, campaign, round, metrics, participants, samples }
   const described = { version, ...file, parentDigest, ...facts }
-  const manifest = await putManifest(context, model.plan, described)
+  const manifest = await putManifest(context, model.identity, described)
   const record = { ...described, manifest, ...(rounding && { rounding }) }
   await model.addVersion(record)
   return record
@@ -70,13 +84,15 @@ async function admitOnce(model: Model, context: AdmissionContext): Promise<void>
     const file = await fetched(model, context, (blob) => (release = blobs.keep(blob)))
     const admitting = compiler.admit(blobs.path(file.digest), signal, model.plan.data)
     const { parameterCount, described } = await orAborted(admitting, signal)
-    const first = { campaign: '', round: 0, parent: '', metrics: {}, participants: 0, samples: 0 }
-    if (!model.latest) {
-      await blobs.hold(async () => {
-        await addVersion(context, model, described ? await blobs.put(described) : file, first)
+    await blobs.hold(async () => {
+      const source = described ? await blobs.put(described) : file
+      await context.commit(async () => {
+        await context.useSource(source)
+        // An adoption has replaced this model.
+        if (signal.aborted) return
+        await model.saveAdmission({ outcome: 'Ready', reason: '', message: '', parameterCount })
       })
-    }
-    await model.saveAdmission({ outcome: 'Ready', reason: '', message: '', parameterCount })
+    })
   } finally {
     release()
   }
@@ -99,10 +115,19 @@ async function fetched(
   )
 }
 
-async function noteTrouble(model: Model, error: unknown, logger: Logger): Promise<void> {
+async function noteTrouble(
+  model: Model,
+  error: unknown,
+  { logger, commit }: AdmissionContext,
+): Promise<void> {
   if (error instanceof ModelRefused) {
     const { reason, message, memoryBytes } = error
-    await model.saveAdmission({ outcome: 'Refused', reason, message, parameterCount: 0, memoryBytes })
+    model.trouble = { reason, message }
+    await commit(async () => {
+      // Versions that were recovered meanwhile do not depend on the source.
+      if (model.admission) return
+      await model.saveAdmission({ outcome: 'Refused', reason, message, parameterCount: 0, memoryBytes })
+    })
   } else if (error instanceof SourceUnreachable) {
     model.trouble = { reason: error.reason, message: error.message }
   } else {

@@ -20,6 +20,12 @@ export class Changes {
   #timer: NodeJS.Timeout | undefined
   #scheduled: NodeJS.Immediate | undefined
 
+  readonly #onSubscribe: () => void
+
+  constructor(onSubscribe: () => void = () => undefined) {
+    this.#onSubscribe = onSubscribe
+  }
+
   /**
    * @param stage of the object, such as a round's phase: it changes seldom, and when it does, subscribers are told at once
    * @param restMs between two messages about the object in one stage
@@ -37,6 +43,7 @@ export class Changes {
   /** @returns ends the subscription */
   subscribe(subscriber: (changes: readonly Change[]) => void): () => void {
     this.#subscribers.add(subscriber)
+    this.#onSubscribe()
     return () => this.#subscribers.delete(subscriber)
   }
 

@@ -18,6 +18,7 @@ afterEach(async () => story.end())
 function agent(node: string) {
   const clients = clientsOf(story.endpoint)
   const stream = clients.distribution.follow(bearer(agentToken(node)))
+  stream.write({ softwareVersion: 'test', models: [] })
   const desired: DesiredModels[] = []
   const answer = new Promise<ServiceError | undefined>((resolve) => {
     stream.on('data', (message: DesiredModels) => {

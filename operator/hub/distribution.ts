@@ -1,5 +1,5 @@
-// The agents' streams. The hub says what each node should serve, at once and after each change; the agent says what it
-// has loaded. The agent's token names the node.
+// The agents' streams. The agent reports what it has; the hub sends what the node should serve, after the first report and after
+// each change. It sends nothing earlier, because it could remove or replace a version that it has lost. The agent's token names the node.
 import type { ServerDuplexStream } from '@grpc/grpc-js'
 import type {
   AgentReport,
@@ -10,7 +10,7 @@ import type {
 import { checkReport } from './agent-report.ts'
 import type { AgentStream, Agents } from './agents.ts'
 import type { Fleet } from './fleet.ts'
-import type { FleetHold } from './fleet-hold.ts'
+import { NodeView, type NodeViewContext } from './recovery/node-view.ts'
 import { switchRules } from './rollout/wish.ts'
 import type { Clock } from '#federation/coordinator/clock.ts'
 import { isCancelled, type CallContext } from '#federation/coordinator/server/grpc.ts'
@@ -18,12 +18,11 @@ import { requireNode, requireUser } from '#federation/coordinator/server/identit
 import type { HubMetrics } from '#federation/coordinator/server/metrics.ts'
 import { answerStream, type Listener } from '#federation/coordinator/server/streams.ts'
 
-export interface DistributionContext extends CallContext {
+export interface DistributionContext extends CallContext, NodeViewContext {
   readonly fleet: Fleet
   readonly metrics: HubMetrics
   readonly agentUsername: string
   readonly agents: Agents
-  readonly hold: FleetHold
   readonly clock: Clock
 }
 
@@ -42,6 +41,7 @@ class Conversation implements Listener<AgentReport>, AgentStream {
   readonly #context: DistributionContext
   readonly #call: Call
   readonly #node: string
+  readonly #view: NodeView
   /** What the agent said last; undefined before the first report. */
   #loaded: readonly ServedModel[] | undefined
   #sent = ''
@@ -52,30 +52,36 @@ class Conversation implements Listener<AgentReport>, AgentStream {
     this.#context = context
     this.#call = call
     this.#node = node
+    this.#view = new NodeView(context, node)
     context.agents.add(node, this)
     context.metrics.streams.inc({ service: 'Distribution' })
     call.once('close', () => this.close())
-    this.update()
+    context.fleet.setConnected(node, true)
   }
 
   receive(report: AgentReport): Promise<void> {
     this.#loaded = checkReport(report).models
-    this.#context.fleet.report(this.#node, this.#loaded)
-    // Otherwise what an agent has is no reason to tell it anything else.
-    if (this.#context.hold.held) this.update()
+    // A report that arrives late on a closed stream must not replace what a newer stream reported.
+    if (this.#closed) return Promise.resolve()
+    if (this.#view.report(this.#loaded, report.stored?.envelopes)) this.update()
+    else this.#context.fleet.report(this.#node, this.#loaded)
     return Promise.resolve()
   }
 
   /** Sends what the node should serve unless it is what was sent last. */
   update(): boolean {
     if (this.#closed || isCancelled(this.#call)) return false
-    const { fleet, hold } = this.#context
+    const { fleet } = this.#context
     // The node may have begun to serve a model after its agent said that it has it.
     fleet.setConnected(this.#node, true)
-    if (this.#loaded) fleet.report(this.#node, this.#loaded)
-    const models = fleet.desired(this.#node)
-    if (hold.held && !this.#keepsAll(models)) return false
-    const text = JSON.stringify(models, (key, value: unknown) => (key === 'deltas' ? undefined : value))
+    if (!this.#loaded) return false
+    fleet.report(this.#node, this.#loaded)
+    const models = this.#view.guard(fleet.desired(this.#node))
+    if (!models) return false
+    const { upload } = this.#view
+    const text = JSON.stringify([models, upload], (key, value: unknown) =>
+      key === 'deltas' ? undefined : value,
+    )
     const offered = models.flatMap(({ deltas }) => deltas.map(({ blob }) => blob?.digest))
     // An offer that has gone is no news: the node has what it was for.
     if (text === this.#sent && offered.every((digest) => this.#offered.includes(digest))) return false
@@ -87,25 +93,17 @@ class Conversation implements Listener<AgentReport>, AgentStream {
         ...model,
         rules: handling && switchRules(handling, nowMs),
       })),
+      upload,
     })
     return true
-  }
-
-  /** Whether the agent would keep every model that it has. */
-  #keepsAll(models: readonly { readonly namespace: string; readonly name: string }[]): boolean {
-    const wanted = new Set(models.map(keyOf))
-    return this.#loaded?.every((model) => wanted.has(keyOf(model))) ?? false
   }
 
   close(): void {
     if (this.#closed) return
     this.#closed = true
     this.#context.metrics.streams.dec({ service: 'Distribution' })
-    if (this.#context.agents.remove(this.#node, this)) this.#context.fleet.setConnected(this.#node, false)
+    if (!this.#context.agents.remove(this.#node, this)) return
+    this.#view.close()
+    this.#context.fleet.setConnected(this.#node, false)
   }
-}
-
-/** A slash is in neither part. */
-function keyOf({ namespace, name }: { namespace: string; name: string }): string {
-  return `${namespace}/${name}`
 }

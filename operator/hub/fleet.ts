@@ -68,7 +68,7 @@ export class Fleet {
   /** What a node should serve now, and from where it may have it beside the hub. */
   desired(node: string): Desired[] {
     return [...this.#of(node)].flatMap((model) => {
-      const wish = model.wishFor(node)
+      const wish = model.isActive ? model.wishFor(node) : undefined
       if (!wish) return []
       const { namespace, name, uid } = model.plan
       const { version, manifest, handling } = wish
@@ -86,7 +86,7 @@ export class Fleet {
     const lastReportMs = this.#context.clock.now()
     for (const { namespace, name, details, ...loaded } of served) {
       for (const model of this.#of(node)) {
-        if (model.plan.name !== name || model.plan.namespace !== namespace) continue
+        if (!model.isActive || model.plan.name !== name || model.plan.namespace !== namespace) continue
         const isNew = model.agents.report({ node, ...loaded, lastReportMs }, details)
         if (SIGNED_TOO_EARLY.has(loaded.failureReason)) this.#context.onRefusal(model, node)
         if (isNew !== 'nothing') model.rollout?.poke()

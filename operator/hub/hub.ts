@@ -8,7 +8,6 @@ import { changeOfCampaign, changeOfModel, changeOfProfile, controlService } from
 import { Agents } from './agents.ts'
 import { distributionService } from './distribution.ts'
 import { Fleet } from './fleet.ts'
-import { FleetHold } from './fleet-hold.ts'
 import { startHealthServer } from '#federation/coordinator/server/health.ts'
 import { httpListener, type Routes } from '#federation/coordinator/server/http.ts'
 import { Identities } from '#federation/coordinator/server/identity.ts'
@@ -17,8 +16,9 @@ import { Mirrors } from './mirrors.ts'
 import { stageOfModel } from './model.ts'
 import { Models } from './models.ts'
 import type { ReviewedIdentity } from '#federation/coordinator/server/identity.ts'
-import { DEFAULT_FLEET_HOLD_MS, DEFAULT_IDLE_MS, DEFAULT_KEEPALIVE_MS } from './options.ts'
+import { DEFAULT_IDLE_MS, DEFAULT_KEEPALIVE_MS } from './options.ts'
 import type { HubOptions, RunningHub } from './options.ts'
+import { recoveryService } from './recovery/upload-service.ts'
 import { participationService } from '#federation/coordinator/nodes/participation.ts'
 import { speaksForZone, takesPart } from '#federation/coordinator/campaign/callers.ts'
 import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
@@ -42,6 +42,7 @@ import {
   ControlService,
   DistributionService,
   ParticipationService,
+  RecoveryService,
 } from '#federation/wire/generated/tributary.ts'
 
 export async function runHub(options: HubOptions): Promise<RunningHub> {
@@ -73,10 +74,9 @@ class Hub {
   readonly #options: HubOptions
   readonly #blobs: BlobStore
   readonly #spares: SpareFiles
-  readonly #changes = new Changes()
+  readonly #changes = new Changes(() => this.#models.recovery.onOperatorConnected())
   readonly #agents = new Agents()
   readonly #collectors = new Collectors()
-  readonly #hold: FleetHold
   readonly #identities: Identities
   readonly #metrics: HubMetrics
   readonly #fleet: Fleet
@@ -94,7 +94,6 @@ class Hub {
     // Campaigns go on as soon as they are read: a sweep would take the blobs of those that are not yet.
     await hub.#blobs.hold(async () => {
       await hub.#models.load()
-      await hub.#hold.load(hub.#models.all().length > 0)
       await hub.#campaigns.load()
     })
     hub.#sweep()
@@ -109,8 +108,6 @@ class Hub {
     this.#identities = new Identities(reviewToken, clock)
     this.#metrics = hubMetrics(registry, () => countPhases(this.#campaigns.all()))
     measureCollection(registry, this.#collectors)
-    const holdMs = options.fleetHoldMs ?? DEFAULT_FLEET_HOLD_MS
-    this.#hold = new FleetHold(directory, { holdMs, clock, onEnd: () => this.#agents.updateAll() })
     const sweep = (): void => this.#sweep()
     this.#fleet = new Fleet({
       clock,
@@ -132,7 +129,8 @@ class Hub {
       logger,
       sweep,
       fleet: this.#fleet,
-      planComes: async () => this.#hold.planComes(),
+      orphanGraceMs: options.orphanGraceMs,
+      updateNodes: (nodes) => (nodes ? this.#agents.update(nodes) : this.#agents.updateAll()),
       onChange: (model, nodes) => {
         this.#changes.notify(changeOfModel(model), stageOfModel(model), model.restMs)
         this.#agents.update(nodes)
@@ -173,7 +171,6 @@ class Hub {
 
   async stop(): Promise<void> {
     this.#changes.stop()
-    this.#hold.stop()
     this.#agents.stop()
     await this.#campaigns.stop()
     await this.#models.stop()
@@ -196,14 +193,17 @@ class Hub {
       fleet: this.#fleet,
       agentUsername,
       agents: this.#agents,
-      hold: this.#hold,
+      recovery: models.recovery,
+      deletions: models.deletions,
     }
+    const uploads = { ...distribution, blobs: this.#blobs, idleMs: this.#options.idleMs ?? DEFAULT_IDLE_MS }
     const aggregation = { ...shared, campaigns, tokenKeys, agentUsername }
     return [
       { definition: AggregationService, implementation: aggregationService(aggregation) },
       { definition: CollectionService, implementation: collectionService(collection) },
       { definition: ControlService, implementation: controlService(control), isNeverTurnedAway: true },
       { definition: DistributionService, implementation: distributionService(distribution) },
+      { definition: RecoveryService, implementation: recoveryService(uploads) },
       { definition: ParticipationService, implementation: participationService({ ...shared, campaigns }) },
     ]
   }

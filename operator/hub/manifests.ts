@@ -55,7 +55,6 @@ export function notBefore({ versions }: Pick<Model, 'versions'>, nowMs: number):
 /**
  * Signs a version anew for agents that refuse its manifest, as they have a version that was signed at `floorMs`. Such agents get
  * `renewed.manifest`; the others keep the manifest that they have, as agents of older releases load a model again for any other one.
- * To be called by one at a time for a model.
  * @returns the version's record, unchanged where one of its manifests is late enough
  */
 export async function renewManifest(
@@ -63,17 +62,19 @@ export async function renewManifest(
   model: Model,
   { record, floorMs }: { record: VersionRecord; floorMs: number },
 ): Promise<VersionRecord> {
-  const nowMs = context.clock.now()
-  if (Math.max(record.createdMs, record.renewed?.createdMs ?? 0) > floorMs) return record
-  // What an agent says may not take the time to where nothing can be signed later.
-  if (floorMs > nowMs + FURTHEST_AHEAD_MS) return record
-  return context.blobs.hold(async () => {
+  const renew = async (): Promise<VersionRecord> => {
+    const nowMs = context.clock.now()
+    const current = model.versions.find(({ version }) => version === record.version) ?? record
+    if (Math.max(current.createdMs, current.renewed?.createdMs ?? 0) > floorMs) return current
+    // What an agent says may not take the time to where nothing can be signed later.
+    if (floorMs > nowMs + FURTHEST_AHEAD_MS || model.deleted.signal.aborted) return current
     const createdMs = Math.max(notBefore(model, nowMs), floorMs + 1)
-    const manifest = await putManifest(context, model.plan, { ...record, createdMs })
-    const renewed = { ...record, renewed: { manifest, createdMs } }
+    const manifest = await putManifest(context, model.identity, { ...current, createdMs })
+    const renewed = { ...current, renewed: { manifest, createdMs } }
     await model.replaceVersion(renewed)
     return renewed
-  })
+  }
+  return model.renewals.run(async () => context.blobs.hold(renew))
 }
 
 /** Signs again what the key did not sign. A crash in between is made up for at the next start. */
@@ -101,13 +102,13 @@ export async function signAnew(
 
 async function signedAgain(
   context: ManifestsContext,
-  { plan }: Model,
+  { identity }: Model,
   record: VersionRecord,
 ): Promise<VersionRecord> {
-  const manifest = await putManifest(context, plan, record)
+  const manifest = await putManifest(context, identity, record)
   if (!record.renewed) return { ...record, manifest }
   const { createdMs } = record.renewed
-  const renewed = { createdMs, manifest: await putManifest(context, plan, { ...record, createdMs }) }
+  const renewed = { createdMs, manifest: await putManifest(context, identity, { ...record, createdMs }) }
   return { ...record, manifest, renewed }
 }
 

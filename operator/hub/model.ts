@@ -1,16 +1,32 @@
 // One model on the disk: its plan, the result of its admission, its versions, and what agents have loaded.
 import { join } from 'node:path'
-import { ModelState_Phase, type ModelState, type ModelVersion } from '#federation/wire/generated/tributary.ts'
+import {
+  ModelState_Phase,
+  type AgentState,
+  type HistoryState,
+  type ModelState,
+  type ModelVersion,
+} from '#federation/wire/generated/tributary.ts'
 import { AgentStates } from './agent-states.ts'
 import type { ModelDeltas } from './model-deltas.ts'
 import type { Publishing } from './publishing/publishing.ts'
+import { HistoryFile } from './recovery/history-file.ts'
+import { modelKey } from './recovery/inventory.ts'
+import { highestVersion, type KnownHistory, parseHistory } from './recovery/lost-versions.ts'
 import type { RolloutOfModel, Wish } from './rollout/wish.ts'
+import { SerialQueue } from '#federation/serial-queue.ts'
+import type { ModelHistory } from '#federation/wire/model-history.ts'
 import { withFewMessages } from '#federation/coordinator/nodes/few-messages.ts'
 import { ModelPlanSchema, type CheckedModelPlan } from '#federation/coordinator/plan/plans.ts'
 import { listDirectory, readRecord, writeRecord } from '#federation/coordinator/store/files.ts'
 import { AdmissionRecord, VersionRecord } from '#federation/coordinator/store/records.ts'
 
 const MAXIMUM_VERSIONS_SHOWN = 20
+
+export interface PendingRecovery {
+  readonly reason: string
+  readonly message: string
+}
 
 export class Model {
   readonly directory: string
@@ -25,14 +41,36 @@ export class Model {
   rollout: RolloutOfModel | undefined
   deltas: ModelDeltas | undefined
   publishing: Publishing | undefined
-  /** The hub has lost data of this model: no rollout decision is made until it is recovered. */
+  readonly history: HistoryFile
+  /** The hub may have lost data of this model: nodes keep their version, and neither rollouts nor campaigns go on. */
   isFrozen = false
+  /** Why it is frozen, for the status. */
+  pending: PendingRecovery | undefined
+  /** False while another model has its name, and after the grace period of an orphan: no node gets it. */
+  isActive = true
+  /** Orders the plans that this process received; 0: it has received none for this model. */
+  planSerial = 0
+  /** This process has compared the volume with the EdgeModel's status. */
+  isConfirmed = false
+  /** What the status is compared with. Changes before the confirmation do not count: they may build on a backup. */
+  confirmedRevision = 0
+  /** The operator has told this process that the EdgeModel does not exist. */
+  isOrphanConfirmed = false
+  /** The versions that were already rejected when the model was loaded. */
+  rejectedAtStart: readonly number[] = []
+  /** Nodes that keep a version which the hub lacks and their agent cannot upload. */
+  readonly strandedNodes = new Set<string>()
+  /** Signs one manifest again at a time. */
+  readonly renewals = new SerialQueue()
   readonly deleted = new AbortController()
+  #reported: ModelHistory
 
   private constructor(directory: string, plan: CheckedModelPlan) {
     this.directory = directory
     this.plan = plan
+    this.#reported = parseHistory(plan.history)
     this.agents = new AgentStates(directory)
+    this.history = new HistoryFile(directory)
   }
 
   static async create(directory: string, plan: CheckedModelPlan): Promise<Model> {
@@ -46,6 +84,8 @@ export class Model {
     const plan = await readRecord(join(directory, 'plan.json'), ModelPlanSchema)
     if (!plan) return undefined
     const model = new Model(directory, plan)
+    await model.history.load()
+    model.confirmedRevision = model.history.record.revision
     model.admission = await readRecord(join(directory, 'admission.json'), AdmissionRecord)
     for (const name of await listDirectory(join(directory, 'versions'))) {
       const version = await readRecord(join(directory, 'versions', name), VersionRecord)
@@ -54,6 +94,29 @@ export class Model {
     model.versions.sort((a, b) => a.version - b.version)
     await model.agents.load(nowMs, new Set(plan.servingNodes))
     return model
+  }
+
+  /** `<namespace>/<name>`. */
+  get key(): string {
+    return modelKey(this.plan)
+  }
+
+  /** The UID in the signed manifests: that of the object, or of the earlier one whose versions it adopted. */
+  get signedUid(): string {
+    return this.history.record.uid || this.plan.uid
+  }
+
+  get identity(): Pick<CheckedModelPlan, 'namespace' | 'name' | 'uid'> {
+    return { namespace: this.plan.namespace, name: this.plan.name, uid: this.signedUid }
+  }
+
+  get known(): KnownHistory {
+    return { record: this.history.record, versions: this.versions, reported: this.#reported }
+  }
+
+  /** The volume may be a backup. An operator that sends no history could not tell, so there is no point in waiting for it. */
+  get mayBeOutdated(): boolean {
+    return !this.isConfirmed && this.plan.history !== undefined
   }
 
   get latest(): VersionRecord | undefined {
@@ -88,8 +151,10 @@ export class Model {
   }
 
   async savePlan(plan: CheckedModelPlan): Promise<void> {
+    const reported = parseHistory(plan.history)
     await writeRecord(join(this.directory, 'plan.json'), plan)
     this.plan = plan
+    this.#reported = reported
   }
 
   async saveAdmission(record: AdmissionRecord): Promise<void> {
@@ -101,6 +166,8 @@ export class Model {
   async addVersion(record: VersionRecord): Promise<void> {
     await this.#saveVersion(record)
     this.versions.push(record)
+    // Recovered versions arrive in any order.
+    this.versions.sort((a, b) => a.version - b.version)
   }
 
   /** Replaces the record of a version that is there. */
@@ -115,7 +182,8 @@ export class Model {
       const blobs = [manifest, renewed?.manifest, rounding?.manifest, ...(rounding?.deltas ?? [])]
       return [digest, ...blobs.flatMap((blob) => blob?.digest ?? [])]
     })
-    return [...ofVersions, ...(this.deltas?.referencedBlobs() ?? [])]
+    const source = this.history.record.source?.digest ?? []
+    return [ofVersions, source, this.deltas?.referencedBlobs() ?? []].flat()
   }
 
   state(): ModelState {
@@ -123,12 +191,40 @@ export class Model {
       uid: this.plan.uid,
       ...this.#phase(),
       versions: this.versions.slice(-MAXIMUM_VERSIONS_SHOWN).reverse().map(toModelVersion),
-      agents: withFewMessages(this.agents.all()),
+      agents: withFewMessages(this.agents.all().map((agent) => this.#explainIfStranded(agent))),
       parameterCount: this.admission?.parameterCount ?? 0,
       rollout: this.rollout?.state,
       places: this.publishing?.states ?? [],
       drift: this.base && { version: this.base.version, ...this.agents.drift(this.base.digest) },
+      history: this.historyState(),
     }
+  }
+
+  historyState(): HistoryState {
+    const { uid, revision, lost } = this.history.record
+    const { reason = '', message = '' } = this.pending ?? {}
+    const lostVersions = lost
+      .map(({ version }) => version)
+      .sort((a, b) => b - a)
+      .slice(0, MAXIMUM_VERSIONS_SHOWN)
+    const highest = highestVersion(this.known)
+    return {
+      uid,
+      revision,
+      highestVersion: highest,
+      lostVersions,
+      awaitsPlan: !this.isConfirmed,
+      reason,
+      message,
+    }
+  }
+
+  #explainIfStranded(agent: AgentState): AgentState {
+    if (!this.strandedNodes.has(agent.node)) return agent
+    const { candidate = 0, stable = this.latest?.version ?? 0 } = this.rollout?.state ?? {}
+    const remedy = `upgrade the agent, or add ${agent.version} to spec.recovery.skipVersions to roll back`
+    const failureMessage = `keeps version ${agent.version}, which the hub has lost and this agent cannot upload: ${remedy}`
+    return { ...agent, failureReason: 'HubDataLost', failureMessage, failedVersion: candidate || stable }
   }
 
   async #saveVersion(record: VersionRecord): Promise<void> {
@@ -136,7 +232,10 @@ export class Model {
   }
 
   #phase(): { phase: ModelState_Phase; reason: string; message: string } {
-    const { admission, trouble } = this
+    const { admission, trouble, pending } = this
+    // An older operator shows this as SourceUnreachable, with the reason and the message.
+    if (pending) return { ...pending, phase: ModelState_Phase.UNREACHABLE }
+    if (this.isFrozen) return { phase: ModelState_Phase.ADMITTING, reason: '', message: '' }
     if (admission?.outcome === 'Ready') return { phase: ModelState_Phase.READY, reason: '', message: '' }
     if (admission) return { ...pick(admission), phase: ModelState_Phase.REFUSED }
     if (trouble) return { ...pick(trouble), phase: ModelState_Phase.UNREACHABLE }
@@ -161,8 +260,17 @@ export function toModelVersion(record: VersionRecord): ModelVersion {
 }
 
 /** Changes when the model is admitted or refused, cannot be read, has a new version, or is published; not by what agents say. */
-export function stageOfModel({ admission, trouble, latest, rollout, publishing }: Model): string {
+export function stageOfModel(model: Model): string {
+  const { admission, trouble, latest, rollout, publishing, pending, isConfirmed, isFrozen } = model
   const { step, reason } = rollout?.state ?? {}
-  const places = publishing?.states
-  return JSON.stringify([admission?.outcome, trouble?.reason, latest?.version, step, reason, places])
+  const recovery = [isConfirmed, isFrozen, pending?.reason, model.history.record.revision]
+  return JSON.stringify([
+    admission?.outcome,
+    trouble?.reason,
+    latest?.version,
+    step,
+    reason,
+    publishing?.states,
+    recovery,
+  ])
 }

@@ -111,27 +111,6 @@ describe('another signing key', () => {
   })
 })
 
-describe('a hub on an empty volume', () => {
-  it('has agents keep what they serve until the operator had time to apply its models', async () => {
-    const fresh = await Story.begin({ fleetHoldMs: 15_000 })
-    try {
-      const before = fresh.follow('a', ['traffic', 'noise'])
-      const blank = fresh.follow('b', [])
-      await until(() => blank.desired.length === 1)
-      await fresh.modelReady()
-      await until(() => blank.desired.at(-1)?.models.length === 1)
-      expect(before.desired).toEqual([])
-      await until(() => before.desired.length > 0)
-      expect(before.desired[0]?.models.map(({ name }) => name)).toEqual(['traffic'])
-      await fresh.restart()
-      const after = fresh.follow('a', ['noise'])
-      await until(() => after.desired.at(-1)?.models.length === 1)
-    } finally {
-      await fresh.end()
-    }
-  })
-})
-
 describe('an agent that has a version from a time when a clock was ahead', () => {
   it('is given one that was signed later, and the others keep theirs', async () => {
     await story.modelReady()

@@ -30,7 +30,7 @@ function openModels(blobs: BlobStore, changes: Partial<ModelsContext>): Models {
     onChange: () => undefined,
     fleet: fleetOf(),
     sweep: () => undefined,
-    planComes: async () => Promise.resolve(),
+    updateNodes: () => undefined,
     ...changes,
   })
 }

@@ -1,28 +1,35 @@
-// All models of the hub. Admits the first version of each and publishes further ones. A version is an .onnx file, named
-// by its digest, and a signed manifest.
+// All models of the hub: loads, plans, adopts and deletes them, one change at a time. A version is an .onnx file, named by its
+// digest, and a signed manifest.
 import type { KeyObject } from 'node:crypto'
 import { join } from 'node:path'
 import type { Logger } from 'pino'
 import { SerialQueue } from '#federation/serial-queue.ts'
 import type { ModelCompiler } from '#federation/coordinator/compiler.ts'
 import { RequestError } from '#federation/coordinator/errors.ts'
-import { addVersion, admit } from './admission.ts'
+import { admit } from './admission.ts'
 import type { Fleet } from './fleet.ts'
 import { renewManifest, signAnew } from './manifests.ts'
 import { Rollout, type RolloutContext } from './rollout/rollout.ts'
+import { loadModels, moveToOwnDirectory } from './model-directories.ts'
 import type { ModelSource } from './model-source.ts'
 import { Model } from './model.ts'
 import { ModelDeltas } from './model-deltas.ts'
+import { DEFAULT_ORPHAN_GRACE_MS } from './options.ts'
+import { type Publication, Publications } from './publications.ts'
 import type { Publisher } from './publishing/copied.ts'
 import { Publishing, withLastRolledOut } from './publishing/publishing.ts'
+import type { ModelRegistry } from './recovery/adoption.ts'
+import { Deletions } from './recovery/deletions.ts'
+import { Recovery } from './recovery/recovery.ts'
 import type { Clock } from '#federation/coordinator/clock.ts'
 import { type CheckedModelPlan, refuseChanges } from '#federation/coordinator/plan/plans.ts'
-import type { BlobStore } from '#federation/coordinator/store/blobs.ts'
-import { listDirectory, makeDirectory, removeTree } from '#federation/coordinator/store/files.ts'
+import type { BlobReference, BlobStore } from '#federation/coordinator/store/blobs.ts'
+import { removeTree } from '#federation/coordinator/store/files.ts'
 import type { VersionRecord } from '#federation/coordinator/store/records.ts'
 import type { BaseVersion } from '#federation/coordinator/hub/surveying.ts'
 import { unlearntIn } from '#training/data/learnt-scales.ts'
-import { orAborted } from '#federation/coordinator/sleep.ts'
+
+export type { Publication }
 
 export interface ModelsContext {
   readonly blobs: BlobStore
@@ -34,58 +41,58 @@ export interface ModelsContext {
   readonly logger: Logger
   /** The model has changed, and with it what these nodes should serve. */
   readonly onChange: (model: Model, nodes: readonly string[]) => void
+  /** What these nodes should serve or upload may have changed; undefined: all nodes. */
+  readonly updateNodes: (nodes?: readonly string[]) => void
   readonly fleet: Fleet
   readonly sweep: () => void
-  /** Called and awaited before the plan of a new model is written. */
-  readonly planComes: () => Promise<void>
+  readonly orphanGraceMs?: number | undefined
 }
 
 const IDENTITY = ['namespace', 'name', 'storageUri', 'digest', 'data'] as const
 
-/** A round whose parameters become a version. */
-export interface Publication extends Pick<VersionRecord, 'rounding'> {
-  readonly campaign: string
-  readonly round: number
-  readonly baseDigest: string
-  /** The file that was compiled: the base, or the base with scales that were learnt. */
-  readonly modelDigest: string
-  /** Manifest of the campaign's compilation. */
-  readonly compilationDigest: string
-  readonly parametersDigest: string
-  readonly metrics: Record<string, number>
-  readonly participants: number
-  readonly samples: number
-}
-
 export class Models {
+  readonly recovery: Recovery
+  readonly deletions: Deletions
   readonly #directory: string
   readonly #context: ModelsContext
   readonly #models = new Map<string, Model>()
-  readonly #admissions = new Map<string, Promise<void>>()
-  readonly #publications = new Map<string, Promise<VersionRecord>>()
+  readonly #admissions = new Set<Promise<void>>()
+  readonly #publications: Publications
   readonly #changes = new SerialQueue()
+  #plans = 0
 
   constructor(root: string, context: ModelsContext) {
     this.#directory = join(root, 'models')
     this.#context = context
+    this.deletions = new Deletions(root)
+    const registry: ModelRegistry = {
+      all: () => this.all(),
+      run: async (change) => this.#changes.run(change),
+      adopt: async (earlier, later) => this.#adopt(earlier, later),
+      remove: async (model) => this.#remove(model),
+      notify: (model, nodes) => this.#notify(model, nodes),
+    }
+    const shared = { ...context, registry, deletions: this.deletions }
+    this.recovery = new Recovery({
+      ...shared,
+      orphanGraceMs: context.orphanGraceMs ?? DEFAULT_ORPHAN_GRACE_MS,
+    })
+    this.#publications = new Publications(shared)
   }
 
   async load(): Promise<void> {
-    await makeDirectory(this.#directory)
-    for (const uid of await listDirectory(this.#directory)) {
-      const model = await Model.load(join(this.#directory, uid), this.#context.clock.now())
-      if (!model) continue
-      this.#models.set(uid, model)
-      await this.#rollOut(model)
-      this.#context.fleet.plan(model, [], model.plan.servingNodes)
-    }
+    await this.deletions.load()
+    for (const model of await loadModels(this.#directory, this.#context.clock.now()))
+      await this.#register(model)
     await signAnew(this.all(), this.#context)
-    for (const model of this.all()) {
-      // Refused for want of memory, of which there is more now. How much there is depends on the nodes of all models.
-      const tooLittle = model.admission?.memoryBytes ?? Infinity
-      if (tooLittle < this.#context.compiler.memoryBytes) model.admission = undefined
-      this.#add(model)
-    }
+    await this.#changes.run(async () => {
+      for (const model of this.all()) {
+        if (mayBeAdmittedNow(model, this.#context.compiler)) model.admission = undefined
+        this.#start(model)
+      }
+      // A full disk must not keep the hub from starting: reconcile() logs the error and retries.
+      for (const { key } of this.all()) await this.recovery.reconcile(key).catch(() => undefined)
+    })
   }
 
   get(uid: string): Model | undefined {
@@ -96,10 +103,11 @@ export class Models {
     return [...this.#models.values()]
   }
 
-  /** What a campaign starts from; undefined before the model is admitted. */
+  /** What a campaign starts from; undefined before the model is admitted, and while it is being recovered. */
   baseVersion(uid: string): BaseVersion | undefined {
     const model = this.#models.get(uid)
     if (model?.admission?.outcome !== 'Ready' || !model.latest) return undefined
+    if (model.isFrozen || model.mayBeOutdated) return undefined
     const { version, digest, size, campaign } = model.base ?? model.latest
     // The first campaign sets the scales for all that follow.
     const isTrained = campaign !== ''
@@ -109,51 +117,47 @@ export class Models {
   async apply(plan: CheckedModelPlan): Promise<Model> {
     return this.#changes.run(async () => {
       const known = this.#models.get(plan.uid)
-      if (known) {
-        await this.#update(known, plan)
-        return known
-      }
-      await this.#context.planComes()
-      const model = await Model.create(join(this.#directory, plan.uid), plan)
-      await this.#rollOut(model)
-      this.#add(model)
-      this.#context.onChange(model, this.#context.fleet.plan(model, [], plan.servingNodes))
-      return model
+      if (known) await this.#update(known, plan)
+      const model = known ?? (await this.#create(plan))
+      await this.deletions.remove(plan.uid)
+      model.planSerial = this.#plans += 1
+      await this.recovery.onPlanApplied(model)
+      // An adoption replaces the object.
+      return this.#models.get(plan.uid) ?? model
     })
   }
 
   /** The EdgeModel no longer exists, although it was not deleted through the operator. */
   async markOrphaned(uid: string): Promise<void> {
-    if (this.#models.has(uid)) this.#context.logger.warn({ model: uid }, 'model has no EdgeModel')
-    return Promise.resolve()
+    await this.#changes.run(async () => {
+      const model = this.#models.get(uid)
+      if (model) await this.recovery.onOrphaned(model)
+    })
   }
 
   async delete(uid: string): Promise<void> {
-    const model = this.#models.get(uid)
-    if (!model) return
-    model.deleted.abort()
-    await Promise.all([this.#admissions.get(uid), model.rollout?.stop(), model.deltas?.stop()])
-    await model.publishing?.stop()
     await this.#changes.run(async () => {
-      this.#models.delete(uid)
-      await removeTree(model.directory)
+      const model = this.#models.get(uid)
+      if (!model) {
+        // The volume was lost, but nodes may still have its versions.
+        if (!this.deletions.has(uid)) await this.deletions.add({ uid, key: '', digests: [] })
+        return this.#context.updateNodes()
+      }
+      // Earlier objects of this name go too, or the next object would adopt them. Unless this one was still waiting to adopt them.
+      const hasReplaced = model.planSerial > 0 && model.history.record.uid !== ''
+      const replaced = this.all().filter(
+        (other) => hasReplaced && other !== model && other.key === model.key && !other.isActive,
+      )
+      for (const each of [...replaced, model]) await this.#remove(each)
+      this.recovery.poke(model.key)
     })
-    this.#context.onChange(model, this.#context.fleet.plan(model, model.plan.servingNodes, []))
-    this.#context.sweep()
   }
 
-  /**
-   * Makes a round's parameters the next version; the same round again gives the same version. Other changes of models do not wait for it.
-   */
+  /** Makes a round's parameters the next version. */
   async publish(uid: string, publication: Publication): Promise<VersionRecord> {
     const model = this.#models.get(uid)
     if (!model) throw new RequestError('missing', 'ModelUnknown', `no plan was applied for model ${uid}`)
-    const key = JSON.stringify([uid, publication.campaign, publication.round])
-    const publishing =
-      this.#publications.get(key) ??
-      this.#publish(model, publication).finally(() => this.#publications.delete(key))
-    this.#publications.set(key, publishing)
-    return publishing
+    return this.#publications.publish(model, publication)
   }
 
   /**
@@ -165,6 +169,7 @@ export class Models {
     const renew = async (): Promise<void> => {
       const record = model.wishFor(node)?.version
       const floorMs = model.agents.of(node).details?.floorUnixMs ?? 0
+      if (model.isFrozen || model.mayBeOutdated) return
       if (!record || floorMs < record.createdMs || model.deleted.signal.aborted) return
       await renewManifest(this.#context, model, { record, floorMs })
       onChange(model, [node])
@@ -175,30 +180,61 @@ export class Models {
   }
 
   async stop(): Promise<void> {
-    for (const model of this.all()) model.deleted.abort()
-    const ofModels = this.all().flatMap(({ rollout, deltas, publishing }) => [
-      rollout?.stop(),
-      deltas?.stop(),
-      publishing?.stop(),
-    ])
-    await Promise.allSettled([...ofModels, ...this.#admissions.values(), ...this.#publications.values()])
+    this.recovery.stop()
+    await Promise.allSettled([...this.all().map(stopModel), ...this.#admissions, this.#publications.idle()])
     await this.#changes.idle()
+    // An adoption may have been under way.
+    await Promise.allSettled(this.all().map(stopModel))
   }
 
-  #add(model: Model): void {
+  async #create(plan: CheckedModelPlan): Promise<Model> {
+    const model = await Model.create(join(this.#directory, plan.uid), plan)
+    await this.#register(model)
+    this.#start(model)
+    return model
+  }
+
+  /** It stays frozen until recovery has looked at it. */
+  async #register(model: Model): Promise<void> {
+    model.isFrozen = true
+    await this.#loadParts(model)
     this.#models.set(model.plan.uid, model)
+    this.#context.fleet.plan(model, [], model.plan.servingNodes)
+    this.recovery.electActiveModels()
+  }
+
+  #unregister(model: Model): void {
+    if (this.#models.get(model.plan.uid) === model) this.#models.delete(model.plan.uid)
+    this.#context.fleet.plan(model, model.plan.servingNodes, [])
+    this.recovery.electActiveModels()
+  }
+
+  #start(model: Model): void {
+    this.#notify(model, model.plan.servingNodes)
+    if (model.admission) return
+    const commit = async (change: () => Promise<void>): Promise<void> =>
+      this.#changes.run(async () => {
+        model.deleted.signal.throwIfAborted()
+        await change()
+      })
+    const useSource = async (source: BlobReference): Promise<void> => {
+      model.history.update({ source })
+      await model.history.save()
+      await this.recovery.reconcile(model.key)
+    }
+    const onChange = (): void => this.#notify(model, model.plan.servingNodes)
+    const admission = admit(model, { ...this.#context, onChange, commit, useSource }).finally(() =>
+      this.#admissions.delete(admission),
+    )
+    this.#admissions.add(admission)
+  }
+
+  #notify(model: Model, nodes: readonly string[]): void {
+    if (model.deleted.signal.aborted) return
+    this.#context.onChange(model, nodes)
     model.rollout?.poke()
     model.publishing?.poke()
-    if (model.admission) return
-    const onChange = (): void => {
-      this.#context.onChange(model, model.plan.servingNodes)
-      model.rollout?.poke()
-      model.publishing?.poke()
-    }
-    const admission = admit(model, { ...this.#context, onChange }).finally(() =>
-      this.#admissions.delete(model.plan.uid),
-    )
-    this.#admissions.set(model.plan.uid, admission)
+    this.recovery.poke(model.key)
   }
 
   async #update(model: Model, planned: CheckedModelPlan): Promise<void> {
@@ -207,16 +243,52 @@ export class Models {
     refuseChanges(`model ${plan.uid}`, IDENTITY, model.plan, plan)
     const before = model.plan.servingNodes
     await model.savePlan(plan)
-    this.#context.onChange(model, this.#context.fleet.plan(model, before, plan.servingNodes))
-    model.rollout?.poke()
-    model.publishing?.poke()
+    this.#notify(model, this.#context.fleet.plan(model, before, plan.servingNodes))
   }
 
-  async #rollOut(model: Model): Promise<void> {
-    const { onChange, clock, logger, blobs, compiler, publisher } = this.#context
+  async #remove(model: Model): Promise<void> {
+    const { signedUid: uid, key, versions, history } = model
+    await stopModel(model)
+    const digests = [...history.record.lost, ...versions].map(({ digest }) => digest)
+    // On a full disk the deletion can only be recorded afterwards.
+    await this.deletions.add({ uid, key, digests }).catch(() => undefined)
+    await removeTree(model.directory)
+    this.#unregister(model)
+    this.#context.onChange(model, [])
+    this.#context.updateNodes()
+    this.#context.sweep()
+    await this.deletions.save()
+  }
+
+  /** Writing the later plan into the earlier directory is the commit; loadModels() finishes the rest after a crash. */
+  async #adopt(earlier: Model, later: Model): Promise<void> {
+    const { clock, onChange, updateNodes, sweep } = this.#context
+    earlier.history.update({ uid: earlier.signedUid, orphanedAtMs: undefined, isRetired: undefined })
+    await earlier.history.save()
+    await earlier.agents.save()
+    await Promise.all([stopModel(earlier), stopModel(later)])
+    await removeTree(later.directory)
+    const adopted = await moveToOwnDirectory(earlier.directory, later.plan, clock.now())
+    adopted.planSerial = later.planSerial
+    await this.#register(adopted)
+    this.#unregister(earlier)
+    this.#unregister(later)
+    this.#start(adopted)
+    onChange(earlier, [])
+    updateNodes()
+    sweep()
+  }
+
+  async #loadParts(model: Model): Promise<void> {
+    const { clock, logger, blobs, compiler, publisher } = this.#context
+    const onChange = (changed: Model, nodes: readonly string[]): void => {
+      this.#context.onChange(changed, nodes)
+      this.recovery.poke(changed.key)
+    }
     const renew: RolloutContext['renew'] = async (record, floorMs) =>
-      this.#changes.run(async () => renewManifest(this.#context, model, { record, floorMs }))
+      renewManifest(this.#context, model, { record, floorMs })
     model.rollout = await Rollout.load(model, { onChange, clock, logger, renew })
+    model.rejectedAtStart = model.rollout.outcome?.refused ?? []
     model.deltas = new ModelDeltas(model, {
       blobs,
       compiler,
@@ -224,34 +296,23 @@ export class Models {
       onChange: (nodes) => onChange(model, nodes),
     })
     model.publishing = await Publishing.load(model, {
-      ...{ blobs, publisher, clock, logger },
+      blobs,
+      publisher,
+      clock,
+      logger,
       onChange: () => onChange(model, []),
     })
   }
+}
 
-  async #publish(model: Model, publication: Publication): Promise<VersionRecord> {
-    const { blobs, compiler, onChange } = this.#context
-    const { campaign, round } = publication
-    const published = model.versions.find(
-      (version) => version.campaign === campaign && version.round === round,
-    )
-    if (published) return published
-    return blobs.hold(async () => {
-      const parts = {
-        model: blobs.path(publication.modelDigest),
-        manifest: blobs.path(publication.compilationDigest),
-        parameters: blobs.path(publication.parametersDigest),
-      }
-      const made = await orAborted(compiler.publish(parts, model.deleted.signal), model.deleted.signal)
-      const file = await blobs.put(made)
-      return this.#changes.run(async () => {
-        model.deleted.signal.throwIfAborted()
-        const origin = { ...publication, parent: publication.baseDigest }
-        const record = await addVersion(this.#context, model, file, origin)
-        onChange(model, model.plan.servingNodes)
-        model.rollout?.poke()
-        return record
-      })
-    })
-  }
+/** Its admission ends by itself, and writes nothing more. */
+async function stopModel(model: Model): Promise<void> {
+  model.deleted.abort()
+  await Promise.all([model.rollout?.stop(), model.deltas?.stop(), model.publishing?.stop()])
+}
+
+/** It was rejected for lack of memory, of which there is more now, or by 0.2.0, which rejected models that it could not train. */
+function mayBeAdmittedNow({ admission, history }: Model, { memoryBytes }: ModelCompiler): boolean {
+  if (admission?.outcome !== 'Refused') return false
+  return history.record.uid === '' || (admission.memoryBytes ?? Infinity) < memoryBytes
 }

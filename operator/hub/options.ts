@@ -14,7 +14,7 @@ import type { Publisher } from './publishing/copied.ts'
 /** Together, a sign of life and the wait for its answer notice a dead connection within 28 s. */
 export const DEFAULT_KEEPALIVE_MS = 14_000
 export const DEFAULT_IDLE_MS = 30_000
-export const DEFAULT_FLEET_HOLD_MS = 60_000
+export const DEFAULT_ORPHAN_GRACE_MS = 3_600_000
 
 export interface HubOptions {
   /** A name that no other hub process has, nor an earlier one. */
@@ -53,8 +53,6 @@ export interface HubOptions {
   readonly keepaliveMs?: number
   /** How long an upload or download may stand still. Default 30 s. */
   readonly idleMs?: number
-  /** How long a hub on an empty volume, once a model is applied, has agents keep what they serve. Default 60 s. */
-  readonly fleetHoldMs?: number
   /** How long nodes keep a model that has no EdgeModel, if the hub saw no deletion. Default 1 h. */
   readonly orphanGraceMs?: number
 }

@@ -1,10 +1,10 @@
 // What the hub writes down, and the shape it must have when it is read again. On the volume:
 //
 //   format.json                              which version of these records the volume holds
-//   fleet.json                               until when agents keep what they serve, whatever is planned
+//   deleted-models.json                      the EdgeModels that were deleted on purpose
 //   blobs/sha256/<hex>                       models, graphs, parameters, signed manifests
 //   spares/                                  files of merged updates, to be written over; removed at every start
-//   models/<uid>/plan.json admission.json versions/<n>.json agents.json rollout.json
+//   models/<uid>/plan.json admission.json versions/<n>.json agents.json rollout.json history.json
 //   models/<uid>/publishing.json             what is copied to other servers, and what is still to be
 //   campaigns/<uid>/plan.json start.json failure.json
 //   campaigns/<uid>/rounds/<n>/plan.json     the current attempt

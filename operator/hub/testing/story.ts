@@ -157,15 +157,15 @@ export class Story {
     await this.publish(1)
   }
 
-  /** What a node's agent is told to serve; with `loaded` it first reports these models of the namespace. */
-  follow(node: string, loaded?: readonly string[]): Following {
+  /** What a node's agent is told to serve; it first reports these models of the namespace. */
+  follow(node: string, loaded: readonly string[] = []): Following {
     const stream = this.#clients.distribution.follow(bearer(agentToken(node)))
     const desired: DesiredModels[] = []
     stream.on('data', (message: DesiredModels) => desired.push(message))
     stream.on('error', () => undefined)
     const facts = { version: 1, digest: '', failureReason: '', failureMessage: '', failedVersion: 0 }
-    const models = loaded?.map((name) => ({ namespace: 'city', name, ...facts }))
-    if (models) stream.write({ softwareVersion: 'test', models })
+    const models = loaded.map((name) => ({ namespace: 'city', name, ...facts }))
+    stream.write({ softwareVersion: 'test', models })
     return { desired, stream }
   }
 

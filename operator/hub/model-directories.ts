@@ -1,0 +1,36 @@
+// The directories of models on the volume. Each is named after the UID in its plan.
+import { rename } from 'node:fs/promises'
+import { dirname, join } from 'node:path'
+import type { CheckedModelPlan } from '#federation/coordinator/plan/plans.ts'
+import { listDirectory, makeDirectory, writeRecord } from '#federation/coordinator/store/files.ts'
+import { sync } from '#federation/durable.ts'
+import { Model } from './model.ts'
+
+export async function loadModels(root: string, nowMs: number): Promise<Model[]> {
+  await makeDirectory(root)
+  const models: Model[] = []
+  for (const name of await listDirectory(root)) {
+    const model = await Model.load(join(root, name), nowMs)
+    // Another name: the hub crashed during an adoption.
+    if (model)
+      models.push(
+        model.plan.uid === name ? model : await moveToOwnDirectory(model.directory, model.plan, nowMs),
+      )
+  }
+  return models
+}
+
+/** Gives a directory another plan, and loads it under that plan's UID. */
+export async function moveToOwnDirectory(
+  directory: string,
+  plan: CheckedModelPlan,
+  nowMs: number,
+): Promise<Model> {
+  const target = join(dirname(directory), plan.uid)
+  await writeRecord(join(directory, 'plan.json'), plan)
+  await rename(directory, target)
+  await sync(dirname(target))
+  const model = await Model.load(target, nowMs)
+  if (!model) throw new Error(`${target} has no plan`)
+  return model
+}

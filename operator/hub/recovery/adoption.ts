@@ -1,0 +1,138 @@
+// Carries out the decision of lineage.ts for one model.
+import { putManifest } from '../manifests.ts'
+import type { Model } from '../model.ts'
+import type { Deletions } from './deletions.ts'
+import type { StoredVersion } from './inventory.ts'
+import { decideLineage, type EarlierRecord, type LineageDecision, type LineageInput } from './lineage.ts'
+import { hasTrainedVersions, isDisputed } from './lost-versions.ts'
+import { setStable, type VersionsContext } from './versions.ts'
+
+/** What recovery needs of the hub's models. All but `all` and `run` must be called within `run`. */
+export interface ModelRegistry {
+  all(): Model[]
+  /** Runs one change of the models at a time. */
+  run<T>(change: () => Promise<T>): Promise<T>
+  /** Replaces both by one model with the versions of the earlier and the plan of the later. */
+  adopt(earlier: Model, later: Model): Promise<void>
+  /** Removes a model from the nodes and the volume, and records its deletion. */
+  remove(model: Model): Promise<void>
+  /** The model's state, and what these nodes should serve, may have changed. */
+  notify(model: Model, nodes: readonly string[]): void
+}
+
+export interface AdoptionContext extends VersionsContext {
+  readonly registry: ModelRegistry
+  readonly deletions: Deletions
+}
+
+interface Candidates {
+  /** The hub's record of another object with this name. */
+  readonly earlier: Model | undefined
+  readonly onNodes: readonly StoredVersion[]
+}
+
+/** Makes one decision and carries it out. The caller repeats that until the result is `settled`, `wait` or `ask`. */
+export async function advanceLineage(
+  context: AdoptionContext,
+  model: Model,
+  candidates: Candidates,
+): Promise<LineageDecision> {
+  const { registry, deletions, logger } = context
+  const { earlier, onNodes } = candidates
+  recordDispute(model, onNodes, deletions)
+  const decision = decideLineage(lineageInput(model, candidates, deletions))
+  const { namespace, name, uid } = model.plan
+  if (decision.kind === 'assign') model.history.update({ uid: decision.uid })
+  if (decision.kind === 'adoptRecord' && earlier) {
+    logger.info(
+      { namespace, name, uid, adopted: earlier.signedUid },
+      'adopting the versions of an earlier EdgeModel',
+    )
+    await registry.adopt(earlier, model)
+  }
+  if (decision.kind === 'adoptFromNodes') await adoptFromNodes(context, model, decision.uid, onNodes)
+  if (decision.kind === 'discard') await discard(context, model, decision.uid, candidates)
+  return decision
+}
+
+/** A dispute is persisted: it must not end because the nodes disconnect. */
+function recordDispute(model: Model, onNodes: readonly StoredVersion[], deletions: Deletions): void {
+  const { uid, disputedUid } = model.history.record
+  if (uid === '' || disputedUid !== undefined) return
+  const disputed = onNodes.find(
+    (each) => isDisputed(model.known, each) && !deletions.has(each.manifest.uid ?? ''),
+  )
+  if (disputed) model.history.update({ disputedUid: disputed.manifest.uid })
+}
+
+function lineageInput(model: Model, { earlier, onNodes }: Candidates, deletions: Deletions): LineageInput {
+  const { plan, known, admission, trouble } = model
+  const { reported, record } = known
+  const isDeleted = (uid: string): boolean => deletions.has(uid)
+  // An object that was deleted on purpose and then restored with its status starts again: its versions are gone.
+  const status = isDeleted(reported.uid ?? '') ? { uid: undefined, versions: [] } : {}
+  const current = onNodes.filter(({ currentOn }) => currentOn.size > 0)
+  return {
+    ...describeRecord(model),
+    objectUid: plan.uid,
+    uid: record.uid,
+    hasTrainedVersions: hasTrainedVersions(model),
+    sourceProblem: admission?.outcome === 'Refused' ? admission.message : trouble?.message,
+    exists: model.planSerial > 0,
+    reported: { ...reported, ...status },
+    earlier: earlier && describeRecord(earlier),
+    uidsOnNodes: current.flatMap(({ manifest }) => manifest.uid ?? []),
+    disputedUid: record.disputedUid,
+    isDeleted,
+  }
+}
+
+function describeRecord({ plan, versions, known, signedUid }: Model): EarlierRecord {
+  const first = versions.find(({ version }) => version === 1)
+  return {
+    uid: signedUid,
+    declaredDigest: plan.digest,
+    sourceDigest: first?.digest ?? known.record.source?.digest,
+    data: plan.data,
+    dataDigest: known.reported.dataDigest,
+    trainedDigests: versions.filter(({ campaign }) => campaign !== '').map(({ digest }) => digest),
+  }
+}
+
+async function adoptFromNodes(
+  context: AdoptionContext,
+  model: Model,
+  uid: string,
+  onNodes: readonly StoredVersion[],
+): Promise<void> {
+  const served = onNodes.filter(({ manifest, currentOn }) => manifest.uid === uid && currentOn.size > 0)
+  // Without a status, only the lowest version is known to have reached its nodes for good. Higher ones pass the steps again.
+  const lowest = Math.min(...served.map(({ manifest }) => manifest.version))
+  const awaited = model.history.record.awaited ?? lowest
+  model.isFrozen = true
+  await setStable(model, awaited, model.known.reported.refused)
+  for (const record of [...model.versions]) {
+    await context.blobs.hold(async () => {
+      const manifest = await putManifest(context, { ...model.identity, uid }, record)
+      await model.replaceVersion({ ...record, manifest, renewed: undefined })
+    })
+  }
+  model.history.update({ uid, awaited, disputedUid: undefined })
+  context.logger.info({ ...model.identity, awaited }, 'adopting the versions on the nodes')
+}
+
+async function discard(
+  { registry, deletions, logger }: AdoptionContext,
+  model: Model,
+  uid: string,
+  { earlier, onNodes }: Candidates,
+): Promise<void> {
+  const { namespace, name } = model.plan
+  logger.warn({ namespace, name, discarded: uid }, 'discarding the versions of an earlier EdgeModel')
+  const digests = onNodes
+    .filter(({ manifest }) => manifest.uid === uid)
+    .map(({ manifest }) => manifest.model.digest)
+  if (earlier?.signedUid === uid) await registry.remove(earlier)
+  else await deletions.add({ uid, key: model.key, digests })
+  if (model.history.record.disputedUid === uid) model.history.update({ disputedUid: undefined })
+}

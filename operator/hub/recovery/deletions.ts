@@ -1,0 +1,63 @@
+// deleted-models.json: the EdgeModels that were deleted on purpose. Without it, the hub could not tell a version on a node that
+// is obsolete from one that the hub has lost.
+import { join } from 'node:path'
+import { z } from 'zod'
+import { readRecord, writeRecord } from '#federation/coordinator/store/files.ts'
+
+/** The oldest are forgotten first. A node that returns with a forgotten model keeps it for the grace period at most. */
+const MAXIMUM_DELETIONS = 1_000
+const MAXIMUM_DIGESTS = 50
+
+const Deletion = z.object({
+  /** The UID that the versions were signed for. */
+  uid: z.string(),
+  /** `<namespace>/<name>`; empty if the hub had no record of the model. */
+  key: z.string(),
+  /** Of its newest versions: agents up to 0.2.0 report no UID. */
+  digests: z.array(z.string()),
+})
+type Deletion = z.infer<typeof Deletion>
+
+const DeletionsRecord = z.object({ formatVersion: z.literal(1), deletions: z.array(Deletion) })
+
+export class Deletions {
+  readonly #path: string
+  readonly #byUid = new Map<string, Deletion>()
+
+  constructor(root: string) {
+    this.#path = join(root, 'deleted-models.json')
+  }
+
+  async load(): Promise<void> {
+    const record = await readRecord(this.#path, DeletionsRecord)
+    for (const deletion of record?.deletions ?? []) this.#byUid.set(deletion.uid, deletion)
+  }
+
+  has(uid: string): boolean {
+    return this.#byUid.has(uid)
+  }
+
+  /** @param digest empty: any version of a deleted model with this name */
+  hasVersion(key: string, digest: string): boolean {
+    for (const deletion of this.#byUid.values()) {
+      if (deletion.key === key && (digest === '' || deletion.digests.includes(digest))) return true
+    }
+    return false
+  }
+
+  /** Takes effect even if it cannot be persisted. */
+  async add({ uid, key, digests }: Deletion): Promise<void> {
+    this.#byUid.set(uid, { uid, key, digests: digests.slice(-MAXIMUM_DIGESTS) })
+    for (const oldest of [...this.#byUid.keys()].slice(0, -MAXIMUM_DELETIONS)) this.#byUid.delete(oldest)
+    await this.save()
+  }
+
+  /** An object with this UID exists again, as after a restore of etcd. */
+  async remove(uid: string): Promise<void> {
+    if (this.#byUid.delete(uid)) await this.save()
+  }
+
+  async save(): Promise<void> {
+    await writeRecord(this.#path, { formatVersion: 1, deletions: [...this.#byUid.values()] })
+  }
+}

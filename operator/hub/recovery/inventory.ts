@@ -1,0 +1,95 @@
+// The signed versions on the disks of connected nodes. Only manifests that the hub's key signed are listed, so a node cannot
+// invent a version. Nodes share one entry per manifest, which is verified once.
+import type { KeyObject } from 'node:crypto'
+import { EnvelopeError } from '#federation/artefact/dsse.ts'
+import { type ModelVersionManifest, verifyManifest } from '#federation/artefact/manifest.ts'
+import { digestOf } from '#federation/wire/digest.ts'
+
+/** An agent reports at most 256 models, and stores two versions of each. */
+const MAXIMUM_ENVELOPES = 512
+
+export interface StoredVersion {
+  readonly key: string
+  readonly manifest: ModelVersionManifest
+  readonly envelope: Uint8Array
+  readonly envelopeDigest: string
+  readonly nodes: Set<string>
+  /** The nodes on which it is the current version. */
+  readonly currentOn: Set<string>
+}
+
+/** A slash is in neither part. */
+export function modelKey({ namespace, name }: { namespace: string; name: string }): string {
+  return `${namespace}/${name}`
+}
+
+export class Inventory {
+  readonly #publicKey: KeyObject
+  readonly #byDigest = new Map<string, StoredVersion>()
+  readonly #byModel = new Map<string, Set<StoredVersion>>()
+  readonly #byNode = new Map<string, readonly StoredVersion[]>()
+
+  constructor(publicKey: KeyObject) {
+    this.#publicKey = publicKey
+  }
+
+  /**
+   * Replaces what a node stores.
+   * @param envelopes the current version of each model before its others
+   * @returns how many were ignored, because they do not verify or are too many
+   */
+  set(node: string, envelopes: readonly Uint8Array[]): number {
+    const versions = envelopes.slice(0, MAXIMUM_ENVELOPES).flatMap((envelope) => this.#verify(envelope) ?? [])
+    this.remove(node)
+    const seen = new Set<string>()
+    for (const version of versions) {
+      version.nodes.add(node)
+      if (!seen.has(version.key)) version.currentOn.add(node)
+      seen.add(version.key)
+      this.#byDigest.set(version.envelopeDigest, version)
+      this.#byModel.set(version.key, (this.#byModel.get(version.key) ?? new Set()).add(version))
+    }
+    this.#byNode.set(node, versions)
+    return envelopes.length - versions.length
+  }
+
+  remove(node: string): void {
+    for (const version of this.onNode(node)) {
+      version.nodes.delete(node)
+      version.currentOn.delete(node)
+      if (version.nodes.size > 0) continue
+      this.#byDigest.delete(version.envelopeDigest)
+      const ofModel = this.#byModel.get(version.key)
+      ofModel?.delete(version)
+      if (ofModel?.size === 0) this.#byModel.delete(version.key)
+    }
+    this.#byNode.delete(node)
+  }
+
+  onNode(node: string): readonly StoredVersion[] {
+    return this.#byNode.get(node) ?? []
+  }
+
+  ofModel(key: string): StoredVersion[] {
+    return [...(this.#byModel.get(key) ?? [])]
+  }
+
+  #verify(envelope: Uint8Array): StoredVersion | undefined {
+    const envelopeDigest = digestOf(envelope)
+    const known = this.#byDigest.get(envelopeDigest)
+    if (known) return known
+    try {
+      const manifest = verifyManifest(envelope, [this.#publicKey])
+      const key = modelKey(manifest)
+      // A copy: the bytes are a view of the whole message.
+      const bytes = Uint8Array.from(envelope)
+      const version = { key, manifest, envelope: bytes, envelopeDigest }
+      const stored = { ...version, nodes: new Set<string>(), currentOn: new Set<string>() }
+      this.#byDigest.set(envelopeDigest, stored)
+      return stored
+    } catch (error) {
+      if (error instanceof EnvelopeError) return undefined
+      throw error
+    }
+  }
+}

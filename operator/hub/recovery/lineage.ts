@@ -1,0 +1,140 @@
+// Decides whose versions an EdgeModel continues. A restore gives an object a new UID; so does deleting it and creating another.
+// Only the hub's record of the deletion tells these apart. Pure.
+import type { ModelHistory } from '#federation/wire/model-history.ts'
+
+/** What must be equal for an automatic adoption. Undefined: unknown. */
+interface Spec {
+  /** spec.source.digest; empty if it is absent. */
+  readonly declaredDigest: string
+  /** Of the admitted source file. */
+  readonly sourceDigest: string | undefined
+  /** The data description that is part of each version. */
+  readonly data: string
+  /** Of spec.inputs and spec.outputs, which say more than `data`. */
+  readonly dataDigest: string | undefined
+}
+
+/** The hub's record of another object with the same namespace and name. */
+export interface EarlierRecord extends Spec {
+  /** The UID that its versions are signed for. */
+  readonly uid: string
+  readonly trainedDigests: readonly string[]
+}
+
+export interface LineageInput extends Spec {
+  readonly objectUid: string
+  /** Empty: undecided. */
+  readonly uid: string
+  readonly hasTrainedVersions: boolean
+  /** Why the source file is not admitted; undefined while it is being read, and afterwards. */
+  readonly sourceProblem: string | undefined
+  /** Whether the operator has sent a plan to this process: the object exists. */
+  readonly exists: boolean
+  readonly reported: Pick<ModelHistory, 'uid' | 'versions' | 'adopt' | 'discard'>
+  readonly earlier: EarlierRecord | undefined
+  /** UIDs of the versions that connected nodes serve under this name. */
+  readonly uidsOnNodes: readonly string[]
+  /** Of trained versions on nodes that belong to neither this object nor a deleted one. */
+  readonly disputedUid: string | undefined
+  readonly isDeleted: (uid: string) => boolean
+}
+
+export type LineageDecision =
+  | { readonly kind: 'settled' }
+  /** Not enough is known yet. */
+  | { readonly kind: 'wait' }
+  | { readonly kind: 'assign'; readonly uid: string }
+  | { readonly kind: 'adoptRecord' }
+  | { readonly kind: 'adoptFromNodes'; readonly uid: string }
+  | { readonly kind: 'discard'; readonly uid: string }
+  | { readonly kind: 'ask'; readonly message: string }
+
+export function decideLineage(input: LineageInput): LineageDecision {
+  const explicit = followAdopt(input) ?? followDiscard(input)
+  if (explicit) return explicit
+  if (input.uid === '') return chooseLineage(input)
+  if (input.disputedUid === undefined) return { kind: 'settled' }
+  return ask(input.disputedUid, 'nodes serve trained versions of')
+}
+
+function followAdopt(input: LineageInput): LineageDecision | undefined {
+  const { reported, earlier, uid, objectUid, isDeleted } = input
+  const { adopt } = reported
+  // A field that stayed in Git has no effect once it is carried out, or its versions are deleted.
+  if (adopt === undefined || adopt === uid || adopt === objectUid || isDeleted(adopt)) return undefined
+  const reject = (why: string): LineageDecision => ({
+    kind: 'ask',
+    message: `spec.recovery.adopt is ${adopt}, but ${why}`,
+  })
+  if (input.hasTrainedVersions)
+    return reject('this EdgeModel has trained versions of its own: remove the field')
+  if (earlier?.uid === adopt) {
+    return earlier.data === input.data
+      ? { kind: 'adoptRecord' }
+      : reject(
+          'its versions have other inputs or outputs: create the object as it was, or use spec.recovery.discard',
+        )
+  }
+  if (input.uidsOnNodes.includes(adopt)) return { kind: 'adoptFromNodes', uid: adopt }
+  const known = earlier?.uid ?? input.disputedUid
+  const remedy = known === undefined ? 'wait for the nodes, or remove the field' : `did you mean ${known}?`
+  return reject(`neither the hub nor a connected node has versions with this UID: ${remedy}`)
+}
+
+function followDiscard({
+  reported: { discard },
+  earlier,
+  disputedUid,
+  uid,
+}: LineageInput): LineageDecision | undefined {
+  if (discard === undefined || discard === uid) return undefined
+  return discard === earlier?.uid || discard === disputedUid ? { kind: 'discard', uid: discard } : undefined
+}
+
+function chooseLineage(input: LineageInput): LineageDecision {
+  const { reported, earlier, objectUid } = input
+  const own: LineageDecision = { kind: 'assign', uid: reported.uid ?? objectUid }
+  if (!earlier || input.hasTrainedVersions) return own
+  if (!input.exists) return { kind: 'wait' }
+  if (earlier.data !== input.data || !isEqualIfKnown(earlier.dataDigest, input.dataDigest))
+    return statusNames(reported, earlier) === false
+      ? own
+      : ask(earlier.uid, 'inputs or outputs differ from those of')
+  const isNamed = statusNames(reported, earlier)
+  if (isNamed !== undefined) return isNamed ? { kind: 'adoptRecord' } : own
+  return compareSources(input, earlier)
+}
+
+/** Whether the object's status describes the earlier record; undefined if it does not tell. */
+function statusNames(
+  { uid, versions }: LineageInput['reported'],
+  earlier: EarlierRecord,
+): boolean | undefined {
+  if (uid !== undefined) return uid === earlier.uid
+  // The status of 0.2.0 has no UID.
+  const trained = versions.filter(({ version }) => version > 1)
+  return trained.length === 0
+    ? undefined
+    : trained.some(({ digest }) => earlier.trainedDigests.includes(digest))
+}
+
+function compareSources(input: LineageInput, earlier: EarlierRecord): LineageDecision {
+  if (input.declaredDigest !== '' && input.declaredDigest === earlier.declaredDigest)
+    return { kind: 'adoptRecord' }
+  if (input.sourceDigest !== undefined) {
+    return input.sourceDigest === earlier.sourceDigest
+      ? { kind: 'adoptRecord' }
+      : ask(earlier.uid, 'the source file differs from that of')
+  }
+  if (input.sourceProblem === undefined) return { kind: 'wait' }
+  return ask(earlier.uid, `the source file (${input.sourceProblem}) cannot be compared with that of`)
+}
+
+function isEqualIfKnown(one: string | undefined, other: string | undefined): boolean {
+  return one === undefined || other === undefined || one === other
+}
+
+function ask(uid: string, finding: string): LineageDecision {
+  const choice = `set spec.recovery.adopt to ${uid} to continue its versions, or spec.recovery.discard to ${uid} to drop them`
+  return { kind: 'ask', message: `${finding} an earlier EdgeModel with this name; ${choice}` }
+}

@@ -1,0 +1,78 @@
+// Compares what the hub has of a model with the EdgeModel's status and with the nodes' disks. Pure.
+import { RequestError } from '#federation/coordinator/errors.ts'
+import { ModelHistory } from '#federation/wire/model-history.ts'
+import type { HistoryRecord } from './history-file.ts'
+import type { StoredVersion } from './inventory.ts'
+
+export interface KnownHistory {
+  readonly record: Readonly<HistoryRecord>
+  /** What the hub has, oldest first. */
+  readonly versions: readonly { readonly version: number; readonly campaign: string }[]
+  readonly reported: ModelHistory
+}
+
+/** @param text ModelPlan.history; operators up to 0.2.0 send none */
+export function parseHistory(text = '{}'): ModelHistory {
+  try {
+    return ModelHistory.parse(JSON.parse(text))
+  } catch (error) {
+    throw new RequestError('invalid', 'PlanInvalid', `model plan: history: ${String(error).slice(0, 512)}`)
+  }
+}
+
+export function hasVersion({ versions }: Pick<KnownHistory, 'versions'>, wanted: number): boolean {
+  return versions.some(({ version }) => version === wanted)
+}
+
+export function highestVersion({ record, versions }: Omit<KnownHistory, 'reported'>): number {
+  return Math.max(record.highest, versions.at(-1)?.version ?? 0)
+}
+
+export function hasTrainedVersions({ versions }: Pick<KnownHistory, 'versions'>): boolean {
+  return versions.some(({ campaign }) => campaign !== '')
+}
+
+/**
+ * The changes that bring an outdated record up to the status; undefined if the status knows nothing more.
+ * @param revision of the record before this process changed anything that the operator has not seen
+ */
+export function mergeStatus(
+  known: KnownHistory,
+  { revision, hasRollout }: { revision: number; hasRollout: boolean },
+): Partial<HistoryRecord> | undefined {
+  const { record, reported } = known
+  // The status of an object that was deleted on purpose, or that has since adopted other versions.
+  if (reported.uid !== undefined && reported.uid !== record.uid) return undefined
+  const newest = reported.versions[0]?.version
+  const highest = Math.max(reported.highestVersion, newest ?? 0)
+  if (reported.revision <= revision && highest <= highestVersion(known)) return undefined
+  const lost = new Map([...record.lost, ...reported.versions].map((each) => [each.version, each]))
+  return {
+    revision: Math.max(reported.revision, record.revision) + 1,
+    highest: Math.max(highest, record.highest),
+    lost: [...lost.values()].filter(({ version }) => !hasVersion(known, version)),
+    awaited: (hasRollout ? reported.stable : undefined) ?? newest,
+  }
+}
+
+/** Whether a node's version is one of this model that the hub lacks and wants back. */
+export function isRecoverable(known: KnownHistory, { manifest, currentOn }: StoredVersion): boolean {
+  const { record, versions, reported } = known
+  const { version, uid, model } = manifest
+  if (hasVersion(known, version) || reported.skipVersions.includes(version)) return false
+  const listed = record.lost.find((each) => each.version === version)
+  // Release 0.1.0 signed no UID: only the status can vouch for such a version.
+  if (listed) return listed.digest === model.digest && (uid ?? record.uid) === record.uid
+  if (uid !== record.uid) return false
+  // A higher version that no node serves any more was rolled back.
+  return currentOn.size > 0 || version < Math.max(record.awaited ?? 0, versions.at(-1)?.version ?? 0)
+}
+
+/** Whether a node's version may be what this object had before a restore changed its UID. */
+export function isDisputed(known: KnownHistory, { manifest, currentOn }: StoredVersion): boolean {
+  const { record } = known
+  const { uid, version, model } = manifest
+  if (uid === undefined || uid === record.uid || version === 1 || currentOn.size === 0) return false
+  if (hasTrainedVersions(known)) return false
+  return highestVersion(known) <= 1 || record.lost.some(({ digest }) => digest === model.digest)
+}

@@ -1,0 +1,122 @@
+// Applies node-guard.ts to everything that one node has, and tracks what its agent reports.
+import type { Logger } from 'pino'
+import type { ServedModel, UploadRequest } from '#federation/wire/generated/tributary.ts'
+import type { Desired } from '../fleet.ts'
+import type { Model } from '../model.ts'
+import type { Deletions } from './deletions.ts'
+import { modelKey } from './inventory.ts'
+import { hasVersion } from './lost-versions.ts'
+import { guardNode, type Installed } from './node-guard.ts'
+import type { Recovery } from './recovery.ts'
+
+export interface NodeViewContext {
+  readonly recovery: Recovery
+  readonly deletions: Deletions
+  readonly logger: Logger
+}
+
+/** An agent that gets it fails to fetch the manifest, and keeps serving what it has. */
+const UNKNOWN_MANIFEST = { digest: '', size: 0 }
+
+export class NodeView {
+  readonly #context: NodeViewContext
+  readonly #node: string
+  #loaded: readonly ServedModel[] = []
+  #summary: string | undefined
+
+  constructor(context: NodeViewContext, node: string) {
+    this.#context = context
+    this.#node = node
+  }
+
+  /** @returns whether the node has other versions than before */
+  report(loaded: readonly ServedModel[], envelopes: readonly Uint8Array[] | undefined): boolean {
+    const { recovery, logger } = this.#context
+    const before = this.#summary
+    this.#loaded = loaded
+    this.#summary = loaded.map((model) => `${modelKey(model)} ${model.version} ${model.digest}`).join()
+    if (!envelopes) return this.#summary !== before
+    const ignored = recovery.inventory.set(this.#node, envelopes)
+    if (ignored > 0)
+      logger.warn({ node: this.#node, ignored }, 'ignoring stored versions whose signature does not verify')
+    for (const { key } of recovery.inventory.onNode(this.#node)) recovery.poke(key)
+    return true
+  }
+
+  close(): void {
+    const { recovery } = this.#context
+    const stored = recovery.inventory.onNode(this.#node)
+    recovery.inventory.remove(this.#node)
+    for (const { key, nodes } of stored) if (nodes.size === 0) recovery.poke(key)
+  }
+
+  get upload(): UploadRequest | undefined {
+    return this.#context.recovery.uploads.requestFor(this.#node)
+  }
+
+  /** The models to send instead of the wanted ones; undefined: send nothing for now. */
+  guard(wanted: readonly Desired[]): Desired[] | undefined {
+    const { recovery } = this.#context
+    const models = new Map(wanted.map((model) => [modelKey(model), model]))
+    const installed = this.#installed()
+    for (const key of models.keys()) {
+      const model = recovery.activeModel(key)
+      // No model is better than one that may be the wrong one.
+      if (!installed.has(key) && (model?.isFrozen || model?.mayBeOutdated)) models.delete(key)
+    }
+    for (const [key, each] of installed) {
+      const model = recovery.activeModel(key)
+      const { isInGracePeriod } = recovery
+      const verdict = guardNode({ installed: each, model, wanted: models.get(key)?.version, isInGracePeriod })
+      if (model)
+        this.#markStranded(model, verdict === 'keep' && !each.stored && !hasVersion(model, each.version))
+      if (verdict === 'wait') return undefined
+      if (verdict === 'keep') models.set(key, keepInstalled(key, each, model))
+      else if (model?.isFrozen) models.delete(key)
+    }
+    return [...models.values()]
+  }
+
+  #markStranded(model: Model, isStranded: boolean): void {
+    if (isStranded) model.strandedNodes.add(this.#node)
+    else model.strandedNodes.delete(this.#node)
+  }
+
+  #installed(): Map<string, Installed> {
+    const { recovery, deletions } = this.#context
+    const node = this.#node
+    const onDisk = recovery.inventory.onNode(node)
+    const loaded = new Map(this.#loaded.map((model) => [modelKey(model), model]))
+    const keys = new Set([...loaded.keys(), ...onDisk.map(({ key }) => key)])
+    const describe = (key: string): Installed => {
+      const { version = 0, digest = '' } = loaded.get(key) ?? {}
+      // While the serving process is down nothing is loaded, and the first on the disk is what it will load.
+      const stored = onDisk.find(
+        ({ key: other, manifest }) =>
+          other === key &&
+          (version === 0 || (manifest.version === version && manifest.model.digest === digest)),
+      )
+      const served = stored
+        ? { version: stored.manifest.version, digest: stored.manifest.model.digest }
+        : { version, digest }
+      const uid = stored?.manifest.uid
+      const isDeleted = (): boolean =>
+        uid === undefined ? deletions.hasVersion(key, served.digest) : deletions.has(uid)
+      return { node, ...served, stored, isDeleted }
+    }
+    return new Map([...keys].map((key) => [key, describe(key)]))
+  }
+}
+
+function keepInstalled(
+  key: string,
+  { version, digest, stored }: Installed,
+  model: Model | undefined,
+): Desired {
+  const [namespace = '', name = ''] = key.split('/')
+  const known = model?.versions.find((each) => each.version === version && each.digest === digest)
+  const manifest = stored
+    ? { digest: stored.envelopeDigest, size: stored.envelope.byteLength }
+    : known?.manifest
+  return { namespace, name, version, manifest: manifest ?? UNKNOWN_MANIFEST, deltas: [], handling: undefined }
+}

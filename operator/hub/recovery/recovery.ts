@@ -1,0 +1,287 @@
+// Keeps the hub from acting on data that it has lost. For each model name it compares three sources: the hub's volume, the
+// EdgeModel's status, and the signed versions on the nodes. A model is frozen until they agree.
+import { createPublicKey } from 'node:crypto'
+import { toRequestError } from '#federation/coordinator/errors.ts'
+import type { Model, PendingRecovery } from '../model.ts'
+import { type AdoptionContext, advanceLineage } from './adoption.ts'
+import { Inventory, type StoredVersion } from './inventory.ts'
+import { isRecoverable } from './lost-versions.ts'
+import { UploadRequests } from './upload-requests.ts'
+import {
+  addStoredVersion,
+  applyStatus,
+  describeLoss,
+  publishSource,
+  skipAwaited,
+  updateHistory,
+} from './versions.ts'
+
+export interface RecoveryContext extends AdoptionContext {
+  readonly orphanGraceMs: number
+  /** What these nodes should serve or upload may have changed; undefined: all nodes. */
+  readonly updateNodes: (nodes?: readonly string[]) => void
+}
+
+const TICK_MS = 1_000
+
+export class Recovery {
+  readonly inventory: Inventory
+  readonly uploads: UploadRequests
+  readonly #context: RecoveryContext
+  /** The model that nodes get under each name. */
+  #active = new Map<string, Model>()
+  /** Names whose reconcile is queued. */
+  readonly #queued = new Set<string>()
+  /** Why the last reconcile of a name failed. It is retried with each tick. */
+  readonly #failures = new Map<string, string>()
+  readonly #announced = new WeakMap<Model, { forNodes: string; forOperator: string }>()
+  #operatorSeenMs: number | undefined
+  #isInGracePeriod = true
+  #timer: NodeJS.Timeout | undefined
+  #isStopped = false
+
+  constructor(context: RecoveryContext) {
+    this.#context = context
+    this.inventory = new Inventory(createPublicKey(context.signingKey))
+    this.uploads = new UploadRequests(context.clock)
+  }
+
+  /** Whether nodes still keep models that the hub has no record of: their objects may not be restored yet. */
+  get isInGracePeriod(): boolean {
+    return this.#isInGracePeriod
+  }
+
+  activeModel(key: string): Model | undefined {
+    return this.#active.get(key)
+  }
+
+  /** The grace period starts only now: without the operator, the hub cannot learn which models exist. */
+  onOperatorConnected(): void {
+    this.#operatorSeenMs ??= this.#context.clock.now()
+    this.#tick()
+  }
+
+  /** To be called when a model is added, removed or planned. Names are unique in Kubernetes, so the latest plan wins. */
+  electActiveModels(): void {
+    const models = this.#context.registry.all().sort(byPrecedence)
+    this.#active = new Map(models.map((model) => [model.key, model]))
+    for (const model of models) {
+      model.isActive = this.#active.get(model.key) === model && model.history.record.isRetired !== true
+      if (!model.isActive) model.isFrozen = true
+    }
+  }
+
+  /** To be called within `registry.run`. */
+  async onPlanApplied(model: Model): Promise<void> {
+    this.#operatorSeenMs ??= this.#context.clock.now()
+    model.isOrphanConfirmed = false
+    model.history.update({ orphanedAtMs: undefined, isRetired: undefined })
+    const wasActive = model.isActive
+    this.electActiveModels()
+    if (!wasActive) this.#context.updateNodes()
+    await this.reconcile(model.key)
+  }
+
+  /** To be called within `registry.run`. */
+  async onOrphaned(model: Model): Promise<void> {
+    const { clock, logger, orphanGraceMs, updateNodes } = this.#context
+    const { orphanedAtMs = clock.now(), isRetired } = model.history.record
+    if (!model.isOrphanConfirmed && !isRetired)
+      logger.warn(
+        { ...model.identity, orphanGraceMs },
+        'model has no EdgeModel; nodes keep it for the grace period',
+      )
+    model.isOrphanConfirmed = true
+    model.planSerial = 0
+    model.history.update({ orphanedAtMs })
+    this.electActiveModels()
+    updateNodes()
+    this.poke(model.key)
+    this.onOperatorConnected()
+    await model.history.save()
+  }
+
+  /** Queues a reconcile. */
+  poke(key: string): void {
+    if (this.#queued.has(key) || this.#isStopped || !this.#active.has(key)) return
+    this.#queued.add(key)
+    const reconcile = async (): Promise<void> => {
+      this.#queued.delete(key)
+      if (!this.#isStopped) await this.reconcile(key)
+    }
+    // reconcile() logs the error and retries.
+    this.#context.registry.run(reconcile).catch(() => undefined)
+  }
+
+  /** To be called within `registry.run`. */
+  async reconcile(key: string): Promise<void> {
+    try {
+      await this.#reconcile(key)
+      this.#failures.delete(key)
+    } catch (error) {
+      const { message } = toRequestError(error)
+      if (this.#failures.get(key) !== message)
+        this.#context.logger.error({ err: error, model: key }, 'failed to update model history')
+      this.#failures.set(key, message)
+      throw error
+    } finally {
+      this.#requestUploads()
+      this.#scheduleTick()
+    }
+  }
+
+  /** The file must be in the blob store. */
+  async addUploadedVersion(stored: StoredVersion): Promise<void> {
+    await this.#context.registry.run(async () => {
+      const model = this.#active.get(stored.key)
+      if (!model || !isRecoverable(model.known, stored)) return
+      await addStoredVersion(this.#context, model, stored)
+      await this.reconcile(stored.key)
+      this.#context.registry.notify(model, model.plan.servingNodes)
+      this.#context.updateNodes([...stored.nodes])
+    })
+  }
+
+  finishUpload(node: string, failure?: string): void {
+    this.uploads.finish(node, failure)
+    this.#requestUploads()
+  }
+
+  stop(): void {
+    this.#isStopped = true
+    clearTimeout(this.#timer)
+  }
+
+  async #reconcile(key: string): Promise<void> {
+    for (;;) {
+      const model = this.#active.get(key)
+      if (!model?.isActive) return
+      const others = this.#context.registry.all().filter((each) => each.key === key && each !== model)
+      const earlier = others
+        .filter(({ latest }) => latest)
+        .sort(byPrecedence)
+        .at(-1)
+      const decision = await advanceLineage(this.#context, model, {
+        earlier,
+        onNodes: this.inventory.ofModel(key),
+      })
+      if (decision.kind === 'settled') return this.#reconcileVersions(model)
+      if (decision.kind !== 'wait' && decision.kind !== 'ask') continue
+      const pending =
+        decision.kind === 'ask' ? { reason: 'AdoptionRequired', message: decision.message } : undefined
+      return this.#finish(model, { isFrozen: true, pending })
+    }
+  }
+
+  async #reconcileVersions(model: Model): Promise<void> {
+    const context = this.#context
+    const { latest } = model
+    await applyStatus(context, model)
+    model.isConfirmed ||= model.planSerial > 0
+    await publishSource(context, model)
+    const { awaited } = model.history.record
+    const isSkipped = awaited !== undefined && model.known.reported.skipVersions.includes(awaited)
+    // Older versions that nodes still store come first: one of them is the version to roll back to.
+    const isUploading = this.#recoverable(model).some((each) => this.uploads.lastFailure(each) === undefined)
+    if (isSkipped && !isUploading) await skipAwaited(context, model, awaited)
+    await updateHistory(model)
+    if (model.latest !== latest) context.registry.notify(model, model.plan.servingNodes)
+    const message = describeLoss(model, this.#recoverable(model), (each) => this.uploads.lastFailure(each))
+    const pending = message === undefined ? undefined : { reason: 'HubDataLost', message }
+    await this.#finish(model, { isFrozen: pending !== undefined, pending })
+  }
+
+  async #finish(
+    model: Model,
+    next: { isFrozen: boolean; pending: PendingRecovery | undefined },
+  ): Promise<void> {
+    const { registry, updateNodes } = this.#context
+    model.isConfirmed ||= model.planSerial > 0 && next.pending !== undefined
+    Object.assign(model, next)
+    const { skipVersions } = model.known.reported
+    const forNodes = JSON.stringify([model.isFrozen, model.isConfirmed, skipVersions])
+    const forOperator = JSON.stringify(model.historyState())
+    const before = this.#announced.get(model)
+    this.#announced.set(model, { forNodes, forOperator })
+    if (before?.forNodes !== forNodes) updateNodes()
+    if (before?.forNodes !== forNodes || before.forOperator !== forOperator) registry.notify(model, [])
+    await model.history.save()
+  }
+
+  /** Newest first. */
+  #recoverable(model: Model): StoredVersion[] {
+    if (model.history.record.uid === '' || !model.isActive) return []
+    const stored = this.inventory.ofModel(model.key).filter((each) => isRecoverable(model.known, each))
+    return stored.sort((a, b) => b.manifest.version - a.manifest.version)
+  }
+
+  #wantedUploads(): StoredVersion[] {
+    return [...this.#active.values()].flatMap((model) => this.#recoverable(model))
+  }
+
+  #requestUploads(): void {
+    const asked = this.uploads.schedule(this.#wantedUploads())
+    if (asked.length > 0) this.#context.updateNodes(asked)
+  }
+
+  #scheduleTick(): void {
+    const models = this.#context.registry.all()
+    const isWaiting =
+      (this.#isInGracePeriod && this.#operatorSeenMs !== undefined) ||
+      this.#failures.size > 0 ||
+      this.#wantedUploads().length > 0 ||
+      models.some(({ history: { record } }) => record.orphanedAtMs !== undefined && !record.isRetired)
+    if (!isWaiting || this.#isStopped || this.#timer) return
+    this.#timer = setTimeout(() => {
+      this.#timer = undefined
+      this.#tick()
+    }, TICK_MS).unref()
+  }
+
+  #tick(): void {
+    for (const key of [...this.#failures.keys(), ...this.#wantedUploads().map(({ key }) => key)])
+      this.poke(key)
+    const isRecovering = [...this.#active.values()].some(
+      (model) => model.isFrozen && model.history.record.orphanedAtMs === undefined,
+    )
+    if (!isRecovering && this.#operatorSeenMs !== undefined) this.#endGracePeriods(this.#operatorSeenMs)
+    this.#scheduleTick()
+  }
+
+  #endGracePeriods(operatorSeenMs: number): void {
+    const { clock, orphanGraceMs, registry, updateNodes, logger } = this.#context
+    const isOver = (sinceMs: number | undefined): boolean =>
+      sinceMs !== undefined && clock.now() >= sinceMs + orphanGraceMs
+    if (this.#isInGracePeriod && isOver(operatorSeenMs)) {
+      this.#isInGracePeriod = false
+      updateNodes()
+    }
+    for (const model of registry.all()) {
+      const { orphanedAtMs, isRetired } = model.history.record
+      // Only when the operator has confirmed it to this process: the object may have been restored meanwhile.
+      if (isRetired || !model.isOrphanConfirmed || !isOver(orphanedAtMs)) continue
+      logger.warn(
+        model.identity,
+        'grace period is over: removing a model without an EdgeModel from the nodes',
+      )
+      model.history.update({ isRetired: true })
+      this.electActiveModels()
+      updateNodes()
+      registry
+        .run(async () => (model.deleted.signal.aborted ? undefined : model.history.save()))
+        .catch((error: unknown) =>
+          logger.error({ err: error, model: model.key }, 'failed to update model history'),
+        )
+    }
+  }
+}
+
+/** Ascending: a model with a later plan, else one whose object may exist, else the one that got further. */
+function byPrecedence(a: Model, b: Model): number {
+  const exists = ({ history }: Model): number => (history.record.orphanedAtMs === undefined ? 1 : 0)
+  return (
+    a.planSerial - b.planSerial ||
+    exists(a) - exists(b) ||
+    (a.latest?.version ?? 0) - (b.latest?.version ?? 0)
+  )
+}

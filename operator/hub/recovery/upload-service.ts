@@ -1,0 +1,92 @@
+// Receives a lost version from an agent. The hub accepts only the file that it asked this node for, and only with the size and
+// digest that the manifest signs.
+import type { ServerReadableStream } from '@grpc/grpc-js'
+import { RequestError, toRequestError } from '#federation/coordinator/errors.ts'
+import { answerOnce, messagesOf, type CallContext } from '#federation/coordinator/server/grpc.ts'
+import { requireNode, requireUser } from '#federation/coordinator/server/identity.ts'
+import { orAborted } from '#federation/coordinator/sleep.ts'
+import type { BlobReference, BlobStore } from '#federation/coordinator/store/blobs.ts'
+import type { RecoveryServer, VersionPiece, VersionUploaded } from '#federation/wire/generated/tributary.ts'
+import type { StoredVersion } from './inventory.ts'
+import type { Recovery } from './recovery.ts'
+
+export interface UploadContext extends CallContext {
+  readonly agentUsername: string
+  readonly blobs: BlobStore
+  readonly recovery: Recovery
+  /** How long an upload may stand still. */
+  readonly idleMs: number
+}
+
+type NextPiece = () => Promise<VersionPiece | undefined>
+
+export function recoveryService(context: UploadContext): RecoveryServer {
+  const { recovery, logger } = context
+  return {
+    uploadVersion: answerOnce(
+      context,
+      async (call: ServerReadableStream<VersionPiece, VersionUploaded>, identity) => {
+        requireUser(identity, context.agentUsername)
+        const node = requireNode(identity)
+        const next = readPieces(messagesOf(call), context.idleMs)
+        const first = await next()
+        const version = first && recovery.uploads.start(node, first.manifestDigest)
+        if (!version)
+          throw new RequestError('conflict', 'UploadNotRequested', 'the hub did not ask for this version')
+        try {
+          await storeVersion(context, version, { first, next })
+          recovery.finishUpload(node)
+        } catch (error) {
+          logger.warn({ err: error, node, model: version.key }, 'failed to receive a lost version')
+          recovery.finishUpload(node, toRequestError(error).message)
+          throw error
+        }
+        return {}
+      },
+    ),
+  }
+}
+
+function readPieces(pieces: AsyncIterable<VersionPiece>, idleMs: number): NextPiece {
+  const iterator = pieces[Symbol.asyncIterator]()
+  return async () => {
+    try {
+      const result = await orAborted(iterator.next(), AbortSignal.timeout(idleMs))
+      return result.done ? undefined : result.value
+    } catch {
+      throw new RequestError('unavailable', 'UploadInterrupted', 'the upload stalled or was interrupted')
+    }
+  }
+}
+
+async function storeVersion(
+  { blobs, recovery }: UploadContext,
+  version: StoredVersion,
+  { first, next }: { first: VersionPiece; next: NextPiece },
+): Promise<void> {
+  const expected = version.manifest.model
+  const mismatch = new RequestError(
+    'invalid',
+    'DigestMismatch',
+    'the file is not the one that its manifest signs',
+  )
+  let release = (): void => undefined
+  const verify = (blob: BlobReference): void => {
+    if (blob.digest !== expected.digest) throw mismatch
+    release = blobs.keep(blob)
+  }
+  try {
+    await blobs.write(async (write) => {
+      let size = 0
+      for (let piece: VersionPiece | undefined = first; piece; piece = await next()) {
+        size += piece.bytes.byteLength
+        // Empty pieces could keep an upload open without end.
+        if (size > expected.size || piece.bytes.byteLength === 0) throw mismatch
+        await write(piece.bytes)
+      }
+    }, verify)
+    await recovery.addUploadedVersion(version)
+  } finally {
+    release()
+  }
+}

@@ -1,0 +1,126 @@
+// Brings the versions of one model in line with its status: restores what can be restored, and reports what is still missing.
+import type { Logger } from 'pino'
+import type { Clock } from '#federation/coordinator/clock.ts'
+import { addVersion } from '../admission.ts'
+import { type ManifestsContext, putManifest } from '../manifests.ts'
+import type { Model } from '../model.ts'
+import type { StoredVersion } from './inventory.ts'
+import { hasVersion, highestVersion, mergeStatus } from './lost-versions.ts'
+
+export interface VersionsContext extends ManifestsContext {
+  readonly clock: Clock
+  readonly logger: Logger
+}
+
+const UNTRAINED = { campaign: '', round: 0, metrics: {}, participants: 0, samples: 0 }
+
+/** If the status is ahead of the hub, its stable and rejected versions replace the hub's. */
+export async function applyStatus({ logger }: VersionsContext, model: Model): Promise<void> {
+  const { plan, history, known } = model
+  const changes = mergeStatus(known, {
+    revision: model.confirmedRevision,
+    hasRollout: plan.rollout !== undefined,
+  })
+  if (!changes) return
+  const { namespace, name } = plan
+  logger.warn(
+    { namespace, name, awaited: changes.awaited },
+    'hub data is older than the EdgeModel status; recovering',
+  )
+  model.isFrozen = true
+  if (changes.awaited !== undefined) await setStable(model, changes.awaited, known.reported.refused)
+  history.update(changes)
+  model.confirmedRevision = history.record.revision
+}
+
+export async function setStable(model: Model, stable: number, refused: readonly number[]): Promise<void> {
+  if (model.plan.rollout) await model.rollout?.restore({ stable, refused })
+}
+
+/** Publishes the source file as version 1, unless the status says that version 1 was another file. */
+export async function publishSource(context: VersionsContext, model: Model): Promise<void> {
+  const { source, lost } = model.history.record
+  if (!source || hasVersion(model, 1)) return
+  const listed = lost.find(({ version }) => version === 1)
+  if (highestVersion(model.known) > 0 && listed?.digest !== source.digest) return
+  const createdMs = listed?.createdMs ?? context.clock.now()
+  const described = { version: 1, ...source, parentDigest: '', createdMs, ...UNTRAINED }
+  await context.blobs.hold(async () => {
+    await model.addVersion({ ...described, manifest: await putManifest(context, model.identity, described) })
+  })
+}
+
+/** Keeps the node's envelope, so that agents see the manifest that they already have. */
+export async function addStoredVersion(
+  context: VersionsContext,
+  model: Model,
+  stored: StoredVersion,
+): Promise<void> {
+  const { version, model: file, parent = '', created, campaign = '', round = 0 } = stored.manifest
+  const { metrics, participants, samples } = stored.manifest
+  const origin = { parentDigest: parent, campaign, round, metrics, participants, samples }
+  await context.blobs.hold(async () => {
+    const manifest = await context.blobs.put(stored.envelope)
+    await model.addVersion({ version, ...file, createdMs: Date.parse(created), ...origin, manifest })
+  })
+  const { namespace, name } = model.plan
+  context.logger.info({ namespace, name, version }, 'recovered a version from a node')
+}
+
+/** The awaited version is given up: the newest one before it that was not rejected becomes stable. */
+export async function skipAwaited(context: VersionsContext, model: Model, awaited: number): Promise<void> {
+  const { source } = model.history.record
+  const refused = [...new Set([...model.known.reported.refused, awaited])]
+  const before = model.versions.findLast(({ version }) => version < awaited && !refused.includes(version))
+  const publish = async () =>
+    source && context.blobs.hold(async () => addVersion(context, model, source, { ...UNTRAINED, parent: '' }))
+  const stable = before ?? (await publish())
+  if (!stable) return
+  await setStable(model, stable.version, refused)
+  model.history.update({ awaited: undefined })
+  const { namespace, name } = model.plan
+  context.logger.warn({ namespace, name, skipped: awaited, stable: stable.version }, 'skipped a lost version')
+}
+
+/** Updates what the record derives from the versions and the rollout. */
+export async function updateHistory(model: Model): Promise<void> {
+  const { history, known, latest } = model
+  const { lost, awaited, revision, fingerprint } = history.record
+  const now = JSON.stringify([latest?.version, model.rollout?.outcome])
+  history.update({
+    highest: highestVersion(known),
+    lost: lost.filter(({ version }) => !hasVersion(known, version)),
+    awaited: awaited !== undefined && hasVersion(known, awaited) ? undefined : awaited,
+    ...(now !== fingerprint && { fingerprint: now, revision: revision + 1 }),
+  })
+  if (model.isConfirmed) model.confirmedRevision = history.record.revision
+  // Versions that were recovered need no source file, which may be long gone.
+  if (latest && model.admission?.outcome !== 'Ready' && (latest.campaign !== '' || !history.record.source)) {
+    const { parameterCount } = known.reported
+    await model.saveAdmission({ outcome: 'Ready', reason: '', message: '', parameterCount })
+  }
+}
+
+/** Why the model must wait; undefined if no version that matters is missing. */
+export function describeLoss(
+  model: Model,
+  recoverable: readonly StoredVersion[],
+  lastFailure: (version: StoredVersion) => string | undefined,
+): string | undefined {
+  const newer = recoverable.find(({ manifest, currentOn }) => {
+    return currentOn.size > 0 && manifest.version > (model.latest?.version ?? 0)
+  })
+  const missing = model.history.record.awaited ?? newer?.manifest.version
+  if (missing === undefined) return undefined
+  const finding = `the hub has lost version ${missing}; nodes keep serving what they have`
+  const remedy = `restore the hub's volume, or add ${missing} to spec.recovery.skipVersions to roll back`
+  const stored = recoverable.find(({ manifest }) => manifest.version === missing)
+  if (!stored) {
+    const why =
+      'no connected agent can upload it (that needs an agent newer than 0.2.0 and the same signing key)'
+    const isSkipped = model.known.reported.skipVersions.includes(missing)
+    return `${finding}; ${isSkipped ? 'it is skipped, but neither an older version nor the source file is available' : `${why}: wait for one, ${remedy}`}`
+  }
+  const failure = lastFailure(stored)
+  return `${finding}; ${failure === undefined ? 'an agent is uploading it' : `an upload failed (${failure}) and is retried; or ${remedy}`}`
+}
