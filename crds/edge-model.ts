@@ -4,6 +4,7 @@ import { Conditions, LabelSelector, ObservedGeneration } from './kubernetes.ts'
 import { Inputs, inputsRules } from './model-inputs.ts'
 import { Outputs, outputsRules } from './model-outputs.ts'
 import { PublishTo } from './publish-to.ts'
+import { HistoryStatus, Recovery } from './recovery.ts'
 import { Retraining, RetrainingStatus } from './retraining.ts'
 import { Rollout, RolloutStatus } from './rollout.ts'
 import { immutable, matching, rule, validations } from './rules.ts'
@@ -55,6 +56,7 @@ export const EdgeModelSpec = z
     rollout: Rollout.optional(),
     retraining: Retraining.optional(),
     publishTo: PublishTo.optional(),
+    recovery: Recovery.optional(),
   })
   .meta(validations(immutable('EdgeModel', 'source'), ...inputsRules, ...outputsRules))
   .describe('What is wanted.')
@@ -117,6 +119,7 @@ export const EdgeModelStatus = z
       .describe(
         'Serving nodes whose agent has not loaded the version that it should have, is held, is not heard or does not run.',
       ),
+    history: HistoryStatus.optional(),
     rollout: RolloutStatus.optional(),
     retraining: RetrainingStatus.optional(),
     conditions: Conditions.optional().describe('Conditions; docs/api.md lists the types and reasons.'),

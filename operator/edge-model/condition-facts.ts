@@ -4,6 +4,7 @@ import type { ConditionFacts, Verdict } from '#operator/conditions.ts'
 import { hubUnreachable, waitingFacts } from '#operator/conditions.ts'
 import type { Observation } from './decision.ts'
 import { publishedFact } from './published.ts'
+import { RECOVERY_REASONS, recoveryVerdict } from './recovery.ts'
 import type { Attention, Rollout } from './rollout.ts'
 import { gatesFact, isOutdated, stagedFact, stagedOf } from './staged.ts'
 
@@ -16,8 +17,9 @@ const OFFLINE = ['NodeNotReady', 'NodeUnreachable']
 export const NO_WARNING = [...OFFLINE, 'NotLoadedYet', 'NotConnected', 'Held']
 
 export function conditionFacts(seen: Observation, rollout: Rollout | undefined): ConditionFacts[] {
-  const admitted = admittedFact(seen)
-  const rolledOut = rolledOutFact(seen, rollout)
+  const recovery = recoveryVerdict(seen)
+  const admitted = recovery ?? admittedFact(seen)
+  const rolledOut = recovery ?? rolledOutFact(seen, rollout)
   const ready = admitted.status === 'True' ? withUnlisted(readyFact(rolledOut, rollout), rollout) : admitted
   return [
     { ...ready, type: 'Ready' },
@@ -25,7 +27,7 @@ export function conditionFacts(seen: Observation, rollout: Rollout | undefined):
     { ...withUnlisted(rolledOut, rollout), type: 'RolledOut' },
     ...gatesFact(stagedOf(seen)?.gates ?? []),
     ...publishedFact(seen),
-    ...waitingFacts(ready, ['ModelRefused', 'VersionNotFound'].includes(ready.reason)),
+    ...waitingFacts(ready, ['ModelRefused', 'VersionNotFound', ...RECOVERY_REASONS].includes(ready.reason)),
   ]
 }
 
@@ -127,6 +129,8 @@ export function phaseOf(facts: ConditionFacts[]): string {
   const phases: Record<string, string> = {
     ModelRefused: 'Refused',
     Admitting: 'Admitting',
+    HubDataLost: 'Recovering',
+    AdoptionRequired: 'Recovering',
     SourceUnreachable: 'Waiting',
     HubUnreachable: 'Waiting',
     NodesNotReady: 'RollingOut',

@@ -8,6 +8,7 @@ import type { EdgeModel, NodeView } from '#operator/objects.ts'
 import { dataOf } from './data.ts'
 import type { Decision, Observation } from './decision.ts'
 import { isPublishingUnanswered, publishingPlan } from './published.ts'
+import { isHubUnconfirmed, planHistory } from './recovery.ts'
 import { retrainingOf } from './retraining.ts'
 import { rolloutPlan } from './rollout-plan.ts'
 import { mayFallSilent } from './rollout.ts'
@@ -30,7 +31,7 @@ export function decide(seen: Observation): Decision {
   const retraining = retrainingOf(seen, serving.length)
   const status = statusOf(seen, serving, retraining)
   const isChanging = seen.hub.kind === 'known' && mayFallSilent(seen.hub.state, serving, seen)
-  const isUnheard = isUnanswered(seen) || isPublishingUnanswered(seen)
+  const isUnheard = isUnanswered(seen) || isPublishingUnanswered(seen) || isHubUnconfirmed(seen)
   const settled = !isChanging && !isUnheard && AT_REST.includes(status.phase ?? '')
   const againMs = Math.min(settled ? Infinity : LOOK_AGAIN_MS, retraining?.againMs ?? Infinity)
   return {
@@ -63,6 +64,7 @@ function modelPlan(model: EdgeModel, serving: readonly NodeView[], status: EdgeM
     digest: model.spec.source.digest ?? '',
     servingNodes: serving.map((node) => node.name),
     data: dataOf(model.spec),
+    history: planHistory(model, status),
     ...(rollout && { rollout }),
     ...(publishing && { publishing }),
   }

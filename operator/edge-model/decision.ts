@@ -22,6 +22,8 @@ export interface Observation {
   nodes: readonly NodeView[]
   /** Of the namespace; none are read without spec.retraining. */
   campaigns: readonly CampaignView[]
+  /** EdgeModels that agents would serve under one of this model's names. */
+  namesakes?: readonly EdgeModel[]
   agentPods: AgentPods
   hub: FromHub<ModelState>
 }

@@ -10,6 +10,7 @@ import type { EdgeModelResource, FederatedRoundResource } from '#operator/resour
 import { hasEnded, nodeViews, observedOf } from '#operator/views.ts'
 import type { EdgeModel } from '#operator/objects.ts'
 import type { CampaignView, Observation } from './decision.ts'
+import { isNamesake } from './name-conflict.ts'
 
 export interface Sources {
   models: ReadonlyCache<EdgeModelResource>
@@ -28,7 +29,18 @@ export async function observe(sources: Sources, ref: ObjectRef): Promise<Observa
   // Before the hub: it knows the version of a campaign that has ended.
   const campaigns = campaignsOf(sources, model)
   const hub = await ask(() => sources.hub.getModel(model.uid))
-  return { now: sources.now(), model, nodes, campaigns, agentPods: agentPodsOf(sources.ownPods), hub }
+  const namesakes = [...sources.models.values()]
+    .map((each) => observedOf(each))
+    .filter((other) => !other.deleting && isNamesake(model, other))
+  return {
+    now: sources.now(),
+    model,
+    nodes,
+    campaigns,
+    namesakes,
+    agentPods: agentPodsOf(sources.ownPods),
+    hub,
+  }
 }
 
 function campaignsOf({ campaigns }: Sources, model: EdgeModel): CampaignView[] {

@@ -8,6 +8,8 @@ import type { NodeView } from '#operator/objects.ts'
 import { shownMetrics } from '#operator/shown-metrics.ts'
 import { conditionFacts, MAXIMUM_AGENTS, NO_WARNING, phaseOf } from './condition-facts.ts'
 import type { Observation } from './decision.ts'
+import { nameConflictFacts } from './name-conflict.ts'
+import { historyStatus, isHubUnconfirmed, recoveryVerdict } from './recovery.ts'
 import { retrainingEvents } from './retraining.ts'
 import type { Retraining } from './retraining.ts'
 import { labelledNodes } from './rollout-plan.ts'
@@ -21,17 +23,35 @@ export function statusOf(
   retraining?: Retraining,
 ): EdgeModelStatus {
   const { model, hub, now } = seen
-  if (isStarting(seen) && model.status?.latestVersion !== undefined) return model.status
-  const state = hub.kind === 'known' ? hub.state : undefined
-  const staged = stagedOf(seen)
+  const isRecovering = recoveryVerdict(seen) !== undefined
+  const isUndecided = !isRecovering && (isStarting(seen) || isHubUnconfirmed(seen))
+  if (isUndecided && model.status?.latestVersion !== undefined) return model.status
+  const state = hub.kind === 'known' && !isRecovering ? hub.state : undefined
   const rollout = state && rolloutOf(state, wanted(seen, state, serving), seen)
-  const facts = [...conditionFacts(seen, rollout), ...(retraining?.facts ?? [])]
+  const facts = [
+    ...conditionFacts(seen, rollout),
+    ...nameConflictFacts(seen, serving),
+    ...(retraining?.facts ?? []),
+  ]
   return {
-    ...(state && rollout ? facets(state, rollout, staged) : lastKnown(model.status)),
+    ...(state && rollout ? facets(state, rollout, stagedOf(seen)) : lastKnown(model.status)),
+    ...(isRecovering && whileRecovering(seen, serving)),
     ...(retraining && { retraining: retraining.status }),
     ...commonStatus(model, facts, now),
     phase: phaseOf(facts),
   }
+}
+
+/** The versions in the status are frozen, but the column UPDATED still shows what agents report. */
+function whileRecovering(
+  { model, hub }: Observation,
+  serving: readonly NodeView[],
+): Partial<EdgeModelStatus> {
+  const agents = hub.kind === 'known' ? hub.state.agents : []
+  const updated = agents.filter(
+    ({ connected, version }) => connected && `v${version}` === model.status?.latestVersion,
+  )
+  return { updated: `${updated.length}/${serving.length}`, agents: [] }
 }
 
 function wanted(seen: Observation, state: ModelState, serving: readonly NodeView[]): Wanted {
@@ -50,6 +70,7 @@ export function transitions(before: EdgeModelStatus | undefined, after: EdgeMode
       : []
   return [
     ...version,
+    ...recoveryEvents(before, after),
     ...retrainingEvents(before?.retraining, after.retraining),
     ...nodeEvents(before?.agents, after.agents, NO_WARNING),
     ...conditionEvents(before?.conditions, after.conditions, {
@@ -69,6 +90,7 @@ export function transitions(before: EdgeModelStatus | undefined, after: EdgeMode
         Published: ['CredentialsMissing', 'PublishDenied', 'VersionTaken', 'PublishFailed', 'HubOutdated'],
       },
       warnWhenFalse: ['RetrainingReady'],
+      warnWhenTrue: ['ShortNameAmbiguous'],
     }),
     ...conditionEvents(
       before?.conditions?.filter((condition) => condition.type === 'Admitted'),
@@ -78,6 +100,14 @@ export function transitions(before: EdgeModelStatus | undefined, after: EdgeMode
       { warnWhenFalse: ['Admitted'] },
     ),
   ]
+}
+
+function recoveryEvents(before: EdgeModelStatus | undefined, { history }: EdgeModelStatus): EventFact[] {
+  const lost =
+    history?.lostVersions?.filter((version) => !before?.history?.lostVersions?.includes(version)) ?? []
+  if (lost.length === 0) return []
+  const note = `the hub no longer has these versions, and no node has uploaded them so far: ${lost.join(', ')}`
+  return [{ type: 'Warning', reason: 'VersionsLost', note }]
 }
 
 function facets(
@@ -94,6 +124,7 @@ function facets(
     ...(state.parameterCount > 0 ? { parameterCount: state.parameterCount } : {}),
     versions: state.versions.slice(0, 10).map(versionOf),
     agents: [...behind, ...silent].slice(0, MAXIMUM_AGENTS),
+    ...historyStatus(state.history),
     ...(staged && { rollout: rolloutStatus(staged, held) }),
   }
 }

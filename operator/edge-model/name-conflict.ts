@@ -1,0 +1,35 @@
+// Agents serve a model as `<namespace>.<name>` and, if that is unambiguous on the node, as `<name>`. A second team can thus break
+// the first team's clients without touching its objects; both are told. Pure.
+import type { ConditionFacts } from '#operator/conditions.ts'
+import { selectedNodes } from '#operator/nodes.ts'
+import type { EdgeModel, NodeView } from '#operator/objects.ts'
+import type { Observation } from './decision.ts'
+
+type Named = Pick<EdgeModel, 'namespace' | 'name'>
+
+const MAXIMUM_NAMED = 5
+
+const qualify = ({ namespace, name }: Named): string => `${namespace}.${name}`
+
+export function isNamesake(one: Named, other: Named): boolean {
+  if (one.name === other.name) return one.namespace !== other.namespace
+  return one.name === qualify(other) || qualify(one) === other.name
+}
+
+/** The condition exists only while it is True. */
+export function nameConflictFacts(
+  { model, nodes, namesakes = [] }: Observation,
+  serving: readonly NodeView[],
+): ConditionFacts[] {
+  if (namesakes.length === 0) return []
+  const own = new Set(serving.map(({ name }) => name))
+  const others = namesakes.filter(
+    ({ spec }) =>
+      spec.serving && selectedNodes(spec.serving.nodeSelector, nodes).some(({ name }) => own.has(name)),
+  )
+  if (others.length === 0) return []
+  const names = others.map(qualify).sort()
+  const more = names.length > MAXIMUM_NAMED ? ` and ${names.length - MAXIMUM_NAMED} more` : ''
+  const message = `nodes of this model also serve ${names.slice(0, MAXIMUM_NAMED).join(', ')}${more}; clients must use qualified names, here ${qualify(model)}`
+  return [{ type: 'ShortNameAmbiguous', status: 'True', reason: 'NameConflict', message }]
+}
