@@ -100,6 +100,17 @@ describe('who may call', () => {
     expect((await story.blob(parameters?.digest ?? '', agentToken('z'))).status).toBe(404)
   })
 
+  it('the operator reads no blob', async () => {
+    await story.modelReady()
+    await story.applyCampaign()
+    const { parameters } = await story.participant('a').told('train')
+    const version = (await story.model()).versions[0]
+    for (const digest of [parameters?.digest ?? '', version?.digest ?? '']) {
+      expect((await story.blob(digest)).status).toBe(200)
+      expect((await story.blob(digest, operatorToken)).status).toBe(404)
+    }
+  })
+
   it('a plan that makes no sense is refused, naming the field', async () => {
     await expect(story.applyCampaign({ uid: '../../etc' })).rejects.toMatchObject({
       code: 3,

@@ -226,9 +226,7 @@ class Hub {
   }
 
   #mayRead(identity: ReviewedIdentity, digest: string): boolean {
-    const { operatorUsername, agentUsername } = this.#options
-    if (identity.username === operatorUsername) return true
-    if (identity.username === agentUsername) {
+    if (identity.username === this.#options.agentUsername) {
       return this.#models.all().some((model) => model.referencedBlobs().includes(digest))
     }
     return this.#campaigns.all().some((campaign) => this.#mayReadOf(campaign, identity, digest))

@@ -70,7 +70,7 @@ class Campaigns {
       await this.#finish(round)
       for (const [index, state] of (await this.#states()).entries()) {
         const digest = state.current?.parametersDigest ?? ''
-        const { body } = await http(this.#hub.endpoint, { path: blobPath(digest), token: operatorToken })
+        const { body } = await http(this.#hub.endpoint, { path: blobPath(digest), token: podToken('a') })
         const parameters = [...new Float32Array(Uint8Array.from(body).buffer)]
         merged[index]?.push({ digest, parameters })
         this.#bases[index] = digest

@@ -4,7 +4,7 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { call, clientsOf, http, type Endpoint } from '#operator/hub/testing/clients.ts'
-import { operatorToken } from '#operator/hub/testing/fakes.ts'
+import { operatorToken, podToken } from '#operator/hub/testing/fakes.ts'
 import { modelPlan } from '#operator/hub/testing/story.ts'
 import { campaignPlan } from '#federation/coordinator/testing/plans.ts'
 import {
@@ -39,6 +39,8 @@ export class StormOperator {
   readonly #campaign: string
   readonly #signal: AbortSignal
   #clients: Clients | undefined
+  /** A participant whose token reads parameters: the operator's may not. */
+  #reader = ''
 
   /** @param signal when to give up asking */
   constructor(endpoint: () => Endpoint, campaign: string, signal: AbortSignal) {
@@ -49,6 +51,7 @@ export class StormOperator {
 
   /** Plans the round until the hub has opened it. */
   async plan({ round, rounds, nodes, minimumUpdates, zones = [] }: PlannedRound): Promise<void> {
+    this.#reader = nodes[0] ?? ''
     const participants = nodes.map((node) => ({ node, pod: `pod-${node}` }))
     const attempt = { round, attempt: 1, participants: [...nodes], minimumUpdates }
     const plan = campaignPlan({
@@ -100,7 +103,7 @@ export class StormOperator {
 
   async parameters(digest: string): Promise<Float32Array> {
     const { body } = await this.#again(async () => {
-      const answer = await http(this.#endpoint(), { path: blobPath(digest), token: operatorToken })
+      const answer = await http(this.#endpoint(), { path: blobPath(digest), token: podToken(this.#reader) })
       if (answer.status !== 200) throw new Error(`reading ${digest}: the hub answered ${answer.status}`)
       return answer
     })

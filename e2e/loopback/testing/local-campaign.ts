@@ -36,11 +36,11 @@ import {
   RoundState_Phase,
 } from '#federation/wire/generated/tributary.ts'
 import type { HubEndpoint } from '#federation/wire/endpoint.ts'
-import { blobPath } from '#federation/wire/names.ts'
+import { BlobStore } from '#federation/coordinator/store/blobs.ts'
 import { lastingPort } from '#federation/wire/testing/lasting-port.ts'
 import type { ModelCompiler } from '#federation/coordinator/compiler.ts'
 import { startModelCompiler } from '#operator/hub/compiler-worker.ts'
-import { call, clientsOf, http } from '#operator/hub/testing/clients.ts'
+import { call, clientsOf } from '#operator/hub/testing/clients.ts'
 import { operatorToken, podToken } from '#operator/hub/testing/fakes.ts'
 import type { HubOptions } from '#operator/hub/options.ts'
 import { MODEL_URI, type TestHub, startTestHub } from '#operator/hub/testing/harness.ts'
@@ -277,9 +277,7 @@ export class LocalCampaign {
   }
 
   async parameters(digest: string): Promise<Float32Array> {
-    const { port } = this.hub.hub
-    const endpoint = { port, authority: this.hub.authority }
-    const { body } = await http(endpoint, { path: blobPath(digest), token: operatorToken })
+    const body = await new BlobStore(this.hub.directory).read(digest)
     return new Float32Array(Uint8Array.from(body).buffer)
   }
 

@@ -26,7 +26,7 @@ export interface TestHub {
   readonly verificationKey: KeyObject
   readonly registry: Registry
   hub: RunningHub
-  restart(): Promise<void>
+  restart(whileDown?: () => Promise<void>): Promise<void>
   close(): Promise<void>
 }
 
@@ -51,8 +51,9 @@ export async function startTestHub(changes: Partial<HubOptions> = {}): Promise<T
     verificationKey: keys.publicKey,
     registry,
     hub: await start(registry),
-    restart: async () => {
+    restart: async (whileDown) => {
       await test.hub.close()
+      await whileDown?.()
       test.hub = await start(new Registry())
     },
     close: async () => {

@@ -13,6 +13,7 @@ import {
   type PublishRequest,
 } from '#federation/wire/generated/tributary.ts'
 import { CAMPAIGN, campaignPlan, MODEL } from '#federation/coordinator/testing/plans.ts'
+import { BlobStore } from '#federation/coordinator/store/blobs.ts'
 import { blobPath } from '#federation/wire/names.ts'
 import type { HubOptions } from '../options.ts'
 import {
@@ -78,9 +79,9 @@ export class Story {
     await this.test.close()
   }
 
-  async restart(): Promise<void> {
+  async restart(whileDown?: () => Promise<void>): Promise<void> {
     this.#clients.close()
-    await this.test.restart()
+    await this.test.restart(whileDown)
     this.#clients = clientsOf(this.endpoint)
   }
 
@@ -107,9 +108,9 @@ export class Story {
     return call<CampaignPlan, CampaignState>(apply, campaignPlan(changes), token)
   }
 
-  async campaign(): Promise<CampaignState> {
+  async campaign(uid = CAMPAIGN): Promise<CampaignState> {
     const get = this.#clients.control.getCampaign.bind(this.#clients.control)
-    return call<CampaignReference, CampaignState>(get, { uid: CAMPAIGN }, operatorToken)
+    return call<CampaignReference, CampaignState>(get, { uid }, operatorToken)
   }
 
   async publish(round: number): Promise<ModelVersion> {
@@ -169,8 +170,11 @@ export class Story {
     return { desired, stream }
   }
 
-  async blob(digest: string, token = operatorToken): Promise<Answer> {
-    return http(this.endpoint, { path: blobPath(digest), token })
+  /** Without a token the blob is read from the volume, with status 404 if it is not there. */
+  async blob(digest: string, token?: string): Promise<Answer> {
+    if (token !== undefined) return http(this.endpoint, { path: blobPath(digest), token })
+    const body = await new BlobStore(this.test.directory).read(digest).catch(() => undefined)
+    return { status: body ? 200 : 404, headers: {}, body: body ?? Buffer.alloc(0) }
   }
 }
 
