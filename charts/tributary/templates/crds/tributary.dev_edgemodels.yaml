@@ -693,6 +693,39 @@ spec:
                   x-kubernetes-list-map-keys:
                     - storageUri
                   description: "Where each version is copied to, with its signature, once it is rolled out. Absent: nowhere."
+                recovery:
+                  type: object
+                  properties:
+                    adopt:
+                      description: UID of an earlier EdgeModel with this name. This one continues its versions, from the hub or from the nodes.
+                      type: string
+                      maxLength: 64
+                      x-kubernetes-validations:
+                        - rule: self.matches(r'^[A-Za-z0-9-]{1,64}$')
+                          message: must be the UID that the condition Stalled names
+                          messageExpression: "'\"' + self + '\": must be the UID that the condition Stalled names'"
+                    discard:
+                      description: UID of an earlier EdgeModel with this name. Its versions are deleted, and this one starts from version 1.
+                      type: string
+                      maxLength: 64
+                      x-kubernetes-validations:
+                        - rule: self.matches(r'^[A-Za-z0-9-]{1,64}$')
+                          message: must be the UID that the condition Stalled names
+                          messageExpression: "'\"' + self + '\": must be the UID that the condition Stalled names'"
+                    skipVersions:
+                      x-kubernetes-list-type: set
+                      description: Versions that the hub has lost and should stop waiting for. Nodes roll back to the newest version that is left.
+                      maxItems: 100
+                      type: array
+                      items:
+                        type: integer
+                        minimum: 1
+                        maximum: 2147483647
+                  x-kubernetes-validations:
+                    - rule: "!has(self.adopt) || !has(self.discard) || self.adopt != self.discard"
+                      message: "adopt and discard name the same UID: remove one"
+                      fieldPath: .discard
+                  description: Answers to `HubDataLost` and `AdoptionRequired`. Each field names its target, so it can stay in Git afterwards.
               required:
                 - source
               x-kubernetes-validations:
@@ -810,6 +843,33 @@ spec:
                       - version
                       - reason
                       - message
+                history:
+                  type: object
+                  properties:
+                    uid:
+                      type: string
+                      maxLength: 64
+                      description: UID that the versions are signed for. After an adoption it is that of the earlier EdgeModel.
+                    revision:
+                      type: integer
+                      minimum: 0
+                      description: Grows with each new, stable or rejected version. A hub with a lower one has lost data.
+                    highestVersion:
+                      type: integer
+                      minimum: 0
+                      description: Highest version that was ever published. No number is used twice.
+                    lostVersions:
+                      description: Versions that the hub has lost and no node has uploaded, the newest 20.
+                      maxItems: 20
+                      type: array
+                      items:
+                        type: integer
+                        minimum: 1
+                  required:
+                    - uid
+                    - revision
+                    - highestVersion
+                  description: Lets the hub detect that its volume was emptied or restored from a backup.
                 rollout:
                   type: object
                   properties:
