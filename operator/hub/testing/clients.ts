@@ -8,6 +8,7 @@ import {
   ControlClient,
   DistributionClient,
   ParticipationClient,
+  RecoveryClient,
   type Assignment,
   type ParticipantHello,
   type ParticipantMessage,
@@ -31,6 +32,7 @@ export function clientsOf({ port, authority }: Endpoint): {
   aggregation: AggregationClient
   collection: CollectionClient
   distribution: DistributionClient
+  recovery: RecoveryClient
   close(): void
 } {
   const address = `127.0.0.1:${port}`
@@ -44,13 +46,16 @@ export function clientsOf({ port, authority }: Endpoint): {
   const aggregation = new AggregationClient(address, tls, options)
   const collection = new CollectionClient(address, tls, options)
   const distribution = new DistributionClient(address, tls, options)
+  const recovery = new RecoveryClient(address, tls, options)
   return {
+    recovery,
     control,
     participation,
     aggregation,
     collection,
     distribution,
     close: () => {
+      recovery.close()
       collection.close()
       control.close()
       participation.close()

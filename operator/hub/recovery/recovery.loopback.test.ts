@@ -1,0 +1,208 @@
+// A hub loses data, or its objects get new UIDs. The nodes here install whatever they are sent: `served` shows every mistake.
+import { afterEach, describe, expect, it } from 'vitest'
+import { MODEL } from '#federation/coordinator/testing/plans.ts'
+import { digestOf } from '#federation/wire/digest.ts'
+import { MODEL_URI } from '../testing/harness.ts'
+import { tinyModel } from '../testing/fakes.ts'
+import { until } from '../testing/story.ts'
+import { TestFleet } from './testing/fleet.ts'
+
+let fleet: TestFleet
+afterEach(async () => fleet.end())
+
+const served = (): number[][] => fleet.nodes.map((node) => node.served)
+const onBoth = (...versions: number[]): number[][] => [versions, versions]
+const versions = async (): Promise<number[]> => (await fleet.state()).versions.map(({ version }) => version)
+const rollout = (spec: object) => ({ rollout: { rollout: JSON.stringify(spec), steps: [], heldNodes: [] } })
+const AT_ONCE = rollout({ steps: [{ nodes: '100%', minReadySeconds: 0 }] })
+const changeSource = (): unknown =>
+  fleet.story.test.files.set(MODEL_URI, tinyModel(Float32Array.of(9, 9, 9, 9)))
+
+describe('a hub on an empty volume', () => {
+  it('recovers the versions from the nodes, and numbers the next one above them', async () => {
+    fleet = await TestFleet.start()
+    const before = (await fleet.state()).versions
+    await fleet.restore()
+    await fleet.applyUntilReady()
+    await expect.poll(async () => (await fleet.state()).versions).toEqual(before)
+    await fleet.serve(await fleet.train())
+    expect(served()).toEqual(onBoth(1, 2, 3))
+  })
+
+  it('needs no source file', async () => {
+    fleet = await TestFleet.start()
+    fleet.story.test.files.clear()
+    await fleet.restore()
+    await fleet.applyUntilReady()
+    await fleet.serve(await fleet.train())
+    expect(served()).toEqual(onBoth(1, 2, 3))
+  })
+
+  it('stays stalled while no agent can upload, until a person skips the version', async () => {
+    fleet = await TestFleet.start()
+    for (const node of fleet.nodes) node.canUpload = false
+    await fleet.restore()
+    await fleet.apply()
+    expect((await fleet.waitFor(/no connected agent can upload/)).history).toMatchObject({
+      reason: 'HubDataLost',
+    })
+    await expect.poll(versions).toEqual([1])
+    expect(served()).toEqual(onBoth(1, 2))
+    fleet.history.skipVersions = [2]
+    await fleet.applyUntilReady()
+    await fleet.serve(1)
+    expect((await fleet.state()).history).toMatchObject({ highestVersion: 2, lostVersions: [2] })
+    expect(await fleet.train()).toBe(3)
+  })
+
+  it('rejects a damaged file and asks another node', async () => {
+    fleet = await TestFleet.start()
+    for (const node of fleet.nodes) node.corruptsUploads = true
+    await fleet.restore()
+    fleet.nodes[1].disconnect()
+    await fleet.apply()
+    await fleet.waitFor(/an upload failed \(a: the file is not the one that its manifest signs/)
+    fleet.nodes[1].corruptsUploads = false
+    fleet.nodes[1].connect()
+    await expect.poll(versions).toEqual([2, 1])
+    expect(served()).toEqual(onBoth(1, 2))
+  })
+
+  it('rejects an upload that it did not ask for', async () => {
+    fleet = await TestFleet.start()
+    const [node] = fleet.nodes
+    await expect(node.upload(digestOf(node.stored[0]!.envelope))).rejects.toThrow('did not ask')
+  })
+
+  it('lets a person adopt what only the nodes have of an earlier object', async () => {
+    fleet = await TestFleet.start({}, AT_ONCE)
+    await fleet.restore()
+    fleet.recreateObject()
+    await fleet.apply()
+    const { history } = await fleet.waitFor(new RegExp(`spec.recovery.adopt to ${MODEL}`))
+    expect(history?.reason).toBe('AdoptionRequired')
+    fleet.history.adopt = MODEL
+    await fleet.applyUntilReady()
+    await fleet.serve(2)
+    await fleet.serve(await fleet.train())
+    expect(served()).toEqual(onBoth(1, 2, 3))
+    expect((await fleet.state()).history?.uid).toBe(MODEL)
+  })
+})
+
+describe('a hub on an older backup', () => {
+  it.each([
+    ['without steps', {}],
+    ['with steps', AT_ONCE],
+  ])('moves no node back and uses no number twice, %s', async (_name, spec) => {
+    fleet = await TestFleet.start({}, spec)
+    const backup = await fleet.backUp()
+    for (let campaigns = 0; campaigns < 3; campaigns++) await fleet.serve(await fleet.train())
+    await fleet.restore(backup)
+    await fleet.applyUntilReady()
+    await expect.poll(versions).toEqual([5, 4, 2, 1])
+    expect((await fleet.state()).history).toMatchObject({ highestVersion: 5, lostVersions: [3] })
+    await fleet.serve(await fleet.train())
+    expect(served()).toEqual(onBoth(1, 2, 3, 4, 5, 6))
+  })
+
+  it('does not carry out a pin that only the backup has', async () => {
+    fleet = await TestFleet.start({}, AT_ONCE)
+    fleet.spec = rollout({ version: 1 })
+    await fleet.apply()
+    await fleet.serve(1)
+    const backup = await fleet.backUp()
+    fleet.spec = AT_ONCE
+    await fleet.apply()
+    await fleet.serve(await fleet.train())
+    const before = structuredClone(served())
+    await fleet.restore(backup)
+    await expect.poll(versions).toContain(3)
+    await fleet.applyUntilReady()
+    await fleet.serve(3)
+    expect(served()).toEqual(before)
+  })
+
+  it('leaves a version to an agent that cannot upload it, when the status is as old as the volume', async () => {
+    fleet = await TestFleet.start()
+    const [backup, status] = [await fleet.backUp(), fleet.history]
+    await fleet.serve(await fleet.train())
+    for (const node of fleet.nodes) node.canUpload = false
+    await fleet.restore(backup)
+    fleet.history = status
+    await fleet.applyUntilReady()
+    const reasons = async () => (await fleet.state()).agents.map(({ failureReason }) => failureReason)
+    await expect.poll(reasons).toEqual(['HubDataLost', 'HubDataLost'])
+    await fleet.serve(await fleet.train())
+    expect(served()).toEqual(onBoth(1, 2, 3, 4))
+  })
+})
+
+describe('an object with a new UID', () => {
+  it('adopts the versions of the earlier one, and recovers them after a later loss', async () => {
+    fleet = await TestFleet.start({}, AT_ONCE)
+    fleet.recreateObject()
+    await fleet.applyUntilReady()
+    expect(await versions()).toEqual([2, 1])
+    await fleet.serve(await fleet.train())
+    await fleet.restore()
+    await fleet.applyUntilReady()
+    await fleet.serve(await fleet.train())
+    expect(served()).toEqual(onBoth(1, 2, 3, 4))
+    await fleet.control('deleteModel')
+    await until(() => fleet.nodes.every((node) => node.version === 0))
+  })
+
+  it.each([
+    ['adopt', [2, 1], onBoth(1, 2)],
+    ['discard', [1], onBoth(1, 2, 1)],
+  ] as const)('with another source waits for spec.recovery.%s', async (field, expected, expectedServed) => {
+    fleet = await TestFleet.start()
+    changeSource()
+    fleet.recreateObject()
+    await fleet.apply()
+    await fleet.waitFor(/the source file differs/)
+    expect(served()).toEqual(onBoth(1, 2))
+    fleet.history[field] = MODEL
+    await fleet.applyUntilReady()
+    await fleet.serve(expected[0])
+    expect(await versions()).toEqual(expected)
+    expect(served().map((each) => each.filter((version) => version > 0))).toEqual(expectedServed)
+  })
+
+  it('starts from version 1 after a deletion, also on a node that was offline', async () => {
+    fleet = await TestFleet.start()
+    fleet.nodes[1].disconnect()
+    await fleet.control('deleteModel')
+    fleet.recreateObject()
+    await fleet.applyUntilReady()
+    fleet.nodes[1].connect()
+    await fleet.serve(1)
+    expect(await fleet.train()).toBe(2)
+  })
+})
+
+describe('a model without an object', () => {
+  const GRACE_MS = 3_600_000
+
+  it('leaves the nodes after the grace period, stays on the hub, and returns with its object', async () => {
+    let aheadMs = 0
+    fleet = await TestFleet.start({ clock: { now: () => Date.now() + aheadMs }, orphanGraceMs: GRACE_MS })
+    await fleet.control('orphanModel')
+    expect(served()).toEqual(onBoth(1, 2))
+    aheadMs = GRACE_MS
+    await until(() => fleet.nodes.every((node) => node.version === 0))
+    fleet.recreateObject()
+    await fleet.applyUntilReady()
+    await fleet.serve(2)
+    expect(served()).toEqual(onBoth(1, 2, 0, 2))
+  })
+
+  it('stays on the nodes while the hub has no record of it', async () => {
+    fleet = await TestFleet.start()
+    const before = fleet.nodes.map(({ messages }) => messages)
+    await fleet.restore()
+    await until(() => fleet.nodes.every(({ messages }, index) => messages > (before[index] ?? 0)))
+    expect(served()).toEqual(onBoth(1, 2))
+  })
+})

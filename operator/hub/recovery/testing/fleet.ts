@@ -1,0 +1,262 @@
+// A hub with two nodes and an operator, whose volume can be emptied or restored.
+import { randomUUID } from 'node:crypto'
+import { cp, mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { type ModelVersionManifest, verifyManifest } from '#federation/artefact/manifest.ts'
+import { CAMPAIGN, campaignPlan, MODEL } from '#federation/coordinator/testing/plans.ts'
+import { digestOf } from '#federation/wire/digest.ts'
+import {
+  type DesiredModels,
+  type ModelPlan,
+  type ModelReference,
+  type ModelState,
+  ModelState_Phase,
+  type ModelVersion,
+  type PublishRequest,
+  RoundState_Phase,
+} from '#federation/wire/generated/tributary.ts'
+import type { ModelHistory } from '#federation/wire/model-history.ts'
+import type { HubOptions } from '../../options.ts'
+import { bearer, call, floats, patch, TestParticipant } from '../../testing/clients.ts'
+import { agentToken, operatorToken, podToken } from '../../testing/fakes.ts'
+import { modelPlan, Story, until } from '../../testing/story.ts'
+
+interface Stored {
+  readonly manifest: ModelVersionManifest
+  readonly envelope: Buffer
+  readonly file: Buffer
+}
+
+/** Installs whatever the hub sends, so that only the hub's own guards protect it. Stores two versions, as agents do. */
+export class TestNode {
+  /** Every version that it has served, in order; 0: none. */
+  readonly served: number[] = []
+  stored: Stored[] = []
+  /** False: an agent of 0.2.0. */
+  canUpload = true
+  corruptsUploads = false
+  messages = 0
+  readonly #story: Story
+  readonly #name: string
+  #stream: ReturnType<Story['follow']>['stream'] | undefined
+  #installs = Promise.resolve()
+
+  constructor(story: Story, name: string) {
+    this.#story = story
+    this.#name = name
+  }
+
+  get version(): number {
+    return this.stored[0]?.manifest.version ?? 0
+  }
+
+  connect(): void {
+    const stream = this.#story.clients.distribution.follow(bearer(agentToken(this.#name)))
+    let serial = 0
+    stream.on('error', () => undefined)
+    stream.on('data', (message: DesiredModels) => {
+      this.#installs = this.#installs.then(async () => this.#install(message)).catch(() => undefined)
+      const { upload } = message
+      if (!upload || upload.serial === serial) return
+      serial = upload.serial
+      this.upload(upload.manifestDigest).catch(() => undefined)
+    })
+    this.#stream = stream
+    this.#report()
+  }
+
+  disconnect(): void {
+    this.#stream?.cancel()
+    this.#stream = undefined
+  }
+
+  async upload(manifestDigest: string): Promise<void> {
+    const file =
+      this.stored.find(({ envelope }) => digestOf(envelope) === manifestDigest)?.file ?? Buffer.alloc(1)
+    await new Promise<void>((resolve, reject) => {
+      const { recovery } = this.#story.clients
+      const upload = recovery.uploadVersion(bearer(agentToken(this.#name)), (error) =>
+        error ? reject(error) : resolve(),
+      )
+      upload.write({ manifestDigest, bytes: this.corruptsUploads ? Buffer.alloc(file.length) : file })
+      upload.end()
+    })
+  }
+
+  async #install({ models: [wanted] }: DesiredModels): Promise<void> {
+    const before = this.stored[0]
+    const digest = wanted?.manifest?.digest
+    if (digest === undefined) this.stored = []
+    else if (digest !== '' && digest !== (before && digestOf(before.envelope))) {
+      const read = async (blob: string): Promise<Buffer> =>
+        (await this.#story.blob(blob, agentToken(this.#name))).body
+      const envelope = await read(digest)
+      const manifest = verifyManifest(envelope, [this.#story.test.verificationKey])
+      const older = this.stored.filter((each) => each.manifest.version !== manifest.version).slice(0, 1)
+      this.stored = [{ manifest, envelope, file: await read(manifest.model.digest) }, ...older]
+    }
+    if (this.version !== (this.served.at(-1) ?? 0)) this.served.push(this.version)
+    this.messages += 1
+    if (this.stored[0] !== before) this.#report()
+  }
+
+  #report(): void {
+    const models = this.stored.slice(0, 1).map(({ manifest: { namespace, name, version, model } }) => {
+      return {
+        namespace,
+        name,
+        version,
+        digest: model.digest,
+        failureReason: '',
+        failureMessage: '',
+        failedVersion: 0,
+      }
+    })
+    const stored = this.canUpload ? { envelopes: this.stored.map(({ envelope }) => envelope) } : undefined
+    this.#stream?.write({ softwareVersion: 'test', models, stored })
+  }
+}
+
+export class TestFleet {
+  readonly story: Story
+  readonly nodes: readonly [TestNode, TestNode]
+  /** Of the EdgeModel. */
+  uid = MODEL
+  spec: Partial<ModelPlan> = {}
+  /** The EdgeModel's status and spec.recovery. */
+  history: Partial<ModelHistory> = {}
+  readonly #backups: string[] = []
+  #campaigns = 0
+
+  private constructor(story: Story) {
+    this.story = story
+    this.nodes = [new TestNode(story, 'a'), new TestNode(story, 'b')]
+  }
+
+  /** Both nodes serve version 2. */
+  static async start(options: Partial<HubOptions> = {}, spec: Partial<ModelPlan> = {}): Promise<TestFleet> {
+    const fleet = new TestFleet(await Story.begin(options))
+    fleet.spec = spec
+    for (const node of fleet.nodes) node.connect()
+    await fleet.applyUntilReady()
+    await fleet.serve(1)
+    await fleet.serve(await fleet.train())
+    return fleet
+  }
+
+  async end(): Promise<void> {
+    for (const node of this.nodes) node.disconnect()
+    await this.story.end()
+    for (const backup of this.#backups) await rm(backup, { recursive: true })
+  }
+
+  async state(): Promise<ModelState> {
+    return this.control<ModelState>('getModel')
+  }
+
+  async control<Answer>(method: 'getModel' | 'deleteModel' | 'orphanModel'): Promise<Answer> {
+    const { control } = this.story.clients
+    return call<ModelReference, Answer>(
+      control[method].bind(control) as never,
+      { uid: this.uid },
+      operatorToken,
+    )
+  }
+
+  async apply(): Promise<ModelState> {
+    return this.story.applyModel(
+      modelPlan({ uid: this.uid, history: JSON.stringify(this.history), ...this.spec }),
+    )
+  }
+
+  async applyUntilReady(): Promise<void> {
+    await this.apply()
+    await until(async () => (await this.state()).phase === ModelState_Phase.READY)
+  }
+
+  async waitFor(message: RegExp): Promise<ModelState> {
+    await until(async () => message.test((await this.state()).history?.message ?? ''))
+    return this.state()
+  }
+
+  /** Waits until the nodes serve the version, and then writes the status as the operator does. */
+  async serve(version: number): Promise<void> {
+    await until(() => this.nodes.every((node) => node.version === version))
+    await until(async () => ((await this.state()).rollout?.stable ?? version) === version)
+    await this.writeStatus()
+  }
+
+  async writeStatus(): Promise<void> {
+    const { history, versions, rollout } = await this.state()
+    this.history = {
+      ...this.history,
+      uid: history?.uid,
+      revision: history?.revision ?? 0,
+      highestVersion: history?.highestVersion ?? 0,
+      versions: versions.map(({ version, digest, createdUnixMs }) => ({
+        version,
+        digest,
+        createdMs: createdUnixMs,
+      })),
+      ...(rollout && { stable: rollout.stable, refused: rollout.refused }),
+    }
+    await this.apply()
+  }
+
+  /** Runs a campaign of one round, and returns the number of its version. */
+  async train(): Promise<number> {
+    const { story } = this
+    const { control, participation } = story.clients
+    const value = (this.#campaigns += 1)
+    await story.applyCampaign(campaignPlan({ modelUid: this.uid, uid: this.#campaignUid }))
+    const run = async (node: string): Promise<void> => {
+      const pod = new TestParticipant(participation, podToken(node), this.#campaignUid)
+      const update = {
+        ...(await story.updateOf(pod, node, floats(value, 0, 0, 0))),
+        campaign: this.#campaignUid,
+      }
+      await patch(story.endpoint, update, { token: podToken(node) })
+      await story.evaluate(pod, 10, { loss: 1 })
+    }
+    await Promise.all(['a', 'b'].map(run))
+    await until(
+      async () => (await story.campaign(this.#campaignUid)).current?.phase === RoundState_Phase.DONE,
+    )
+    const request = { modelUid: this.uid, campaign: this.#campaignUid, round: 1 }
+    const publish = control.publishVersion.bind(control)
+    return (await call<PublishRequest, ModelVersion>(publish, request, operatorToken)).version
+  }
+
+  /** The object comes back from Git or Velero: with a new UID and no status. */
+  recreateObject(): void {
+    this.uid = randomUUID()
+    this.history = {}
+  }
+
+  async backUp(): Promise<string> {
+    const backup = await mkdtemp(join(tmpdir(), 'tributary-backup-'))
+    this.#backups.push(backup)
+    await this.#restart(async (volume) => cp(volume, backup, { recursive: true }))
+    await this.apply()
+    return backup
+  }
+
+  /** The nodes reconnect before the operator does. @param backup absent: an empty volume */
+  async restore(backup?: string): Promise<void> {
+    await this.#restart(async (volume) => {
+      await rm(volume, { recursive: true })
+      if (backup !== undefined) await cp(backup, volume, { recursive: true })
+    })
+  }
+
+  get #campaignUid(): string {
+    return `${CAMPAIGN.slice(0, -3)}${100 + this.#campaigns}`
+  }
+
+  async #restart(whileDown: (volume: string) => Promise<void>): Promise<void> {
+    for (const node of this.nodes) node.disconnect()
+    await this.story.restart(async () => whileDown(this.story.test.directory))
+    for (const node of this.nodes) node.connect()
+  }
+}
