@@ -16,6 +16,8 @@ export interface CollectorSettings {
   readonly actuators?: readonly object[]
   /** Where the node's agent answers. */
   readonly agentPort?: number
+  /** How its port is protected, as the operator writes it. */
+  readonly agent?: object | undefined
   /** The edge program's file. */
   readonly program?: string
 }
@@ -23,7 +25,7 @@ export interface CollectorSettings {
 /** @param folder for its databases, in readings, and its Secrets, in secrets */
 export async function startCollector(
   folder: string,
-  { hub, sensors, actuators = [], agentPort = 8000, program = PROGRAM }: CollectorSettings,
+  { hub, sensors, actuators = [], agent, agentPort = 8000, program = PROGRAM }: CollectorSettings,
 ): Promise<EdgeProcess> {
   const flags = ['readings', 'secrets', 'certificates'].flatMap((name) => [
     ...[`--${name}-folder`, join(folder, name)],
@@ -35,7 +37,7 @@ export async function startCollector(
     TRIBUTARY_NODE_NAME: 'edge-a',
     TRIBUTARY_NODE_ADDRESS: '127.0.0.1',
     TRIBUTARY_AGENT_PORT: String(agentPort),
-    TRIBUTARY_COLLECTION: JSON.stringify({ sensors, actuators }),
+    TRIBUTARY_COLLECTION: JSON.stringify({ sensors, actuators, agent }),
   }
   return await startEdgeProcess(folder, ['collect', ...flags], { hub, environment, program: [program] })
 }

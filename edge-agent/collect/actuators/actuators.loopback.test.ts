@@ -1,5 +1,5 @@
 // From a sensor's message to an actuator's, with the programs that run on a node: collector and agent, and a real broker between.
-import { mkdtemp, rm } from 'node:fs/promises'
+import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 
@@ -7,6 +7,7 @@ import { type MqttClient, connectAsync } from 'mqtt'
 import { afterEach, beforeEach, expect, it } from 'vitest'
 
 import { Mosquitto } from '#e2e/broker/mosquitto.ts'
+import { testCertificate } from '#federation/wire/testing/certificate.ts'
 import { lastingPort } from '#federation/wire/testing/lasting-port.ts'
 import { describedModel } from '#training/data/described-model.ts'
 import { modelBytes, node, x } from '#training/testdata/models.ts'
@@ -45,15 +46,15 @@ afterEach(async () => {
   await rm(folder, { recursive: true })
 })
 
-async function startAgent(): Promise<EdgeProcess> {
+async function startAgent(...more: string[]): Promise<EdgeProcess> {
   const flags = ['agent', '--state-folder', join(folder, 'agent'), '--port', String(agentPort)]
   const settings = { hub: distribution.hub.endpoint, environment: SIGNING }
-  const running = await startEdgeProcess(folder, [...flags, '--host', '127.0.0.1'], settings)
+  const running = await startEdgeProcess(folder, [...flags, '--host', '127.0.0.1', ...more], settings)
   processes.push(running)
   return running
 }
 
-async function start(): Promise<EdgeProcess> {
+async function start(agent?: object): Promise<EdgeProcess> {
   const address = `mqtt://127.0.0.1:${broker.port}`
   const sensor = {
     name: 'gauges',
@@ -71,7 +72,7 @@ async function start(): Promise<EdgeProcess> {
     failSafe: { afterSeconds: 3, payload: 'safe' },
   }
   const settings = { hub: distribution.hub.endpoint, sensors: [sensor], actuators: [actuator], agentPort }
-  const running = await startCollector(folder, settings)
+  const running = await startCollector(folder, { ...settings, agent })
   processes.push(running)
   return running
 }
@@ -101,4 +102,27 @@ it('tells a device what the model says, and makes it safe when the agent is kill
   await expect.poll(() => told.slice(before)).toEqual(['press/a/valve safe'])
   await startAgent()
   await tells(9, 'open')
+})
+
+it('reaches an agent with TLS and tokens, also after both were rotated', async () => {
+  const [ofAgent, ofCollector] = [join(folder, 'protection'), join(folder, 'secrets', 'access')]
+  const write = async (into: string, files: Record<string, string>) => {
+    await mkdir(into, { recursive: true })
+    for (const [name, text] of Object.entries(files)) await writeFile(join(into, name), text)
+  }
+  const rotate = async (inference: string) => {
+    const { certificate, key, authority } = await testCertificate('agent.example')
+    await write(ofAgent, { 'tls.crt': certificate, 'tls.key': key, inference, feedback: 'labels' })
+    return async () => await write(ofCollector, { 'tls.crt': certificate, 'ca.crt': authority, inference })
+  }
+  const updateCollector = await rotate('first')
+  await updateCollector()
+  await startAgent('--tls-folder', ofAgent, '--tokens-folder', ofAgent)
+  await start({ secret: 'access', tls: true })
+  await tells(9, 'open')
+  const updateAgain = await rotate('second')
+  // The agent has the new token and the collector the old one.
+  await tells(9, 'safe')
+  await updateAgain()
+  await tells(1, 'close')
 })
