@@ -42,7 +42,7 @@ export async function runSection(
   const commands = await readCommands()
   const script = ['PATH=$TOOLS:$PATH', commands.get('Prepare the shell'), commands.get(section)].join('\n')
   // The script goes through standard input, so that an error names the section instead of quoting the script.
-  await run('bash', ['-euo', 'pipefail', '-c', 'eval "$(cat)"', section], {
+  await run('bash', ['--norc', '-eu', '-c', 'eval "$(cat)"', section], {
     input: script,
     cwd: directory,
     timeoutMs: 15 * 60_000,
