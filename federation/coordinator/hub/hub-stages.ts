@@ -118,7 +118,11 @@ export class HubStages implements Stages {
     const survey = surveyed && data !== undefined && { survey: { data, columns: surveyed.columns } }
     const settings = { configuration, personalization, ...survey }
     try {
-      return await orAborted(compiler.compile(blobs.path(digest), settings, campaign.signal), campaign.signal)
+      const { signal, uid } = campaign
+      const compiled = await orAborted(compiler.compile(blobs.path(digest), settings, signal), signal)
+      for (const warning of compiled.warnings ?? [])
+        this.#context.logger.warn({ campaign: uid, warning }, 'training compiled with a warning')
+      return compiled
     } catch (error) {
       campaign.signal.throwIfAborted()
       if (isOfMachine(error)) throw error
