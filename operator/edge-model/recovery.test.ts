@@ -1,0 +1,112 @@
+import { describe, expect, it } from 'vitest'
+import { EdgeModelSpec, type EdgeModelStatus } from '#crds/edge-model.ts'
+import { FINALIZER } from '#crds/names.ts'
+import {
+  HistoryState,
+  ModelState,
+  ModelState_Phase as Phase,
+  ModelVersion,
+} from '#federation/wire/generated/tributary.ts'
+import type { EdgeModel } from '#operator/objects.ts'
+import { aNode, T0 } from '#operator/testing/builders.ts'
+import { decide } from './decide.ts'
+import type { Observation } from './decision.ts'
+import { isNamesake } from './name-conflict.ts'
+import { transitions } from './status.ts'
+
+function aModel(namespace: string, site: string, status?: EdgeModelStatus): EdgeModel {
+  const spec = {
+    source: { storageUri: 'configmap://m/model.onnx' },
+    serving: { nodeSelector: { matchLabels: { site } } },
+  }
+  const identity = {
+    namespace,
+    name: 'digits',
+    uid: 'uid',
+    resourceVersion: '1',
+    generation: 1,
+    createdAt: T0,
+  }
+  return { ...identity, deleting: false, finalizers: [FINALIZER], spec: EdgeModelSpec.parse(spec), status }
+}
+
+function observe(state: Partial<ModelState>, status?: EdgeModelStatus): Observation {
+  return {
+    now: T0,
+    model: aModel('city', 'north', status),
+    nodes: [aNode('a'), aNode('b', { labels: { site: 'south' } })],
+    campaigns: [],
+    agentPods: { serving: new Map(), fetching: new Map() },
+    hub: { kind: 'known', state: ModelState.fromPartial(state) },
+  }
+}
+
+function hubWith(newest: number, history: Partial<HistoryState> = {}): Partial<ModelState> {
+  return {
+    phase: Phase.READY,
+    versions: [ModelVersion.fromPartial({ version: newest, digest: `sha256:${newest}`, createdUnixMs: T0 })],
+    history: HistoryState.fromPartial({ uid: 'uid', revision: newest, highestVersion: newest, ...history }),
+  }
+}
+
+const BEFORE = decide(observe(hubWith(6))).status!
+const condition = (status: EdgeModelStatus | undefined, type: string) =>
+  status?.conditions?.find((each) => each.type === type)
+
+describe('the status of a model whose hub lost data', () => {
+  it.each([
+    ['an empty volume', { phase: Phase.UNKNOWN }, 'HubDataLost'],
+    ['an older backup', hubWith(2, { awaitsPlan: true }), 'HubDataLost'],
+    [
+      'a backup that lacks only a rollout decision',
+      hubWith(6, { awaitsPlan: true, revision: 5 }),
+      'HubDataLost',
+    ],
+    ['a recovery under way', hubWith(2, { reason: 'HubDataLost', revision: 7 }), 'HubDataLost'],
+    ['an earlier object', hubWith(1, { reason: 'AdoptionRequired' }), 'AdoptionRequired'],
+  ])('keeps its versions and is stalled after %s', (_name, state, reason) => {
+    const { status, actions } = decide(observe(state, BEFORE))
+    expect(status).toMatchObject({ phase: 'Recovering', versions: BEFORE.versions, history: BEFORE.history })
+    expect(condition(status, 'Stalled')).toMatchObject({ status: 'True', reason })
+    expect(transitions(BEFORE, status!)).toMatchObject([{ type: 'Warning', reason }])
+    const [plan] = actions.flatMap((action) => (action.kind === 'applyModel' ? [action.plan] : []))
+    expect(JSON.parse(plan?.history ?? '')).toMatchObject({
+      uid: 'uid',
+      revision: 6,
+      versions: [{ version: 6 }],
+    })
+  })
+
+  it('does not change after an ordinary restart, before the hub has the plan', () => {
+    expect(decide(observe(hubWith(6, { awaitsPlan: true }), BEFORE)).status).toBe(BEFORE)
+  })
+
+  it('lists the versions that stay lost, and warns once', () => {
+    const { status } = decide(observe(hubWith(6, { lostVersions: [4, 3] }), BEFORE))
+    expect(status?.history?.lostVersions).toEqual([4, 3])
+    expect(transitions(BEFORE, status!)).toMatchObject([{ type: 'Warning', reason: 'VersionsLost' }])
+    expect(transitions(status, status!)).toEqual([])
+  })
+})
+
+describe('models that share a name', () => {
+  it.each([
+    ['plant', 'digits', true],
+    ['plant', 'city.digits', true],
+    ['city', 'digits', false],
+    ['plant', 'traffic', false],
+  ])('%s/%s and city/digits: %s', (namespace, name, expected) => {
+    const [one, other] = [{ namespace, name }, aModel('city', 'north')]
+    expect([isNamesake(one, other), isNamesake(other, one)]).toEqual([expected, expected])
+  })
+
+  it('have a condition with the qualified names only if they share a node', () => {
+    const withNamesake = (site: string) =>
+      condition(
+        decide({ ...observe(hubWith(1)), namesakes: [aModel('plant', site)] }).status,
+        'ShortNameAmbiguous',
+      )
+    expect(withNamesake('north')?.message).toMatch(/plant\.digits.*city\.digits/)
+    expect(withNamesake('south')).toBeUndefined()
+  })
+})
