@@ -31,7 +31,7 @@ export function decide(seen: Observation): Decision {
   const retraining = retrainingOf(seen, serving.length)
   const status = statusOf(seen, serving, retraining)
   const isChanging = seen.hub.kind === 'known' && mayFallSilent(seen.hub.state, serving, seen)
-  const isUnheard = isUnanswered(seen) || isPublishingUnanswered(seen) || isHubUnconfirmed(seen)
+  const isUnheard = [isUnanswered, isPublishingUnanswered, isHubUnconfirmed].some((isOpen) => isOpen(seen))
   const settled = !isChanging && !isUnheard && AT_REST.includes(status.phase ?? '')
   const againMs = Math.min(settled ? Infinity : LOOK_AGAIN_MS, retraining?.againMs ?? Infinity)
   return {

@@ -24,8 +24,7 @@ export function statusOf(
 ): EdgeModelStatus {
   const { model, hub, now } = seen
   const isRecovering = recoveryVerdict(seen) !== undefined
-  const isUndecided = !isRecovering && (isStarting(seen) || isHubUnconfirmed(seen))
-  if (isUndecided && model.status?.latestVersion !== undefined) return model.status
+  if (!isRecovering && isHubStarting(seen) && model.status?.latestVersion !== undefined) return model.status
   const state = hub.kind === 'known' && !isRecovering ? hub.state : undefined
   const rollout = state && rolloutOf(state, wanted(seen, state, serving), seen)
   const facts = [
@@ -40,6 +39,10 @@ export function statusOf(
     ...commonStatus(model, facts, now),
     phase: phaseOf(facts),
   }
+}
+
+function isHubStarting(seen: Observation): boolean {
+  return isStarting(seen) || isHubUnconfirmed(seen)
 }
 
 /** The versions in the status are frozen, but the column UPDATED still shows what agents report. */

@@ -9,15 +9,14 @@ import { RequestError } from '#federation/coordinator/errors.ts'
 import { admit } from './admission.ts'
 import type { Fleet } from './fleet.ts'
 import { renewManifest, signAnew } from './manifests.ts'
-import { Rollout, type RolloutContext } from './rollout/rollout.ts'
 import { loadModels, moveToOwnDirectory } from './model-directories.ts'
 import type { ModelSource } from './model-source.ts'
 import { Model } from './model.ts'
-import { ModelDeltas } from './model-deltas.ts'
+import { loadParts, stopModel } from './model-parts.ts'
 import { DEFAULT_ORPHAN_GRACE_MS } from './options.ts'
 import { type Publication, Publications } from './publications.ts'
 import type { Publisher } from './publishing/copied.ts'
-import { Publishing, withLastRolledOut } from './publishing/publishing.ts'
+import { withLastRolledOut } from './publishing/publishing.ts'
 import type { ModelRegistry } from './recovery/adoption.ts'
 import { Deletions } from './recovery/deletions.ts'
 import { Recovery } from './recovery/recovery.ts'
@@ -141,7 +140,8 @@ export class Models {
       if (!model) {
         // The volume was lost, but nodes may still have its versions.
         if (!this.deletions.has(uid)) await this.deletions.add({ uid, key: '', digests: [] })
-        return this.#context.updateNodes()
+        this.#context.updateNodes()
+        return
       }
       // Earlier objects of this name go too, or the next object would adopt them. Unless this one was still waiting to adopt them.
       const hasReplaced = model.planSerial > 0 && model.history.record.uid !== ''
@@ -197,7 +197,11 @@ export class Models {
   /** It stays frozen until recovery has looked at it. */
   async #register(model: Model): Promise<void> {
     model.isFrozen = true
-    await this.#loadParts(model)
+    const onChange = (changed: Model, nodes: readonly string[]): void => {
+      this.#context.onChange(changed, nodes)
+      this.recovery.poke(changed.key)
+    }
+    await loadParts(model, { ...this.#context, onChange })
     this.#models.set(model.plan.uid, model)
     this.#context.fleet.plan(model, [], model.plan.servingNodes)
     this.recovery.electActiveModels()
@@ -278,37 +282,6 @@ export class Models {
     updateNodes()
     sweep()
   }
-
-  async #loadParts(model: Model): Promise<void> {
-    const { clock, logger, blobs, compiler, publisher } = this.#context
-    const onChange = (changed: Model, nodes: readonly string[]): void => {
-      this.#context.onChange(changed, nodes)
-      this.recovery.poke(changed.key)
-    }
-    const renew: RolloutContext['renew'] = async (record, floorMs) =>
-      renewManifest(this.#context, model, { record, floorMs })
-    model.rollout = await Rollout.load(model, { onChange, clock, logger, renew })
-    model.rejectedAtStart = model.rollout.outcome?.refused ?? []
-    model.deltas = new ModelDeltas(model, {
-      blobs,
-      compiler,
-      logger,
-      onChange: (nodes) => onChange(model, nodes),
-    })
-    model.publishing = await Publishing.load(model, {
-      blobs,
-      publisher,
-      clock,
-      logger,
-      onChange: () => onChange(model, []),
-    })
-  }
-}
-
-/** Its admission ends by itself, and writes nothing more. */
-async function stopModel(model: Model): Promise<void> {
-  model.deleted.abort()
-  await Promise.all([model.rollout?.stop(), model.deltas?.stop(), model.publishing?.stop()])
 }
 
 /** It was rejected for lack of memory, of which there is more now, or by 0.2.0, which rejected models that it could not train. */

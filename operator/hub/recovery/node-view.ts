@@ -6,7 +6,7 @@ import type { Model } from '../model.ts'
 import type { Deletions } from './deletions.ts'
 import { modelKey } from './inventory.ts'
 import { hasVersion } from './lost-versions.ts'
-import { guardNode, type Installed } from './node-guard.ts'
+import { guardNode, type Installed, type Verdict } from './node-guard.ts'
 import type { Recovery } from './recovery.ts'
 
 export interface NodeViewContext {
@@ -68,8 +68,7 @@ export class NodeView {
       const model = recovery.activeModel(key)
       const { isInGracePeriod } = recovery
       const verdict = guardNode({ installed: each, model, wanted: models.get(key)?.version, isInGracePeriod })
-      if (model)
-        this.#markStranded(model, verdict === 'keep' && !each.stored && !hasVersion(model, each.version))
+      if (model) this.#markStranded(model, each, verdict)
       if (verdict === 'wait') return undefined
       if (verdict === 'keep') models.set(key, keepInstalled(key, each, model))
       else if (model?.isFrozen) models.delete(key)
@@ -77,8 +76,8 @@ export class NodeView {
     return [...models.values()]
   }
 
-  #markStranded(model: Model, isStranded: boolean): void {
-    if (isStranded) model.strandedNodes.add(this.#node)
+  #markStranded(model: Model, { stored, version }: Installed, verdict: Verdict): void {
+    if (verdict === 'keep' && !stored && !hasVersion(model, version)) model.strandedNodes.add(this.#node)
     else model.strandedNodes.delete(this.#node)
   }
 

@@ -1,0 +1,45 @@
+// Starts and stops what runs in the background for one model: its rollout, its differences and its exports.
+import type { Logger } from 'pino'
+import type { Clock } from '#federation/coordinator/clock.ts'
+import type { ModelCompiler } from '#federation/coordinator/compiler.ts'
+import { type ManifestsContext, renewManifest } from './manifests.ts'
+import { ModelDeltas } from './model-deltas.ts'
+import type { Model } from './model.ts'
+import type { Publisher } from './publishing/copied.ts'
+import { Publishing } from './publishing/publishing.ts'
+import { Rollout, type RolloutContext } from './rollout/rollout.ts'
+
+interface PartsContext extends ManifestsContext {
+  readonly compiler: ModelCompiler
+  readonly publisher?: Publisher | undefined
+  readonly clock: Clock
+  readonly logger: Logger
+  readonly onChange: RolloutContext['onChange']
+}
+
+export async function loadParts(model: Model, context: PartsContext): Promise<void> {
+  const { clock, logger, blobs, compiler, publisher, onChange } = context
+  const renew: RolloutContext['renew'] = async (record, floorMs) =>
+    renewManifest(context, model, { record, floorMs })
+  model.rollout = await Rollout.load(model, { onChange, clock, logger, renew })
+  model.rejectedAtStart = model.rollout.outcome?.refused ?? []
+  model.deltas = new ModelDeltas(model, {
+    blobs,
+    compiler,
+    logger,
+    onChange: (nodes) => onChange(model, nodes),
+  })
+  model.publishing = await Publishing.load(model, {
+    blobs,
+    publisher,
+    clock,
+    logger,
+    onChange: () => onChange(model, []),
+  })
+}
+
+/** Its admission ends by itself, and writes nothing more. */
+export async function stopModel(model: Model): Promise<void> {
+  model.deleted.abort()
+  await Promise.all([model.rollout?.stop(), model.deltas?.stop(), model.publishing?.stop()])
+}
