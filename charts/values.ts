@@ -4,7 +4,7 @@ import { z } from 'zod'
 import { HOST_PATH, ResourceRequirements } from '#crds/kubernetes.ts'
 import { CollectorSettings } from '#operator/collector-settings.ts'
 import { DEFAULT_ORPHAN_GRACE_SECONDS, LONGEST_ORPHAN_GRACE_SECONDS } from '#operator/settings.ts'
-import { protectionValues } from './agent-protection.ts'
+import { protectionValues } from './protection-values.ts'
 import { AllowedSources, Authorities, NetworkPolicy, Proxy, Publish } from './network-values.ts'
 import { Annotations, cloud, edge, NodeLabels, pod } from './pod-values.ts'
 

@@ -10,6 +10,7 @@ import {
 import type { ModelHistory } from '#federation/wire/model-history.ts'
 import type { Verdict } from '#operator/conditions.ts'
 import type { EdgeModel } from '#operator/objects.ts'
+import { toSortedJson } from '#operator/sorted-json.ts'
 import type { Observation } from './decision.ts'
 
 export const RECOVERY_REASONS = ['HubDataLost', 'AdoptionRequired'] as const
@@ -30,17 +31,12 @@ export function planHistory({ spec }: EdgeModel, status: EdgeModelStatus): strin
     parameterCount,
     stable: rollout?.stableVersion,
     refused: rollout?.refusedVersions ?? [],
-    dataDigest: digestOf(Buffer.from(JSON.stringify([spec.inputs, spec.outputs], sortKeys))),
+    dataDigest: digestOf(Buffer.from(toSortedJson([spec.inputs, spec.outputs]))),
     adopt,
     discard,
     skipVersions,
   }
   return JSON.stringify(planned)
-}
-
-function sortKeys(_key: string, value: unknown): unknown {
-  if (typeof value !== 'object' || value === null || Array.isArray(value)) return value
-  return Object.fromEntries(Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1)))
 }
 
 /** Undefined unless the model waits for a recovery or for a person's decision about one. */

@@ -11,7 +11,6 @@ import type { FromHub } from '#operator/hub-client/from-hub.ts'
 import type { EdgeControllerView, DataProfile, FederatedRound, NodeView, PodView } from '#operator/objects.ts'
 import type { DatasetPart, ModelPart } from './model-part.ts'
 import type { CampaignRecord } from './record.ts'
-import type { Rejection } from './rejected-pods.ts'
 
 export interface ModelView {
   uid: string
@@ -88,4 +87,10 @@ export interface Decision {
   /** Absent when the object is going away and nobody will read it. */
   status?: FederatedRoundStatus
   requeueAfterMs?: number
+}
+
+/** Why the API server rejected a pod. */
+export interface Rejection {
+  message: string
+  atMs: number
 }

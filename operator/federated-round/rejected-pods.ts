@@ -1,15 +1,10 @@
 // Pods of a campaign that the API server rejects. The status is written before pods are created, so a rejection is kept in memory for the
 // next pass. The condition then holds until no pod is missing: neither a retry nor a restart of the operator interrupts it.
 import { ApiError } from '#operator/kube/errors.ts'
-import type { Action, Observation } from './decision.ts'
+import type { Action, Observation, Rejection } from './decision.ts'
 
 /** A message that differs at each attempt would change the status, which starts the next attempt at once. */
 const MESSAGE_KEPT_MS = 60_000
-
-export interface Rejection {
-  message: string
-  atMs: number
-}
 
 export class RejectedPods {
   /** By the key of the campaign, and the name of the pod. */

@@ -1,0 +1,17 @@
+// Keeps the hub's record of a campaign (record.ts) equal to the status. Pure.
+import type { FederatedRoundStatus } from '#crds/federated-round.ts'
+import { CampaignPlan } from '#federation/wire/generated/tributary.ts'
+import { isTrue } from '#operator/conditions.ts'
+import { toSortedJson } from '#operator/sorted-json.ts'
+import type { Action, Observation } from './decision.ts'
+import { identifyCampaign, Result } from './record.ts'
+
+/** Updates the hub's record if it differs from the status. A campaign that is not complete replaces the record of its predecessor too. */
+export function updateRecord({ campaign, recorded }: Observation, status: FederatedRoundStatus): Action[] {
+  if (!recorded) return []
+  const result = isTrue(status.conditions, 'Complete') ? Result.catch({}).parse(status) : undefined
+  const completion = toSortedJson({ uid: campaign.uid, result })
+  if (completion === recorded.text) return []
+  const plan = CampaignPlan.fromPartial({ uid: campaign.uid, ...identifyCampaign(campaign), completion })
+  return [{ kind: 'recordCampaign', plan }]
+}
