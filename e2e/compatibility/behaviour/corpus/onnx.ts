@@ -1,0 +1,71 @@
+// Writes small ONNX files without the product's writer, so that a change to the product cannot change the corpus.
+import { type MessageInitShape, create, toBinary } from '@bufbuild/protobuf'
+import {
+  type AttributeProtoSchema,
+  AttributeProto_AttributeType as AttributeType,
+  ModelProtoSchema,
+  type NodeProtoSchema,
+  type TensorProtoSchema,
+  TensorProto_DataType as DataType,
+  type ValueInfoProtoSchema,
+} from 'onnx-buf'
+
+export { DataType }
+
+type Value = MessageInitShape<typeof ValueInfoProtoSchema>
+type Tensor = MessageInitShape<typeof TensorProtoSchema>
+type Node = MessageInitShape<typeof NodeProtoSchema>
+type Attribute = MessageInitShape<typeof AttributeProtoSchema>
+
+export interface Graph {
+  readonly inputs: Value[]
+  readonly outputs: Value[]
+  readonly nodes: Node[]
+  readonly initializers?: Tensor[]
+  readonly opset?: number
+}
+
+export function encodeModel({ inputs, outputs, nodes, initializers = [], opset = 17 }: Graph): Uint8Array {
+  const graph = { name: 'corpus', input: inputs, output: outputs, node: nodes, initializer: initializers }
+  const opsetImport = [{ domain: '', version: BigInt(opset) }]
+  return toBinary(ModelProtoSchema, create(ModelProtoSchema, { irVersion: 8n, opsetImport, graph }))
+}
+
+/** An input or output. A string in the shape names a dimension that varies. */
+export function value(name: string, shape: (number | string)[], elemType = DataType.FLOAT): Value {
+  const dim = shape.map((size) =>
+    typeof size === 'string'
+      ? { value: { case: 'dimParam', value: size } as const }
+      : { value: { case: 'dimValue', value: BigInt(size) } as const },
+  )
+  return { name, type: { value: { case: 'tensorType', value: { elemType, shape: { dim } } } } }
+}
+
+/** Fixed numbers between -0.5 and 0.5. */
+export function weight(name: string, ...shape: number[]): Tensor {
+  const length = shape.reduce((product, size) => product * size, 1)
+  const floatData = Array.from({ length }, (_, index) => (((index * 7 + name.length * 3) % 17) - 8) / 16)
+  return { name, dims: shape.map(BigInt), dataType: DataType.FLOAT, floatData }
+}
+
+export function floats(name: string, ...floatData: number[]): Tensor {
+  return { name, dims: [BigInt(floatData.length)], dataType: DataType.FLOAT, floatData }
+}
+
+export function integers(name: string, ...values: number[]): Tensor {
+  return { name, dims: [BigInt(values.length)], dataType: DataType.INT64, int64Data: values.map(BigInt) }
+}
+
+/** @param text such as `y = MatMul x w` @param attributes integers, or lists of them */
+export function node(text: string, attributes: Record<string, number | number[]> = {}): Node {
+  const [outputs = '', call = ''] = text.split(' = ')
+  const [opType = '', ...input] = call.split(' ')
+  // An underscore stands for an optional input or output that is absent.
+  const named = (names: string[]): string[] => names.map((name) => (name === '_' ? '' : name))
+  const attribute = Object.entries(attributes).map(([name, given]): Attribute =>
+    typeof given === 'number'
+      ? { name, type: AttributeType.INT, i: BigInt(given) }
+      : { name, type: AttributeType.INTS, ints: given.map(BigInt) },
+  )
+  return { name: outputs, opType, input: named(input), output: named(outputs.split(' ')), attribute }
+}

@@ -1,0 +1,23 @@
+// Records the files that a release's writers make, and what its readers find in them: `node e2e/compatibility/stored/main.ts <commit>`.
+import { mkdtempDisposable, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+
+import { run } from '#e2e/cluster/run.ts'
+
+import { pack } from '../folders/packed.ts'
+import { RECORDED, importFrom, parseRelease, sourcesOf } from '../release.ts'
+import { FORMATS, type Load } from './formats.ts'
+
+const release = parseRelease(process.argv[2])
+const sources = await sourcesOf(release)
+const load: Load = async (path) => await importFrom(sources, path)
+const recording: Record<string, unknown> = {}
+for (const [name, { write, read }] of Object.entries(FORMATS)) {
+  await using folder = await mkdtempDisposable(join(tmpdir(), 'tributary-stored-'))
+  await write(load, folder.path)
+  recording[name] = { files: await pack(folder.path), found: await read(load, folder.path) }
+}
+const path = join(RECORDED, release, 'stored.json')
+await writeFile(path, JSON.stringify(recording))
+await run('prettier', ['--write', path])

@@ -1,0 +1,39 @@
+// A release's record with an explicit version marker: 1 opens as if it had none, and 2 is rejected by its number.
+import { mkdtempDisposable, readFile, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+
+import { describe, expect, it } from 'vitest'
+
+import { type Packed, unpack } from '../folders/packed.ts'
+import { PRESENT, RECORDED, importFrom } from '../release.ts'
+import { FORMATS, type Load } from './formats.ts'
+
+type Recording = Record<string, { files: Packed; found: unknown } | undefined>
+type Mark = (text: string, version: number) => string
+
+const load: Load = async (path) => await importFrom(PRESENT, path)
+const recording = JSON.parse(await readFile(join(RECORDED, '4c8f96b', 'stored.json'), 'utf8')) as Recording
+
+const inFirstObject: Mark = (text, version) => text.replace('{', `{"formatVersion":${version},`)
+
+describe.each<[format: string, file: string, mark: Mark]>([
+  ['publishing.json', 'publishing.json', inFirstObject],
+  ['TRM1', 'delta', (text, version) => text.replace('TRM1', `TRM${version}`)],
+])('%s', (format, file, mark) => {
+  async function readMarked(version: number): Promise<unknown> {
+    await using folder = await mkdtempDisposable(join(tmpdir(), 'tributary-marked-'))
+    await unpack(recording[format]?.files ?? {}, folder.path)
+    const path = join(folder.path, file)
+    await writeFile(path, mark(await readFile(path, 'latin1'), version), 'latin1')
+    return await FORMATS[format]?.read(load, folder.path)
+  }
+
+  it('opens with the marker 1', async () => {
+    expect({ found: await readMarked(1) }).toMatchObject({ found: recording[format]?.found })
+  })
+
+  it('is rejected with the marker 2', async () => {
+    await expect(readMarked(2)).rejects.toThrow(/format version 2 /)
+  })
+})

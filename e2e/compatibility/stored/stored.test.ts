@@ -1,0 +1,27 @@
+// Today's readers find in a release's records all that its own readers found. Many take an unreadable record for none,
+// so only the values show a loss.
+import { mkdtempDisposable, readFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+
+import { describe, expect, it } from 'vitest'
+
+import { type Packed, unpack } from '../folders/packed.ts'
+import { PRESENT, RECORDED, RELEASED, RELEASES, importFrom } from '../release.ts'
+import { FORMATS, type Load } from './formats.ts'
+
+type Recording = Record<string, { files: Packed; found: unknown } | undefined>
+
+const load: Load = async (path) => await importFrom(PRESENT, path)
+
+// The first release has none of these formats.
+describe.each(RELEASES.filter((release) => release !== RELEASED))('records of release %s', (release) => {
+  it.each(Object.entries(FORMATS))('%s opens whole', async (name, { read }) => {
+    const recording = JSON.parse(await readFile(join(RECORDED, release, 'stored.json'), 'utf8')) as Recording
+    const { files = {}, found } = recording[name] ?? {}
+    expect(found).toBeDefined()
+    await using folder = await mkdtempDisposable(join(tmpdir(), 'tributary-stored-'))
+    await unpack(files, folder.path)
+    expect({ found: await read(load, folder.path) }).toMatchObject({ found })
+  })
+})
