@@ -1,0 +1,43 @@
+// Whatever a release accepted is accepted today, with the same result. docs/compatibility.md says how to add a case.
+import { readFile } from 'node:fs/promises'
+import { join } from 'node:path'
+
+import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+
+import { PRESENT, RELEASES } from '../release.ts'
+import { EXCEPTIONS } from './exceptions.ts'
+import { CORPUS, Observer } from './observe/corpus.ts'
+import { KINDS, type Outcomes, findRegressions, readOutcomes, rejected } from './outcome.ts'
+
+/** Dozens of programs start, on a busy machine. */
+const TIMEOUT_MS = 15 * 60_000
+
+const observer = new Observer(PRESENT)
+afterAll(async () => {
+  await observer[Symbol.asyncDispose]()
+})
+
+describe.each(KINDS)('%s', (kind) => {
+  let present: Outcomes
+  beforeAll(async () => {
+    present = await observer.observe(kind)
+  }, TIMEOUT_MS)
+
+  it.each(Object.keys(CORPUS[kind]))('%s', async (name) => {
+    const now = present[name] ?? rejected('not run')
+    for (const release of RELEASES) {
+      const released = (await readOutcomes(release, kind))[name]
+      if (!released) expect.fail(`not recorded: run node e2e/compatibility/behaviour/main.ts ${kind}`)
+      const regressions = findRegressions(kind, released, now)
+      if (EXCEPTIONS.some((each) => each.kind === kind && each.name === name && each.release === release)) {
+        expect(now).toMatchObject({ accepted: true })
+        expect(regressions, `the exception for ${release} is not needed`).not.toEqual([])
+      } else expect(regressions, `release ${release}`).toEqual([])
+    }
+  })
+})
+
+it.each(EXCEPTIONS)('the exception $name has a case and a line in the changelog', async (exception) => {
+  expect(Object.keys(CORPUS[exception.kind])).toContain(exception.name)
+  expect(await readFile(join(PRESENT, 'CHANGELOG.md'), 'utf8')).toContain(exception.changelog)
+})

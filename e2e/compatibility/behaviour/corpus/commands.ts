@@ -1,0 +1,59 @@
+// Command lines that the releases documented.
+import { type CommandCase, readCorpusFile } from './cases.ts'
+import { MODELS } from './models.ts'
+
+const SAMPLES = `a,b,c,d,label\n${Array.from({ length: 20 }, (_, n) => `${n % 3},${n % 5},${n % 2},1,${n % 2}\n`).join('')}`
+
+/** By their paths in the directory in which a command runs. */
+export const COMMAND_FILES: Readonly<Record<string, string | Uint8Array | undefined>> = {
+  'model.onnx': MODELS['dense']?.onnx,
+  'lstm.onnx': MODELS['lstm-state-inputs']?.onnx,
+  'fixed32.onnx': MODELS['dynbatch-fixed32']?.onnx,
+  'argmax.onnx': MODELS['argmax-only']?.onnx,
+  'varying.onnx': MODELS['varying-length']?.onnx,
+  'settings.json': JSON.stringify({
+    loss: { type: 'Huber', delta: 0.5 },
+    optimizer: { type: 'AdamW', weightDecay: 0.05 },
+    gradientClipping: { type: 'Norm', maximum: 1 },
+    objective: { type: 'Proximal', mu: 0.01 },
+    batchSize: 32,
+    frozen: ['w1'],
+  }),
+  'campaign/manifests/all.yaml': readCorpusFile('campaign.yaml'),
+  'campaign/model.onnx': MODELS['dense']?.onnx,
+  'campaign/data/device-1/samples.csv': SAMPLES,
+  'campaign/test.csv': SAMPLES,
+}
+
+const FIRST_TOOL = 'federation/cli/main.ts'
+const TOOL = 'cli/main.ts'
+const EDGE = 'edge-agent/main.ts'
+const TRAINING = '--out out --loss SoftmaxCrossEntropy --optimizer Adam'
+
+const CASES: readonly CommandCase[] = [
+  { line: `${FIRST_TOOL} --version` },
+  { line: `${FIRST_TOOL} model inspect model.onnx --output y --frozen w1 b* --json`, prints: 'json' },
+  { line: `${FIRST_TOOL} model inspect lstm.onnx` },
+  { line: `${FIRST_TOOL} model inspect fixed32.onnx` },
+  { line: `${FIRST_TOOL} model inspect argmax.onnx` },
+  { line: `${FIRST_TOOL} model compile model.onnx ${TRAINING} --batch-size 32` },
+  { line: `${FIRST_TOOL} model pack lstm.onnx --out packed.onnx` },
+  { line: `${TOOL} --version` },
+  { line: `${TOOL} --help`, prints: 'help' },
+  { line: `${TOOL} watch --help`, prints: 'help' },
+  { line: `${TOOL} run --help`, prints: 'help' },
+  { line: `${TOOL} model inspect model.onnx --output y --frozen w1 b* --json`, prints: 'json' },
+  { line: `${TOOL} model compile model.onnx ${TRAINING} --batch-size 8 --memory-limit 64Mi --threads 2` },
+  { line: `${TOOL} model compile model.onnx --out out --configuration settings.json` },
+  { line: `${TOOL} model pack varying.onnx --out packed.onnx --size T=3` },
+  { line: `${TOOL} check campaign/manifests/all.yaml` },
+  { line: `${TOOL} new digits mine --devices a b c` },
+  { line: `${TOOL} simulate campaign --csv rounds.csv --plot rounds.svg` },
+  { line: `${TOOL} run campaign --out out` },
+  { line: `${EDGE} --help`, prints: 'help' },
+  { line: `${EDGE} agent --help`, prints: 'help' },
+]
+
+export const COMMANDS: Readonly<Record<string, CommandCase>> = Object.fromEntries(
+  CASES.map((each) => [each.line, each]),
+)

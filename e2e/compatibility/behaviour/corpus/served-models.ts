@@ -1,0 +1,85 @@
+// Models that no campaign can train, or only by accident: an EdgeModel with `serving` alone must still admit them.
+import { type ModelCase, readCorpusFile } from './cases.ts'
+import { DataType, type Graph, encodeModel, floats, integers, node, value, weight } from './onnx.ts'
+
+/** A linear layer `z` of `x`, with the given nodes behind it. */
+function behindLinear({ nodes = [], initializers = [], ...changes }: Partial<Graph>): ModelCase {
+  return {
+    onnx: encodeModel({
+      inputs: [value('x', ['N', 4])],
+      outputs: [value('y', ['N', 2])],
+      nodes: [node('z = MatMul x w'), ...nodes],
+      initializers: [weight('w', 4, 2), ...initializers],
+      ...changes,
+    }),
+  }
+}
+
+function ofInputType(type: DataType): ModelCase {
+  return {
+    onnx: encodeModel({
+      inputs: [value('x', ['N', 4], type)],
+      outputs: [value('y', ['N', 2])],
+      nodes: [node('f = Cast x', { to: DataType.FLOAT }), node('y = MatMul f w')],
+      initializers: [weight('w', 4, 2)],
+    }),
+  }
+}
+
+export const SERVED_MODELS: Readonly<Record<string, ModelCase>> = {
+  'argmax-only': { onnx: readCorpusFile('argmax-only.onnx') },
+  'score-of-batch': { onnx: readCorpusFile('score-of-batch.onnx') },
+  'int32-output': behindLinear({
+    outputs: [value('y', ['N', 2], DataType.INT32)],
+    nodes: [node('y = Cast z', { to: DataType.INT32 })],
+  }),
+  'boolean-output': behindLinear({
+    outputs: [value('y', ['N', 2], DataType.BOOL)],
+    nodes: [node('y = Greater z limit')],
+    initializers: [floats('limit', 0.01)],
+  }),
+  'top-k': behindLinear({
+    outputs: [value('y', ['N', 1]), value('index', ['N', 1], DataType.INT64)],
+    nodes: [node('y index = TopK z k')],
+    initializers: [integers('k', 1)],
+  }),
+  'sign-output': behindLinear({ nodes: [node('y = Sign z')] }),
+  'mean-over-batch': behindLinear({
+    outputs: [value('y', [2])],
+    nodes: [node('y = ReduceMean z', { axes: [0], keepdims: 0 })],
+  }),
+  'batch-last-output': behindLinear({ outputs: [value('y', [2, 'N'])], nodes: [node('y = Transpose z')] }),
+  'flattened-output': behindLinear({
+    outputs: [value('y', ['M'])],
+    nodes: [node('y = Reshape z shape')],
+    initializers: [integers('shape', -1)],
+  }),
+  'pairwise-scores': behindLinear({
+    outputs: [value('y', ['N', 'N'])],
+    nodes: [node('t = Transpose z'), node('y = MatMul z t')],
+  }),
+  'two-inputs': behindLinear({
+    inputs: [value('x', ['N', 4]), value('offset', ['N', 2])],
+    nodes: [node('y = Add z offset')],
+  }),
+  'no-batch': behindLinear({
+    inputs: [value('x', [4])],
+    outputs: [value('y', [2])],
+    nodes: [node('y = Relu z')],
+  }),
+  'varying-length': behindLinear({
+    inputs: [value('x', ['N', 'T', 4])],
+    nodes: [node('y = ReduceMean z', { axes: [1], keepdims: 0 })],
+  }),
+  'no-weights': {
+    onnx: encodeModel({
+      inputs: [value('x', ['N', 4])],
+      outputs: [value('y', ['N', 4])],
+      nodes: [node('y = Relu x')],
+    }),
+  },
+  'uint8-input': ofInputType(DataType.UINT8),
+  'double-input': ofInputType(DataType.DOUBLE),
+  'unknown-operator': behindLinear({ nodes: [node('y = NoSuchOperator z')] }),
+  'not-onnx': { onnx: Buffer.from('not a model') },
+}

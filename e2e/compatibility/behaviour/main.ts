@@ -1,0 +1,41 @@
+// Records what every release does with the corpus, by running its code: `node e2e/compatibility/behaviour/main.ts [kind...]`.
+import { mkdir, writeFile } from 'node:fs/promises'
+import { dirname } from 'node:path'
+
+import { RELEASES, sourcesOf } from '../release.ts'
+import { Observer } from './observe/corpus.ts'
+import { KINDS, type Outcomes, recordingPath } from './outcome.ts'
+
+const named = process.argv.slice(2)
+const kinds = KINDS.filter((kind) => named.length === 0 || named.includes(kind))
+if (kinds.length < named.length)
+  throw new Error(`expected some of ${KINDS.join(', ')}; got ${named.join(', ')}`)
+
+for (const release of RELEASES) {
+  await using observer = new Observer(await sourcesOf(release))
+  for (const kind of kinds) {
+    const outcomes = await observer.observe(kind)
+    const path = recordingPath(release, kind)
+    await mkdir(dirname(path), { recursive: true })
+    await writeFile(path, formatOutcomes(outcomes))
+    printRejected(`${release} ${kind}`, outcomes)
+  }
+}
+
+/** A case that is rejected because of a mistake in it would test nothing. */
+function printRejected(heading: string, outcomes: Outcomes): void {
+  for (const [name, outcome] of Object.entries(outcomes)) {
+    if (outcome.accepted) continue
+    const why = (outcome.why ?? '').replaceAll(/\s+/g, ' ').slice(0, 200)
+    process.stderr.write(`${heading}: "${name}" is rejected: ${why}\n`)
+  }
+}
+
+/** A line for each case, so that a diff shows which ones changed. */
+function formatOutcomes(outcomes: Outcomes): string {
+  const lines = Object.entries(outcomes).map(
+    ([name, outcome]) =>
+      `  ${JSON.stringify(name)}: ${JSON.stringify(outcome.accepted ? outcome : { accepted: false })}`,
+  )
+  return `{\n${lines.join(',\n')}\n}\n`
+}

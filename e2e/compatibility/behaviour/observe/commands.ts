@@ -1,0 +1,48 @@
+// Whether a command line of a release succeeds, which files it writes, and what it prints for programs.
+import { mkdir, mkdtempDisposable, readdir, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { dirname, join } from 'node:path'
+import { fileURLToPath, pathToFileURL } from 'node:url'
+
+import { CommandFailed, run } from '#e2e/cluster/run.ts'
+import { COMPILED_ONCE, startable } from '#federation/process/testing/startable.ts'
+
+import type { CommandCase } from '../corpus/cases.ts'
+import { COMMAND_FILES } from '../corpus/commands.ts'
+import { type Outcome, accepted, rejected } from '../outcome.ts'
+
+const TIMEOUT_MS = 600_000
+/** A flag, or a command at the beginning of its line in a help text. */
+const LISTED = /--[a-z-]+|(?<=^ {2})[a-z][a-z-]+/gm
+
+export async function observeCommand(sources: string, { line, prints }: CommandCase): Promise<Outcome> {
+  await using folder = await mkdtempDisposable(join(tmpdir(), 'tributary-command-'))
+  for (const [name, content = ''] of Object.entries(COMMAND_FILES)) {
+    await mkdir(dirname(join(folder.path, name)), { recursive: true })
+    await writeFile(join(folder.path, name), content)
+  }
+  const before = new Set(await readdir(folder.path, { recursive: true }))
+  const [entry = '', ...args] = line.split(' ')
+  const program = fileURLToPath(startable(pathToFileURL(join(sources, entry))))
+  const options = { cwd: folder.path, environment: COMPILED_ONCE, timeoutMs: TIMEOUT_MS }
+  try {
+    const output = await run(process.execPath, [program, ...args], options)
+    const written = (await readdir(folder.path, { recursive: true })).filter((name) => !before.has(name))
+    return accepted({ files: asSet(written), ...(prints && { output: parseOutput(output, prints) }) })
+  } catch (error) {
+    if (error instanceof CommandFailed && error.exitCode !== null) return rejected(error.message)
+    throw error
+  }
+}
+
+function parseOutput(output: string, prints: 'json' | 'help'): unknown {
+  if (prints === 'help') return asSet(output.match(LISTED) ?? [])
+  return JSON.parse(output, (_, value: unknown) =>
+    typeof value === 'string' && value.includes(' ') ? '(a sentence)' : value,
+  )
+}
+
+/** As fields, because a result may gain fields, and a list may not grow. */
+function asSet(names: readonly string[]): Record<string, true> {
+  return Object.fromEntries(names.toSorted().map((name) => [name, true]))
+}

@@ -1,0 +1,61 @@
+// Runs the corpus through the code of one release, or today's. Recording and test both use this.
+import { lastingPort } from '#federation/wire/testing/lasting-port.ts'
+
+import { Site } from '../../testing/site.ts'
+import { COMMANDS } from '../corpus/commands.ts'
+import { DATA_FILES } from '../corpus/data-files.ts'
+import { MODELS } from '../corpus/models.ts'
+import { REQUESTS } from '../corpus/requests.ts'
+import type { Kind, Outcomes } from '../outcome.ts'
+import { observeCommand } from './commands.ts'
+import { observeDataFile } from './data.ts'
+import { observeEach } from './each.ts'
+import { observeModel, observeTraining } from './models.ts'
+import { observeRequest } from './requests.ts'
+
+const TRAININGS = Object.fromEntries(
+  Object.entries(MODELS).flatMap(([name, { training }]) => (training ? [[name, training]] : [])),
+)
+
+export const CORPUS = {
+  models: MODELS,
+  training: TRAININGS,
+  requests: REQUESTS,
+  data: DATA_FILES,
+  commands: COMMANDS,
+} satisfies Record<Kind, object>
+
+/** Starts hub and agent only for the kinds that need them, and once. */
+export class Observer implements AsyncDisposable {
+  readonly #sources: string
+  #site: Site | undefined
+  #serving: Promise<{ site: Site; sources: string; port: number; models: Outcomes }> | undefined
+
+  constructor(sources: string) {
+    this.#sources = sources
+  }
+
+  async observe(kind: Kind): Promise<Outcomes> {
+    const sources = this.#sources
+    if (kind === 'data') return await observeEach(DATA_FILES, async (one) => observeDataFile(sources, one))
+    if (kind === 'commands') return await observeEach(COMMANDS, async (one) => observeCommand(sources, one))
+    const serving = await (this.#serving ??= this.#serveModels())
+    if (kind === 'models') return serving.models
+    if (kind === 'requests')
+      return await observeEach(REQUESTS, async (one) => observeRequest(serving.port, one))
+    return await observeEach(TRAININGS, async (one, name) => observeTraining(serving, one, name))
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.#site?.close()
+  }
+
+  async #serveModels() {
+    const site = (this.#site = await Site.open())
+    const installation = { site, sources: this.#sources, port: await lastingPort() }
+    await site.startHub(this.#sources)
+    await site.startAgent(this.#sources, installation.port)
+    const models = await observeEach(MODELS, async (one, name) => observeModel(installation, one, name))
+    return { ...installation, models }
+  }
+}

@@ -1,0 +1,43 @@
+// What the reader of a release's training pod makes of a data file.
+import { mkdtempDisposable, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+
+import type { readDatasetConfiguration } from '#edge-agent/train/dataset-configuration.ts'
+import type { readDataset } from '#edge-agent/train/dataset.ts'
+
+import { importFrom } from '../../release.ts'
+import type { DataCase } from '../corpus/cases.ts'
+import { type Outcome, accepted, rejected } from '../outcome.ts'
+
+interface Reader {
+  readonly readDataset: typeof readDataset
+  readonly readDatasetConfiguration: typeof readDatasetConfiguration
+}
+
+export async function observeDataFile(sources: string, one: DataCase): Promise<Outcome> {
+  const reader = await loadReader(sources)
+  await using folder = await mkdtempDisposable(join(tmpdir(), 'tributary-data-'))
+  const path = join(folder.path, one.file ?? 'samples.csv')
+  await writeFile(path, one.content)
+  const settings = JSON.stringify({ path, labelColumns: ['label'], ...one.settings })
+  try {
+    const table = await reader.readDataset(reader.readDatasetConfiguration(settings, folder.path))
+    // No pod ever trained on a table without rows.
+    if (table.rows === 0) return rejected('no rows')
+    // As text, because JSON has no NaN.
+    const [features, labels] = [table.features.join(' '), table.labels.join(' ')]
+    return accepted({ rows: table.rows, features, labels })
+  } catch (error) {
+    if (error instanceof Error && error.name === 'TrainingFailure') return rejected(error.message)
+    throw error
+  }
+}
+
+async function loadReader(sources: string): Promise<Reader> {
+  const dataset = await importFrom<Partial<Reader>>(sources, 'edge-agent/train/dataset.ts')
+  // The first release has both functions in one module.
+  if (dataset.readDatasetConfiguration) return dataset as Reader
+  const configuration = await importFrom<Reader>(sources, 'edge-agent/train/dataset-configuration.ts')
+  return { ...dataset, ...configuration }
+}

@@ -1,0 +1,141 @@
+// Whether a release's hub admits a model, what its agent predicts with it, and what one round of training makes of it.
+import { createHash } from 'node:crypto'
+
+import { campaignPlan } from '#federation/coordinator/testing/plans.ts'
+import {
+  type CampaignPlan,
+  type CampaignState,
+  type ModelState,
+  ModelState_Phase,
+  RoundState_Phase,
+} from '#federation/wire/generated/tributary.ts'
+
+import { nodePod } from '../../testing/campaign.ts'
+import type { Site } from '../../testing/site.ts'
+import type { ModelCase } from '../corpus/cases.ts'
+import { type Outcome, accepted, rejected } from '../outcome.ts'
+import { observeRequest } from './requests.ts'
+
+/** A hub and an agent of one release. */
+export interface Installation {
+  readonly site: Site
+  readonly sources: string
+  /** The agent's. */
+  readonly port: number
+}
+
+interface Metadata {
+  readonly inputs: readonly { name: string; datatype: string; shape: number[] }[]
+}
+type Training = NonNullable<ModelCase['training']>
+
+const ROWS = 80
+
+export async function observeModel(
+  { site, port }: Installation,
+  one: ModelCase,
+  name: string,
+): Promise<Outcome> {
+  const uid = uidOf(`model ${name}`)
+  const storageUri = site.offerModel(name, one.onnx)
+  const data = one.data ? JSON.stringify(one.data) : ''
+  await site.applyModel(undefined, { uid, name, storageUri, data })
+  let failure: string | undefined
+  await site.until(async () => {
+    const state = await site.operator.getModel(uid)
+    failure = failureOfModel(state)
+    return failure !== undefined || state.agents.some(({ version }) => version === 1)
+  }, `the model ${name} is served or rejected`)
+  if (failure !== undefined) return rejected(failure)
+
+  const metadata = await observeRequest(port, { path: `/v2/models/${name}` })
+  if (!metadata.accepted) return metadata
+  const body = JSON.stringify({ inputs: makeInputs(metadata.result as Metadata, one.batch ?? 2) })
+  const prediction = await observeRequest(port, { path: `/v2/models/${name}/infer`, body })
+  return prediction.accepted
+    ? accepted({ metadata: metadata.result, prediction: prediction.result })
+    : prediction
+}
+
+function failureOfModel({ phase, reason, message, agents }: ModelState): string | undefined {
+  // A hub that fails on a model retries for ever, with a reason.
+  if (phase !== ModelState_Phase.READY && reason !== '') return `${reason}: ${message}`
+  const agent = agents.find(({ failureReason }) => failureReason !== '')
+  return agent && `${agent.failureReason}: ${agent.failureMessage}`
+}
+
+function makeInputs({ inputs }: Metadata, batch: number): object[] {
+  return inputs.map(({ name, datatype, shape: declared }) => {
+    const shape = declared.map((size) => (size === -1 ? batch : size))
+    const length = shape.reduce((product, size) => product * size, 1)
+    const integers = Array.from({ length }, (_, index) => (index * 3) % 7)
+    return {
+      name,
+      datatype,
+      shape,
+      data: datatype.startsWith('FP') ? integers.map((n) => n - 2.5) : integers,
+    }
+  })
+}
+
+/** Of a model that observeModel() was given. The result is the loss during the round and after it. */
+export async function observeTraining(
+  { site, sources }: Installation,
+  training: Training,
+  name: string,
+): Promise<Outcome> {
+  const plan = planTraining(training, name)
+  const model = await site.operator.getModel(plan.modelUid)
+  if (model.phase !== ModelState_Phase.READY) return rejected(`the model is not admitted: ${model.message}`)
+  await site.apply(plan)
+  const pod = await site.startTraining(sources, name, { campaign: plan.uid, ...makeSamples(training) })
+  const read = async (): Promise<CampaignState> => await site.operator.getCampaign(plan.uid)
+  await site.until(async () => {
+    const state = await read()
+    return failureOfCampaign(state) !== undefined || state.current?.phase === RoundState_Phase.DONE
+  }, `the model ${name} is trained or rejected`)
+  const state = await read()
+  await pod.kill()
+  const failure = failureOfCampaign(state)
+  if (failure !== undefined) return rejected(failure)
+  const { samples, trainingLoss, metrics } = state.current ?? {}
+  return accepted({ samples, trainingLoss, metrics })
+}
+
+function failureOfCampaign(state: CampaignState): string | undefined {
+  const failed = [state, ...state.participants].find(({ failureReason }) => failureReason !== '')
+  return failed && `${failed.failureReason}: ${failed.failureMessage}`
+}
+
+/** One node, which is named after the model. */
+function planTraining({ targets, batchSize = 4, output }: Training, name: string): CampaignPlan {
+  const { training, round, ...plan } = campaignPlan()
+  const loss = { type: targets === undefined ? 'SoftmaxCrossEntropy' : 'MeanSquaredError' }
+  const configuration = JSON.stringify({ loss, optimizer: { type: 'SGD' }, batchSize, output })
+  const alone = { participants: [name], minimumUpdates: 1, population: 1, deadlineSeconds: 3600 }
+  return {
+    ...{ ...plan, uid: uidOf(`campaign ${name}`), name, modelUid: uidOf(`model ${name}`) },
+    training: training && { ...training, training: configuration },
+    participants: [{ node: name, pod: nodePod(name) }],
+    round: round && { ...round, ...alone },
+    evaluationDeadlineSeconds: 3600,
+  }
+}
+
+function makeSamples({ features, targets = 1 }: Training): { csv: string; labelColumns: string[] } {
+  const numbered = (prefix: string, length: number): string[] =>
+    Array.from({ length }, (_, index) => `${prefix}${index}`)
+  const [inputs, labelColumns] = [numbered('x', features), numbered('y', targets)]
+  const rows = Array.from({ length: ROWS }, (_, row) => [
+    ...inputs.map((_name, column) => ((row * (column + 2) + column) % 7) / 4),
+    ...labelColumns.map((_name, column) => Number((row + column) % 7 > 3)),
+  ])
+  return {
+    csv: [[...inputs, ...labelColumns], ...rows].map((cells) => cells.join()).join('\n'),
+    labelColumns,
+  }
+}
+
+function uidOf(text: string): string {
+  return `00000000-0000-4000-8000-${createHash('sha256').update(text).digest('hex').slice(0, 12)}`
+}
