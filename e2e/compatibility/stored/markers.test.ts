@@ -19,6 +19,16 @@ const inFirstObject: Mark = (text, version) => text.replace('{', `{"formatVersio
 
 describe.each<[format: string, file: string, mark: Mark]>([
   ['publishing.json', 'publishing.json', inFirstObject],
+  ['samples.json', 'samples.json', inFirstObject],
+  // In place of a field of the same length, because protobuf has the length before the text.
+  [
+    'tributary.data',
+    'model.onnx',
+    (text, version) =>
+      text.replace('"classes":["free","jammed"]', (field) =>
+        `"formatVersion":${version}`.padEnd(field.length),
+      ),
+  ],
   ['TRM1', 'delta', (text, version) => text.replace('TRM1', `TRM${version}`)],
 ])('%s', (format, file, mark) => {
   async function readMarked(version: number): Promise<unknown> {
@@ -30,7 +40,9 @@ describe.each<[format: string, file: string, mark: Mark]>([
   }
 
   it('opens with the marker 1', async () => {
-    expect({ found: await readMarked(1) }).toMatchObject({ found: recording[format]?.found })
+    const found = structuredClone(recording[format]?.found)
+    if (format === 'tributary.data') Reflect.deleteProperty(found as object, 'classes')
+    expect({ found: await readMarked(1) }).toMatchObject({ found })
   })
 
   it('is rejected with the marker 2', async () => {

@@ -23,7 +23,9 @@ export async function observeCommand(sources: string, { line, prints }: CommandC
   }
   const before = new Set(await readdir(folder.path, { recursive: true }))
   const [entry = '', ...args] = line.split(' ')
-  const program = fileURLToPath(startable(pathToFileURL(join(sources, entry))))
+  const source = join(sources, entry)
+  // The bundles of a test run start sooner, but lack the examples that `new` copies.
+  const program = args[0] === 'new' ? source : fileURLToPath(startable(pathToFileURL(source)))
   const options = { cwd: folder.path, environment: COMPILED_ONCE, timeoutMs: TIMEOUT_MS }
   try {
     const output = await run(process.execPath, [program, ...args], options)
