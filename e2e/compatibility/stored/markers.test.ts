@@ -20,6 +20,7 @@ const inFirstObject: Mark = (text, version) => text.replace('{', `{"formatVersio
 describe.each<[format: string, file: string, mark: Mark]>([
   ['publishing.json', 'publishing.json', inFirstObject],
   ['samples.json', 'samples.json', inFirstObject],
+  ['owner.json', 'city/traffic/owner.json', inFirstObject],
   // In place of a field of the same length, because protobuf has the length before the text.
   [
     'tributary.data',
