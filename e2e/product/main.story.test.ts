@@ -17,6 +17,7 @@ import { edgeNodes, listObjects } from './install.ts'
 import { disturbed, everyUpdateCounts, undisturbed } from './disturbed-campaigns.ts'
 import { operatorWrites, restartEverything } from './idle.ts'
 import { CLUSTER, clusterDown, clusterUp, productUp } from './up.ts'
+import { loseVolumeThenObjects } from './restore-stories.ts'
 import { publishedOnOneMachine } from './same-on-one-machine.ts'
 import { joinZone } from './zone-link.ts'
 import { controllerNodeLost, zoneCutOff } from './zone-stories.ts'
@@ -185,6 +186,23 @@ describe('kills at random moments', () => {
     expect(got.killed.length).toBeGreaterThan(0)
     expect(got.digest).toBe(want)
   })
+})
+
+describe('the commands of docs/backup.md', () => {
+  it('restore volume and objects, and every request gets the trained version, also from a hub that lost its volume', () =>
+    story('story-restore', async (ref) => {
+      const seen = await loseVolumeThenObjects(cluster, ref)
+      expect(seen.requests).toMatchObject({ older: 0, different: 0, failed: 0, examples: [] })
+      expect(seen.requests.answered).toBeGreaterThan(0)
+      const digests = [seen.trained, seen.recovered, seen.restored].map(
+        ({ status }) => status?.versions?.[0]?.digest,
+      )
+      expect(digests[0]).toMatch(/^sha256:/)
+      expect(new Set(digests).size).toBe(1)
+      expect(seen.restored.metadata.uid).not.toBe(seen.trained.metadata.uid)
+      expect(seen.restored.status?.history?.uid).toBe(seen.trained.metadata.uid)
+      expect(seen.campaignReason).toBe('Restored')
+    }))
 })
 
 // At the same time: one leaves the cluster alone, as the other wants it.
