@@ -38,6 +38,12 @@ export const RELIABILITY: Page = {
         'A cluster with two zones. One zone is cut off for a round; later a node that runs an edge controller disappears in the middle ' +
         'of one.',
     },
+    restores: {
+      text:
+        'The hub loses its volume or gets an older one, objects return with new UIDs, and the cluster is replaced, with the commands of ' +
+        '[backup.md](backup.md). Every agent gets inference requests throughout. A response is wrong if its version is older than ' +
+        'an earlier one from that node, or if the same version predicted something else before.',
+    },
     transfers: {
       text: 'Uploads and downloads over a link that is cut every 5 MiB, or that falls silent without a word.',
     },
