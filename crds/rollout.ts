@@ -4,6 +4,7 @@ import { z } from 'zod'
 import { CronSchedule } from './cron.ts'
 import { TimeZone } from './data-time.ts'
 import { LabelSelector } from './kubernetes.ts'
+import { CONTRADICTIONS, REQUESTS } from './rollout-requests.ts'
 import { rule, seconds, validations } from './rules.ts'
 
 const MAX_NODES = 100_000
@@ -116,15 +117,16 @@ export const Rollout = z
       .min(1)
       .optional()
       .describe(
-        'Number of a version that all serving nodes get, without steps and gates, until it is taken out. Absent: the newest that the fleet did not give back.',
+        'Number of a version that all serving nodes get, without steps and gates, until it is taken out. Absent: the newest version passes the steps.',
       ),
+    ...REQUESTS,
     steps: z
       .array(Step)
       .min(1)
       .max(8)
       .default([AT_ONCE])
       .describe(
-        'The way of a new version through the fleet. After a last step that does not take all nodes, the others wait until `version` names it. The first version goes to all nodes at once.',
+        'The way of a new version through the fleet. After a last step that does not take all nodes, the others wait until `promote` or `version` names it. The first version goes to all nodes at once.',
       ),
     gates: z
       .array(Gate)
@@ -135,7 +137,7 @@ export const Rollout = z
     maxFailedNodes: countOrPercentage(0)
       .default(0)
       .describe(
-        'With more failed nodes in a step the version goes back from all: a number, or a percentage, rounded down, of the nodes that should have it. A failed node cannot load it, or answers worse than the gates allow.',
+        'With more failed nodes in a step the version goes back from all: a number, or a percentage, rounded down, of the nodes that should have it. A failed node tried the version and could not load or serve it, or answers worse than the gates allow. A step also tolerates this many nodes that vanish.',
       ),
     concurrency: countOrPercentage(1)
       .default('100%')
@@ -158,6 +160,7 @@ export const Rollout = z
       .default(false)
       .describe('True: a node switches once somebody has confirmed it there.'),
   })
+  .meta(validations(...CONTRADICTIONS))
   .describe('How a new version reaches the serving nodes. Absent: all get it at once.')
 export type Rollout = z.output<typeof Rollout>
 
@@ -172,6 +175,19 @@ const GateStatus = z.object({
       'Least share of bad answers that what was counted allows: failed, too slow, others or wrong ones.',
     ),
   high: z.number().min(0).max(1).describe('Greatest such share.'),
+  value: z
+    .number()
+    .optional()
+    .describe(
+      'The measured error rate, agreement or accuracy. For latencyP95Seconds, the share of requests within the limit.',
+    ),
+  limit: z.string().max(128).optional().describe('What the gate requires of the value.'),
+  count: z.int().min(0).optional().describe('Requests or samples counted, rounded down to three digits.'),
+})
+
+const StepNode = z.object({
+  name: z.string().max(253).describe('Name of the node.'),
+  state: z.string().max(16).describe('Failed, Disconnected, Held, Pending or Serving.'),
 })
 
 export const RolloutStatus = z
@@ -180,11 +196,40 @@ export const RolloutStatus = z
     candidateVersion: z.int().min(1).optional().describe('Version on its way through the fleet.'),
     step: z.string().max(16).optional().describe('Column STEP: step of steps.'),
     stepStartedAt: z.iso.datetime().optional().describe('When the step began.'),
+    stepNodeCount: z
+      .int()
+      .min(0)
+      .optional()
+      .describe('Nodes of the current step, those of earlier steps included.'),
+    stepNodes: z
+      .array(StepNode)
+      .max(50)
+      .optional()
+      .describe('Up to 50 of them, those that need attention first.'),
+    previousVersion: z
+      .int()
+      .min(1)
+      .optional()
+      .describe('Version that the fleet rolls back to if the stable one is rejected.'),
+    waitingVersions: z
+      .array(z.int().min(1))
+      .max(20)
+      .optional()
+      .describe('Versions that wait behind a pin, a pause or another rollout. Only the newest will start.'),
+    warnings: z
+      .array(z.string().max(512))
+      .max(20)
+      .optional()
+      .describe('Fields of spec.rollout that have no effect, and why.'),
+    specPending: z
+      .boolean()
+      .optional()
+      .describe('True until the hub has evaluated the current spec.rollout.'),
     refusedVersions: z
       .array(z.int().min(1))
       .max(20)
       .optional()
-      .describe('Versions that the fleet gave back, the newest 20.'),
+      .describe('Rejected and aborted versions, the newest 20.'),
     gates: z
       .array(GateStatus)
       .max(METRICS.length)

@@ -26,6 +26,21 @@ export const rollouts: WrongManifest[] = [
     manifest: rollout({ version: 0 }),
     says: ['spec.rollout.version', 'Invalid value: 0', 'greater than or equal to 1'],
   },
+  ...[
+    { field: 'version', fields: { version: 5, abort: { version: 5 } }, other: 'abort' },
+    { field: 'version', fields: { version: 5, reject: { versions: [4, 5] } }, other: 'reject' },
+    { field: 'retry.version', fields: { retry: { version: 5 }, abort: { version: 5 } }, other: 'abort' },
+    { field: 'retry.version', fields: { retry: { version: 5 }, reject: { versions: [5] } }, other: 'reject' },
+  ].map(({ field, fields, other }) => ({
+    name: `${field} and ${other} of the same version`,
+    manifest: rollout(fields),
+    says: [`spec.rollout.${field}`, `${other} names the same version`],
+  })),
+  {
+    name: 'a promotion that names no version',
+    manifest: rollout({ promote: { step: 1 } }),
+    says: ['spec.rollout.promote.version', 'Required value'],
+  },
   {
     name: 'a metric that does not exist',
     manifest: rollout({ gates: [{ metric: 'errors', atMost: 0.1 }] }),

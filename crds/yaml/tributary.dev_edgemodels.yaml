@@ -428,16 +428,81 @@ spec:
                       type: boolean
                     version:
                       description: "Number of a version that all serving nodes get, without steps and gates, until it is taken out.
-                        Absent: the newest that the fleet did not give back."
+                        Absent: the newest version passes the steps."
                       type: integer
                       minimum: 1
+                    abort:
+                      description: Stops the rollout of a version and rolls its nodes back. It stays rejected until it is retried or
+                        pinned.
+                      type: object
+                      properties:
+                        version:
+                          type: integer
+                          minimum: 1
+                          maximum: 2147483647
+                          description: A version that is not stable yet.
+                      required:
+                        - version
+                    reject:
+                      description: Versions that no node may serve. If one is stable, the fleet rolls back to the previous stable
+                        version.
+                      type: object
+                      properties:
+                        versions:
+                          maxItems: 64
+                          type: array
+                          items:
+                            type: integer
+                            minimum: 1
+                            maximum: 2147483647
+                          x-kubernetes-list-type: set
+                          description: Their numbers.
+                      required:
+                        - versions
+                    retry:
+                      description: Starts a rejected, aborted or skipped version at the first step, without its earlier failures and
+                        counts.
+                      type: object
+                      properties:
+                        version:
+                          type: integer
+                          minimum: 1
+                          maximum: 2147483647
+                          description: A version above the stable one.
+                        id:
+                          description: The request is carried out once. Change this number to repeat it.
+                          type: integer
+                          minimum: 0
+                      required:
+                        - version
+                    promote:
+                      description: Moves a version on without waiting for soak and gates.
+                      type: object
+                      properties:
+                        version:
+                          type: integer
+                          minimum: 1
+                          maximum: 2147483647
+                          description: The candidate.
+                        step:
+                          description: "The step to end, from 1. Absent, or the last step: the version becomes stable on all nodes."
+                          type: integer
+                          minimum: 1
+                          maximum: 8
+                        id:
+                          description: The request is carried out once. Change this number to repeat it.
+                          type: integer
+                          minimum: 0
+                      required:
+                        - version
                     steps:
                       default:
                         - nodes: 100%
                           minReadySeconds: 0
                           shadowPercent: 0
                       description: The way of a new version through the fleet. After a last step that does not take all nodes, the
-                        others wait until `version` names it. The first version goes to all nodes at once.
+                        others wait until `promote` or `version` names it. The first version goes to all nodes
+                        at once.
                       minItems: 1
                       maxItems: 8
                       type: array
@@ -600,8 +665,9 @@ spec:
                     maxFailedNodes:
                       default: 0
                       description: "With more failed nodes in a step the version goes back from all: a number, or a percentage,
-                        rounded down, of the nodes that should have it. A failed node cannot load it, or
-                        answers worse than the gates allow. Default: 0."
+                        rounded down, of the nodes that should have it. A failed node tried the version and
+                        could not load or serve it, or answers worse than the gates allow. A step also
+                        tolerates this many nodes that vanish. Default: 0."
                       x-kubernetes-int-or-string: true
                       minimum: 0
                       maximum: 100000
@@ -664,6 +730,19 @@ spec:
                       default: false
                       description: "True: a node switches once somebody has confirmed it there. Default: false."
                       type: boolean
+                  x-kubernetes-validations:
+                    - rule: "!has(self.version) || !has(self.abort) || self.abort.version != self.version"
+                      message: "abort names the same version: remove one of the two"
+                      fieldPath: .version
+                    - rule: "!has(self.version) || !has(self.reject) || !(self.version in self.reject.versions)"
+                      message: "reject names the same version: remove one of the two"
+                      fieldPath: .version
+                    - rule: "!has(self.retry) || !has(self.abort) || self.abort.version != self.retry.version"
+                      message: "abort names the same version: remove one of the two"
+                      fieldPath: .retry.version
+                    - rule: "!has(self.retry) || !has(self.reject) || !(self.retry.version in self.reject.versions)"
+                      message: "reject names the same version: remove one of the two"
+                      fieldPath: .retry.version
                   description: "How a new version reaches the serving nodes. Absent: all get it at once."
                 retraining:
                   type: object
@@ -958,8 +1037,51 @@ spec:
                       description: When the step began.
                       type: string
                       format: date-time
+                    stepNodeCount:
+                      description: Nodes of the current step, those of earlier steps included.
+                      type: integer
+                      minimum: 0
+                    stepNodes:
+                      description: Up to 50 of them, those that need attention first.
+                      maxItems: 50
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          name:
+                            type: string
+                            maxLength: 253
+                            description: Name of the node.
+                          state:
+                            type: string
+                            maxLength: 16
+                            description: Failed, Disconnected, Held, Pending or Serving.
+                        required:
+                          - name
+                          - state
+                    previousVersion:
+                      description: Version that the fleet rolls back to if the stable one is rejected.
+                      type: integer
+                      minimum: 1
+                    waitingVersions:
+                      description: Versions that wait behind a pin, a pause or another rollout. Only the newest will start.
+                      maxItems: 20
+                      type: array
+                      items:
+                        type: integer
+                        minimum: 1
+                    warnings:
+                      description: Fields of spec.rollout that have no effect, and why.
+                      maxItems: 20
+                      type: array
+                      items:
+                        type: string
+                        maxLength: 512
+                    specPending:
+                      description: True until the hub has evaluated the current spec.rollout.
+                      type: boolean
                     refusedVersions:
-                      description: Versions that the fleet gave back, the newest 20.
+                      description: Rejected and aborted versions, the newest 20.
                       maxItems: 20
                       type: array
                       items:
@@ -991,6 +1113,18 @@ spec:
                             minimum: 0
                             maximum: 1
                             description: Greatest such share.
+                          value:
+                            description: The measured error rate, agreement or accuracy. For latencyP95Seconds, the share of requests
+                              within the limit.
+                            type: number
+                          limit:
+                            description: What the gate requires of the value.
+                            type: string
+                            maxLength: 128
+                          count:
+                            description: Requests or samples counted, rounded down to three digits.
+                            type: integer
+                            minimum: 0
                         required:
                           - metric
                           - verdict

@@ -9,6 +9,7 @@ import {
   RolloutState,
 } from '#federation/wire/generated/tributary.ts'
 import type { EdgeModel } from '#operator/objects.ts'
+import { digestOfRollout } from '#operator/rollout-digest.ts'
 import { aNode, SECOND, T0 } from '#operator/testing/builders.ts'
 import { kstatusOf } from '#operator/testing/kstatus.ts'
 import { decide } from './decide.ts'
@@ -214,7 +215,7 @@ describe('gates', () => {
     const statusWith = (low: number) =>
       decide(sight({ ...MEASURING, gates: [{ ...aGate('Passed', low * 1e6), low }] })).status
     expect(statusWith(0.012345)?.rollout?.gates).toEqual([
-      { metric: 'errorRate', verdict: 'Passed', low: 0.012, high: 0.046 },
+      { metric: 'errorRate', verdict: 'Passed', low: 0.012, high: 0.046, count: 12_300 },
     ])
     expect(statusWith(0.01234)).toEqual(statusWith(0.012345))
   })
@@ -261,4 +262,26 @@ it.each([
 ])('kstatus takes a rollout that is %s for %s', (reason, want) => {
   const seen = sight({ ...MEASURING, reason })
   expect(kstatusOf({ ...seen.model, status: decide(seen).status })).toBe(want)
+})
+
+describe('a request in spec.rollout', () => {
+  const model = modelWith({ steps: STEPS, abort: { version: 5 } })
+  const specDigest = digestOfRollout(JSON.stringify(model.spec.rollout))
+
+  it('is reported when the hub is too old to know it', () => {
+    expect(shown(sight(MEASURING, { model })).rolledOut).toMatch(
+      /^False HubOutdated: .* ignores spec.rollout.abort/,
+    )
+  })
+
+  it('is pending until the hub has evaluated it', () => {
+    const isPending = (digest: string) =>
+      decide(sight({ ...MEASURING, specDigest: digest }, { model })).status?.rollout?.specPending
+    expect(['earlier', specDigest].map(isPending)).toEqual([true, undefined])
+  })
+
+  it('shows in the condition if it has no effect', () => {
+    const seen = sight({ ...MEASURING, specDigest, warnings: ['no such version'] }, { model })
+    expect(shown(seen).rolledOut).toBe('False Measuring: two gates have not decided; no such version')
+  })
 })

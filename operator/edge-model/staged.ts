@@ -4,7 +4,8 @@ import type { Reason } from '#crds/reasons.ts'
 import { ModelVersion } from '#federation/wire/generated/tributary.ts'
 import type { GateState, ModelState, RolloutState } from '#federation/wire/generated/tributary.ts'
 import type { ConditionFacts, Verdict } from '#operator/conditions.ts'
-import { timestamp } from '#operator/conditions.ts'
+import { timestamp, truncate } from '#operator/conditions.ts'
+import { digestOfRollout } from '#operator/rollout-digest.ts'
 import type { Observation } from './decision.ts'
 
 /** `RolledOut` by the reasons that the hub gives. */
@@ -13,12 +14,28 @@ const NOT_YET: readonly Reason[] = [
   ...(['RollingOut', 'Soaking', 'Measuring', 'WaitingForWindow', 'AwaitingConfirmation'] as const),
   ...(['AwaitingPin', 'Paused', 'ProgressDeadlineExceeded', 'RollingBack', 'RolledBack'] as const),
   ...(['VersionNotFound', 'Admitting', 'NodesNotReady', 'AgentsNotConnected', 'AgentsFailing'] as const),
-  ...(['DiskFull', 'InternalError'] as const),
+  ...(['DiskFull', 'InternalError', 'NoMatchingNodes', 'CanariesLost', 'HubOutdated'] as const),
 ]
 
+/** Fields that a hub of release 0.2.0 ignores. */
+const REQUEST_FIELDS = ['abort', 'reject', 'retry', 'promote'] as const
+
+interface Staged extends RolloutState {
+  /** The state reflects an earlier spec.rollout. */
+  isSpecPending?: boolean
+}
+
 /** Undefined for a model without spec.rollout, and where the hub does not say how far it is. */
-export function stagedOf(seen: Observation): RolloutState | undefined {
-  return isStarting(seen) ? undefined : answerOf(seen)
+export function stagedOf(seen: Observation): Staged | undefined {
+  const state = answerOf(seen)
+  const { rollout } = seen.model.spec
+  if (!state || !rollout || isStarting(seen)) return undefined
+  if (state.specDigest !== undefined)
+    return { ...state, isSpecPending: state.specDigest !== digestOfRollout(JSON.stringify(rollout)) }
+  const ignored = REQUEST_FIELDS.filter((field) => rollout[field]).map((field) => `spec.rollout.${field}`)
+  if (ignored.length === 0) return state
+  const message = `the hub is of an older release and ignores ${ignored.join(', ')}: upgrade it, or pin a version; ${state.message}`
+  return { ...state, reason: 'HubOutdated', message }
 }
 
 function answerOf({ model, hub }: Observation): RolloutState | undefined {
@@ -41,18 +58,19 @@ export function isOutdated(seen: Observation): boolean {
   return isUnanswered(seen) && !isStarting(seen) && status?.observedGeneration === generation
 }
 
-/** Versions that agents may answer with: first the one that the fleet gets, then the one of nodes that no step has reached. */
+/** Versions that agents may answer with: first the one that the fleet gets, then the one of nodes that no step has reached, then those of nodes that are ahead. */
 export function wantedVersions({ versions }: ModelState, staged: RolloutState | undefined): ModelVersion[] {
   if (!staged) return versions.slice(0, 1)
-  const { candidate, stable } = staged
-  return [candidate, stable]
+  const { candidate, stable, ahead } = staged
+  return [candidate, stable, ...ahead]
     .filter((version) => version > 0)
     .map(
       (version) => versions.find((each) => each.version === version) ?? ModelVersion.fromPartial({ version }),
     )
 }
 
-export function stagedFact({ reason, message }: RolloutState): Verdict {
+export function stagedFact({ reason, message: summary, warnings }: RolloutState): Verdict {
+  const message = [summary, ...warnings.filter((warning) => !summary.includes(warning))].join('; ')
   const isOneOf = (reasons: readonly Reason[]) => reasons.find((each) => each === reason)
   const ended = isOneOf(ENDED_WELL)
   // A hub of a later release may have further reasons.
@@ -79,23 +97,39 @@ export function gatesFact(gates: readonly GateState[]): ConditionFacts[] {
   return told('True', 'GatesPassed', `passed: ${gates.map(({ metric }) => metric).join(', ')}`)
 }
 
-export function rolloutStatus(
-  staged: RolloutState,
-  heldNodes: number,
-): NonNullable<EdgeModelStatus['rollout']> {
-  const { stable, candidate, step, steps, refused, gates, stepSinceUnixMs } = staged
+export function rolloutStatus(staged: Staged, heldNodes: number): NonNullable<EdgeModelStatus['rollout']> {
+  const { stable, candidate, previous, refused, waiting, gates, warnings, isSpecPending } = staged
   return {
     ...(stable > 0 && { stableVersion: stable }),
     ...(candidate > 0 && { candidateVersion: candidate }),
-    ...(step > 0 && { step: `${step}/${steps}`, stepStartedAt: timestamp(stepSinceUnixMs) }),
-    ...(refused.length > 0 && { refusedVersions: refused.slice(-20) }),
+    ...(previous !== undefined && { previousVersion: previous }),
+    ...stepStatus(staged),
+    ...(waiting.length > 0 && { waitingVersions: waiting }),
+    ...(refused.length > 0 && { refusedVersions: refused.toSorted((a, b) => a - b).slice(-20) }),
+    ...(warnings.length > 0 && { warnings: warnings.map((warning) => truncate(warning, 512)) }),
+    ...(isSpecPending && { specPending: true }),
     ...(gates.length > 0 && { gates: gates.map(gateStatus) }),
     heldNodes,
   }
 }
 
-/** With two digits: not every answer that is counted is worth a new status. */
-function gateStatus({ metric, verdict, low, high }: GateState) {
+function stepStatus({ step, steps, stepSinceUnixMs, chosen, stepNodes }: RolloutState) {
+  if (step === 0) return {}
+  return {
+    step: `${step}/${steps}`,
+    stepStartedAt: timestamp(stepSinceUnixMs),
+    stepNodeCount: chosen,
+    ...(stepNodes.length > 0 && { stepNodes }),
+  }
+}
+
+/** Rounded, so that a busy fleet does not cause a status write for every report. */
+function gateStatus({ metric, verdict, low, high, total, value, limit }: GateState) {
   const short = (share: number): number => Number(share.toPrecision(2))
-  return { metric, verdict, low: short(low), high: short(high) }
+  const unit = 10 ** Math.max(0, String(total).length - 3)
+  return {
+    ...{ metric, verdict, low: short(low), high: short(high), count: total - (total % unit) },
+    ...(value !== undefined && { value }),
+    ...(limit !== undefined && { limit }),
+  }
 }

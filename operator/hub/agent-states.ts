@@ -9,7 +9,20 @@ import {
   removeTree,
   writeFileDurably,
 } from '#federation/coordinator/store/files.ts'
-import { AgentRecord } from '#federation/coordinator/store/records.ts'
+import { AgentRecord as ReportedRecord } from '#federation/coordinator/store/records.ts'
+import { formatVersion } from '#federation/format-version.ts'
+
+const AgentRecord = ReportedRecord.extend({
+  formatVersion,
+  /** While no version answers, as during a restart of the agent: the one that did before. */
+  lastLoaded: z.object({ version: z.number(), digest: z.string() }).optional(),
+})
+type AgentRecord = z.infer<typeof AgentRecord>
+
+/** Reasons of agents (edge-agent/agent/refusals.ts) that mean that the version itself failed. */
+const VERSION_FAILURES = ['ModelUnusable', 'ModelSetAside', 'ModelFailing']
+
+export const isVersionFailure = (reason: string): boolean => VERSION_FAILURES.includes(reason)
 
 /** Below what a record may have. Thousands of agents that all fail with long messages may want more. */
 const MAXIMUM_FILE_BYTES = 15 * 1024 * 1024
@@ -18,6 +31,8 @@ const MAXIMUM_FILE_BYTES = 15 * 1024 * 1024
 export interface AgentView {
   readonly record: AgentRecord | undefined
   readonly isConnected: boolean
+  /** The record predates the agent's current connection. */
+  readonly isReportStale?: boolean
   /** Of one that is not connected; absent: it was never heard. */
   readonly silentSinceMs?: number | undefined
   /** Absent: it said nothing to this process yet, or is of an older release. */
@@ -36,6 +51,8 @@ export class AgentStates {
   readonly #records = new Map<string, AgentRecord>()
   readonly #details = new Map<string, ServedDetails>()
   readonly #connected = new Set<string>()
+  /** Agents that have reported since they were last disconnected. */
+  readonly #reported = new Set<string>()
   /** Since when agents that are not connected have not been heard by this process. */
   readonly #silentSince = new Map<string, number>()
   #isSaved = true
@@ -71,6 +88,7 @@ export class AgentStates {
     return {
       record,
       isConnected: this.#connected.has(node),
+      isReportStale: record !== undefined && !this.#reported.has(node),
       silentSinceMs: this.#silentSince.get(node),
       details,
     }
@@ -81,20 +99,28 @@ export class AgentStates {
     const known = this.#records.get(record.node)
     const isSame = known?.version === record.version && known.digest === record.digest
     const sinceMs = isSame ? (known.sinceMs ?? known.lastReportMs) : record.lastReportMs
-    this.#records.set(record.node, { ...record, sinceMs })
+    this.#records.set(record.node, { ...record, sinceMs, ...lastLoadedOf(known, record) })
+    const wasStale = !this.#reported.has(record.node)
+    this.#reported.add(record.node)
     const before = this.#details.get(record.node)
     if (details) this.#details.set(record.node, details)
     const isNews = !known || !FACTS.every((fact) => known[fact] === record[fact])
     if (isNews) this.#isSaved = false
     if (isNews || waitingOf(before) !== waitingOf(details)) return 'news'
-    return JSON.stringify(before?.counts) === JSON.stringify(details?.counts) ? 'nothing' : 'counts'
+    // A retried rollout waits for the first report of a connection, even if it repeats the last one.
+    return wasStale || JSON.stringify(before?.counts) !== JSON.stringify(details?.counts)
+      ? 'counts'
+      : 'nothing'
   }
 
   /** Returns whether that is new. */
   setConnected(node: string, connected: boolean, nowMs: number): boolean {
     if (this.#connected.has(node) === connected) return false
     if (connected) this.#connected.add(node)
-    else this.#connected.delete(node)
+    else {
+      this.#connected.delete(node)
+      this.#reported.delete(node)
+    }
     this.#silentSince.set(node, nowMs)
     return true
   }
@@ -103,6 +129,7 @@ export class AgentStates {
   forget(node: string): void {
     if (this.#records.delete(node)) this.#isSaved = false
     this.#details.delete(node)
+    this.#reported.delete(node)
     this.#connected.delete(node)
     this.#silentSince.delete(node)
   }
@@ -152,6 +179,12 @@ export class AgentStates {
       throw error
     }
   }
+}
+
+function lastLoadedOf(known: AgentRecord | undefined, report: AgentRecord): Pick<AgentRecord, 'lastLoaded'> {
+  if (!known || report.version > 0 || isVersionFailure(report.failureReason)) return {}
+  const { version, digest, lastLoaded } = known
+  return { lastLoaded: version > 0 ? { version, digest } : lastLoaded }
 }
 
 /** What does not fit is left out. */

@@ -1087,7 +1087,7 @@ export interface PlaceState {
   message: string;
 }
 
-/** Of the newest version that the fleet did not give back: how many nodes answer unlike on its first day. */
+/** Of the version that campaigns start from: how many nodes answer unlike on its first day. */
 export interface DriftState {
   version: number;
   /** nodes that gave enough answers to tell */
@@ -1116,6 +1116,28 @@ export interface RolloutState {
   /** versions that the fleet gave back */
   refused: number[];
   stepSinceUnixMs: number;
+  /** of the RolloutPlan.rollout that this state reflects. Absent: the hub ignores abort, reject, retry and promote */
+  specDigest?:
+    | string
+    | undefined;
+  /** the stable version before this one, if it is known and not rejected */
+  previous?:
+    | number
+    | undefined;
+  /** at most 50, those that need attention first */
+  stepNodes: StepNode[];
+  /** versions whose rollout has not started, the newest 20 */
+  waiting: number[];
+  /** higher versions that nodes keep */
+  ahead: number[];
+  /** fields of the spec that have no effect */
+  warnings: string[];
+}
+
+export interface StepNode {
+  name: string;
+  /** Failed, Disconnected, Held, Pending or Serving */
+  state: string;
 }
 
 export interface GateState {
@@ -1127,6 +1149,12 @@ export interface GateState {
   high: number;
   /** answers that were counted */
   total: number;
+  /** the measured figure in the gate's own unit; absent: nothing was counted */
+  value?:
+    | number
+    | undefined;
+  /** such as "at least 0.9" */
+  limit?: string | undefined;
 }
 
 export interface ModelVersion {
@@ -9207,6 +9235,12 @@ function createBaseRolloutState(): RolloutState {
     gates: [],
     refused: [],
     stepSinceUnixMs: 0,
+    specDigest: undefined,
+    previous: undefined,
+    stepNodes: [],
+    waiting: [],
+    ahead: [],
+    warnings: [],
   };
 }
 
@@ -9248,6 +9282,32 @@ export const RolloutState: MessageFns<RolloutState> = {
     }
     if (message.stepSinceUnixMs !== 0) {
       writer.uint32(88).int64(message.stepSinceUnixMs);
+    }
+    if (message.specDigest !== undefined) {
+      writer.uint32(98).string(message.specDigest);
+    }
+    if (message.previous !== undefined) {
+      writer.uint32(104).uint32(message.previous);
+    }
+    for (const v of message.stepNodes) {
+      StepNode.encode(v!, writer.uint32(114).fork()).join();
+    }
+    if (message.waiting.length !== 0) {
+      writer.uint32(122).fork();
+      for (const v of message.waiting) {
+        writer.uint32(v);
+      }
+      writer.join();
+    }
+    if (message.ahead.length !== 0) {
+      writer.uint32(130).fork();
+      for (const v of message.ahead) {
+        writer.uint32(v);
+      }
+      writer.join();
+    }
+    for (const v of message.warnings) {
+      writer.uint32(138).string(v!);
     }
     return writer;
   },
@@ -9363,6 +9423,74 @@ export const RolloutState: MessageFns<RolloutState> = {
             message.stepSinceUnixMs = longToNumber(reader.int64());
             continue;
           }
+          case 12: {
+            if (tag !== 98) {
+              break;
+            }
+
+            message.specDigest = reader.string();
+            continue;
+          }
+          case 13: {
+            if (tag !== 104) {
+              break;
+            }
+
+            message.previous = reader.uint32();
+            continue;
+          }
+          case 14: {
+            if (tag !== 114) {
+              break;
+            }
+
+            message.stepNodes.push(StepNode.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 15: {
+            if (tag === 120) {
+              message.waiting.push(reader.uint32());
+
+              continue;
+            }
+
+            if (tag === 122) {
+              const end2 = reader.uint32() + reader.pos;
+              while (reader.pos < end2) {
+                message.waiting.push(reader.uint32());
+              }
+
+              continue;
+            }
+
+            break;
+          }
+          case 16: {
+            if (tag === 128) {
+              message.ahead.push(reader.uint32());
+
+              continue;
+            }
+
+            if (tag === 130) {
+              const end2 = reader.uint32() + reader.pos;
+              while (reader.pos < end2) {
+                message.ahead.push(reader.uint32());
+              }
+
+              continue;
+            }
+
+            break;
+          }
+          case 17: {
+            if (tag !== 138) {
+              break;
+            }
+
+            message.warnings.push(reader.string());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -9391,12 +9519,85 @@ export const RolloutState: MessageFns<RolloutState> = {
     message.gates = object.gates?.map((e) => GateState.fromPartial(e)) || [];
     message.refused = object.refused?.map((e) => e) || [];
     message.stepSinceUnixMs = object.stepSinceUnixMs ?? 0;
+    message.specDigest = object.specDigest ?? undefined;
+    message.previous = object.previous ?? undefined;
+    message.stepNodes = object.stepNodes?.map((e) => StepNode.fromPartial(e)) || [];
+    message.waiting = object.waiting?.map((e) => e) || [];
+    message.ahead = object.ahead?.map((e) => e) || [];
+    message.warnings = object.warnings?.map((e) => e) || [];
+    return message;
+  },
+};
+
+function createBaseStepNode(): StepNode {
+  return { name: "", state: "" };
+}
+
+export const StepNode: MessageFns<StepNode> = {
+  encode(message: StepNode, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.name !== "") {
+      writer.uint32(10).string(message.name);
+    }
+    if (message.state !== "") {
+      writer.uint32(18).string(message.state);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): StepNode {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseStepNode();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.name = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.state = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<StepNode>): StepNode {
+    return StepNode.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<StepNode>): StepNode {
+    const message = createBaseStepNode();
+    message.name = object.name ?? "";
+    message.state = object.state ?? "";
     return message;
   },
 };
 
 function createBaseGateState(): GateState {
-  return { metric: "", verdict: "", low: 0, high: 0, total: 0 };
+  return { metric: "", verdict: "", low: 0, high: 0, total: 0, value: undefined, limit: undefined };
 }
 
 export const GateState: MessageFns<GateState> = {
@@ -9415,6 +9616,12 @@ export const GateState: MessageFns<GateState> = {
     }
     if (message.total !== 0) {
       writer.uint32(40).uint64(message.total);
+    }
+    if (message.value !== undefined) {
+      writer.uint32(49).double(message.value);
+    }
+    if (message.limit !== undefined) {
+      writer.uint32(58).string(message.limit);
     }
     return writer;
   },
@@ -9472,6 +9679,22 @@ export const GateState: MessageFns<GateState> = {
             message.total = longToNumber(reader.uint64());
             continue;
           }
+          case 6: {
+            if (tag !== 49) {
+              break;
+            }
+
+            message.value = reader.double();
+            continue;
+          }
+          case 7: {
+            if (tag !== 58) {
+              break;
+            }
+
+            message.limit = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -9494,6 +9717,8 @@ export const GateState: MessageFns<GateState> = {
     message.low = object.low ?? 0;
     message.high = object.high ?? 0;
     message.total = object.total ?? 0;
+    message.value = object.value ?? undefined;
+    message.limit = object.limit ?? undefined;
     return message;
   },
 };

@@ -13,6 +13,7 @@ const CONNECTED = {
   wasTold: false,
   isHeld: false,
   sinceMs: 0,
+  lastReportMs: 0,
   failedVersion: 0,
 }
 
@@ -23,7 +24,7 @@ function decide(rollout: object, progress: Progress, changes: object = {}): Deci
   const judge = (): never => expect.unreachable()
   const plan = planRollout({ wanted: rules.wanted, versions: [1, 2], progress, nodes, nowMs: NOON, judge })
   const fleet = { canWait: (node: string) => node === 'new', preparedOn: () => 0 }
-  return decidedBy(rules, plan!, { nodes, fleet, nowMs: NOON })
+  return decidedBy(rules, plan!, { nodes, fleet, nowMs: NOON, versions: [1, 2] })
 }
 
 const CASES = [

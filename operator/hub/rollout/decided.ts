@@ -1,10 +1,11 @@
 // What follows from a plan for the nodes: who hears of a version now, and whom that concerns.
 import type { RolloutState } from '#federation/wire/generated/tributary.ts'
 import type { FleetView } from './fleet-view.ts'
-import type { Plan } from './planner.ts'
+import type { Plan } from './plan.ts'
+import { isRefused } from './progress.ts'
 import type { Rules } from './rules.ts'
 import { rolloutState } from './state.ts'
-import type { FleetNode } from './step-nodes.ts'
+import { installedOn, isBlocked, type FleetNode } from './step-nodes.ts'
 import { placesOf, toldNodes, type Telling } from './told.ts'
 import { windowAt, type SwitchTime } from './windows.ts'
 import type { Handling } from './wish.ts'
@@ -26,9 +27,10 @@ export interface Seen {
   readonly nodes: readonly FleetNode[]
   readonly fleet: Pick<FleetView, 'preparedOn' | 'canWait'>
   readonly nowMs: number
+  readonly versions: readonly number[]
 }
 
-export function decidedBy(rules: Rules, plan: Plan, { nodes, fleet, nowMs }: Seen): Decided {
+export function decidedBy(rules: Rules, plan: Plan, { nodes, fleet, nowMs, versions }: Seen): Decided {
   const { candidate, stable } = plan.progress
   const switchTime = rules.windowProblem === undefined ? windowAt(rules.windows, nowMs) : undefined
   // An agent that is told of no window switches at once.
@@ -39,24 +41,34 @@ export function decidedBy(rules: Rules, plan: Plan, { nodes, fleet, nowMs }: See
     places: placesOf(rules.concurrency, count),
     mayHear: (node) => !neverOpens && (fleet.canWait(node) || (isWindowOpen && !rules.confirm)),
     isPrepared: (node) => fleet.preparedOn(node) === version,
+    hasGivenUp: (node) => (version === stable ? node.problem?.version === version : isBlocked(node, version)),
   })
   const told = toldNodes(inReach(plan, nodes), telling(candidate?.version ?? 0, plan.chosen.size))
   const behind = nodes.filter((node) => isBehind(node, plan) && !told.has(node.name))
   const moving = rules.wanted.paused ? [] : behind.filter(({ name }) => !plan.chosen.has(name))
   const catchingUp = toldNodes(moving, telling(stable, nodes.length))
-  const state = rolloutState({ rules, plan, nodes, behind, switchTime, isWindowOpen, fleet })
+  const state = rolloutState({ rules, plan, nodes, behind, switchTime, isWindowOpen, fleet, versions })
   return { rules, plan, told, behind: new Set(behind.map(({ name }) => name)), catchingUp, switchTime, state }
 }
 
-/** A silent node hears of the candidate when it is back and still has its place: the hub writes down first whom it tells. */
-function inReach({ chosen, progress }: Plan, nodes: readonly FleetNode[]): FleetNode[] {
-  const isKnown = (node: FleetNode): boolean => node.wasTold || node.version === progress.candidate?.version
-  return nodes.filter((node) => chosen.has(node.name) && (node.isConnected || isKnown(node)))
+/**
+ * A disconnected node receives the candidate when it is back and still has its place: the hub first persists whom it notifies.
+ * A node that may still report a failure of an earlier attempt first gets the stable version, which clears that failure.
+ */
+function inReach({ chosen, progress: { candidate } }: Plan, nodes: readonly FleetNode[]): FleetNode[] {
+  const isReachable = (node: FleetNode): boolean => {
+    if (node.wasTold) return true
+    if (node.failedVersion === candidate?.version) return false
+    if (candidate?.isRetry) return node.isConnected && !node.isReportStale
+    return node.isConnected || node.version === candidate?.version
+  }
+  return nodes.filter((node) => chosen.has(node.name) && isReachable(node))
 }
 
-/** A node without a version takes one at once, and so does a node with one that the fleet gave back. */
-function isBehind({ version }: FleetNode, { progress: { stable, refused } }: Plan): boolean {
-  return version > 0 && version < stable && !refused.some((refusal) => refusal.version === version)
+/** A node without a version takes one at once, and so does a node with a rejected one. */
+function isBehind(node: FleetNode, { progress }: Plan): boolean {
+  const version = installedOn(node)
+  return version > 0 && version < progress.stable && !isRefused(progress, version)
 }
 
 /** Whether the node keeps the version that it has: a label holds it, or its turn has not come. */
@@ -69,7 +81,16 @@ export function handlingOf(decided: Decided, node: string): Handling | undefined
   const { slowerThanSeconds, comparedPercent, confirm } = rules
   if (decided.told.has(node)) {
     const shadowPercent = rules.shadowPercents[plan.progress.candidate?.step ?? 0] ?? 0
-    return { slowerThanSeconds, comparedPercent, shadowPercent, switchTime, confirm }
+    const { attempt } = plan.progress
+    return {
+      slowerThanSeconds,
+      comparedPercent,
+      shadowPercent,
+      switchTime,
+      confirm,
+      candidate: true,
+      attempt,
+    }
   }
   const counting = { slowerThanSeconds, comparedPercent: 0, shadowPercent: 0 }
   if (decided.catchingUp.has(node)) return { ...counting, switchTime, confirm }
@@ -86,11 +107,11 @@ export function nodesConcerned(
   const forAll = ({ rules, plan, switchTime }: Decided): string =>
     JSON.stringify([
       plan.progress.stable,
-      plan.progress.candidate,
+      plan.progress.candidate?.version,
+      plan.progress.candidate?.step,
+      plan.progress.refused.length,
+      rules.specDigest,
       switchTime,
-      rules.slowerThanSeconds,
-      rules.confirm,
-      rules.wanted.gates.length,
     ])
   if (!before || forAll(before) !== forAll(now)) return all
   const sets = ({ told, behind, catchingUp, rules }: Decided): ReadonlySet<string>[] => [

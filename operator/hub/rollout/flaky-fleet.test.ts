@@ -38,7 +38,15 @@ class Agent {
 
   constructor(name: string) {
     const unheld = { isExpected: false, wasTold: false, isHeld: false }
-    this.known = { name, isConnected: true, ...unheld, version: 1, sinceMs: 0, failedVersion: 0 }
+    this.known = {
+      name,
+      isConnected: true,
+      ...unheld,
+      version: 1,
+      sinceMs: 0,
+      lastReportMs: 0,
+      failedVersion: 0,
+    }
   }
 
   /** One second. It loads what it has heard of also without the hub. */
@@ -48,7 +56,11 @@ class Agent {
       [this.#wanted, this.#loadedInSeconds] = [wanted, 1 + random.below(5)]
     if (--this.#loadedInSeconds === 0) [this.version, this.answers] = [this.#wanted, 0]
     if (kind !== 'silent') this.answers += 5
-    this.known = { ...this.known, isConnected, ...(isConnected && this.#report(kind, nowMs)) }
+    this.known = {
+      ...this.known,
+      isConnected,
+      ...(isConnected && { lastReportMs: nowMs, ...this.#report(kind, nowMs) }),
+    }
   }
 
   #report(kind: Kind, nowMs: number): Partial<FleetNode> {
@@ -84,6 +96,7 @@ function look(
     nodes,
     fleet: { canWait: () => true, preparedOn: () => 0 },
     nowMs,
+    versions: [1, 2],
   })
   const told = new Set(nodesEverTold(nodes, decided.told))
   for (const [name, agent] of agents) agent.known = { ...agent.known, wasTold: told.has(name) }

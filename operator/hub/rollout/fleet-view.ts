@@ -1,6 +1,7 @@
 // The serving nodes of a model as the planner sees them.
-import type { AgentView } from '../agent-states.ts'
+import { isVersionFailure, type AgentView } from '../agent-states.ts'
 import type { Model } from '../model.ts'
+import { subtractBaseline, type Baselines, type MetricCount } from './baselines.ts'
 import type { NodeCounts } from './gates.ts'
 import { DrawingOrder } from './order.ts'
 import type { Count } from './share.ts'
@@ -14,22 +15,24 @@ export interface Knowledge {
   readonly held: ReadonlySet<string>
   /** Nodes that were told of the version on its way. */
   readonly told: ReadonlySet<string>
-  readonly stable: number
   readonly nowMs: number
 }
 
+export type ServedModel = Pick<Model, 'plan' | 'versions' | 'latest' | 'agents'>
+
 export class FleetView {
-  readonly #model: Model
+  readonly #model: ServedModel
   readonly #order: DrawingOrder
 
-  constructor(model: Model) {
+  constructor(model: ServedModel) {
     this.#model = model
     this.#order = new DrawingOrder(model.plan.uid)
   }
 
-  /** The version that answers on a node; 0: none, or one that is not the model's. */
+  /** The version that answers on a node, or did before its agent restarted; 0: none, or one that is not the model's. */
   versionOn(node: string): number {
-    return this.#versionOf(this.#model.agents.of(node), this.#digests())
+    const { record } = this.#model.agents.of(node)
+    return versionOf(record?.lastLoaded ?? record, this.#digests())
   }
 
   /** The version that its agent has fetched, and that waits; 0: none. */
@@ -48,20 +51,26 @@ export class FleetView {
   }
 
   /** All serving nodes, in the order in which this version draws them. */
-  nodes(version: number, { held, told, stable, nowMs }: Knowledge): FleetNode[] {
+  nodes(version: number, { held, told, nowMs }: Knowledge): FleetNode[] {
     const digests = this.#digests()
     return this.#order.of(version, this.#model.plan.servingNodes).map((name) => {
       const view = this.#model.agents.of(name)
       const { record, details, isConnected, silentSinceMs = -Infinity } = view
+      const lastReportMs = record?.lastReportMs ?? 0
+      const problem = problemOf(view)
       return {
         name,
         isConnected,
         isExpected: !isConnected && nowMs - silentSinceMs < RETURN_MS,
         wasTold: told.has(name),
         isHeld: held.has(name) || (details?.heldSinceUnixMs ?? 0) > 0,
-        version: this.#versionOf(view, digests),
-        sinceMs: record?.sinceMs ?? record?.lastReportMs ?? 0,
-        failedVersion: failedVersionOf(view, stable),
+        isReportStale: view.isReportStale === true,
+        version: versionOf(record, digests),
+        lastVersion: versionOf(record?.lastLoaded, digests),
+        sinceMs: record?.sinceMs ?? lastReportMs,
+        lastReportMs,
+        failedVersion: problem && isVersionFailure(problem.reason) ? problem.version : 0,
+        problem,
       }
     })
   }
@@ -69,19 +78,28 @@ export class FleetView {
   /** What these nodes counted of a version and of the one before, and what all others counted of that one. */
   counts(
     metric: string,
-    { version, before }: { version: number; before: number },
+    { version, before, baselines }: { version: number; before: number; baselines: Baselines },
     nodes: readonly FleetNode[],
   ): [NodeCounts[], Count[]] {
     const judged = new Set(nodes.map(({ name }) => name))
     const others = this.#model.plan.servingNodes.filter((node) => !judged.has(node))
+    const earlier = new Map(
+      baselines.map(({ node, counts }) => [node, counts.find((each) => each.metric === metric)]),
+    )
     return [
       [...judged].map((node) => ({
         node,
-        candidate: this.#countOf(node, metric, version),
+        candidate: subtractBaseline(this.#countOf(node, metric, version), earlier.get(node)),
         before: this.#countOf(node, metric, before),
       })),
       others.flatMap((node) => this.#countOf(node, metric, before) ?? []),
     ]
+  }
+
+  /** Undefined if the node's agent has reported no counts to this process. */
+  countsOn(node: string, version: number): MetricCount[] | undefined {
+    const counts = this.#model.agents.of(node).details?.counts.filter((count) => count.version === version)
+    return counts?.map(({ metric, bad, total }) => ({ metric, bad, total }))
   }
 
   #countOf(node: string, metric: string, version: number): Count | undefined {
@@ -92,14 +110,16 @@ export class FleetView {
   #digests(): ReadonlyMap<number, string> {
     return new Map(this.#model.versions.map(({ version, digest }) => [version, digest]))
   }
-
-  #versionOf({ record }: AgentView, digests: ReadonlyMap<number, string>): number {
-    return record && digests.get(record.version) === record.digest ? record.version : 0
-  }
 }
 
-/** A link that breaks says nothing of a new version: its agent tries again, and the step waits. */
-function failedVersionOf({ record }: AgentView, stable: number): number {
-  if (!record?.failureReason) return 0
-  return record.failureReason === 'DownloadFailed' && record.failedVersion > stable ? 0 : record.failedVersion
+function versionOf(
+  loaded: { version: number; digest: string } | undefined,
+  digests: ReadonlyMap<number, string>,
+): number {
+  return loaded && digests.get(loaded.version) === loaded.digest ? loaded.version : 0
+}
+
+function problemOf({ record }: AgentView): FleetNode['problem'] {
+  if (!record?.failureReason) return undefined
+  return { version: record.failedVersion, reason: record.failureReason, message: record.failureMessage }
 }

@@ -10,6 +10,8 @@ export interface Gate {
   readonly atMost?: number | undefined
   /** By how much the share may be higher than with the version before. */
   readonly worseByAtMost?: number | undefined
+  /** Slower answers are bad. */
+  readonly limitSeconds?: number | undefined
 }
 
 /** What one node has counted of one metric. */
@@ -25,6 +27,7 @@ export interface Judgement {
   readonly share: Interval
   /** All answers that were counted. */
   readonly total: number
+  readonly bad: number
   /** Nodes on which the candidate alone is bad. */
   readonly failedNodes: readonly string[]
 }
@@ -43,6 +46,7 @@ export function judge(gate: Gate, nodes: readonly NodeCounts[], others: readonly
     verdict: verdict === 'Passed' && !isEnough ? 'Undecided' : verdict,
     share,
     total: counted.reduce((sum, { total }) => sum + total, 0),
+    bad: counted.reduce((sum, { bad }) => sum + bad, 0),
     failedNodes: failedNodes(limitOf(gate, before), nodes),
   }
 }

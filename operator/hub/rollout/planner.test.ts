@@ -1,15 +1,18 @@
 import { describe, expect, it } from 'vitest'
-import { planRollout, type Plan, type Sight, type Wanted } from './planner.ts'
+import type { Plan, Sight, Wanted } from './plan.ts'
+import { planRollout } from './planner.ts'
 import type { Progress } from './progress.ts'
-import type { FleetNode } from './step-nodes.ts'
+import type { FleetNode, Portion, Step } from './step-nodes.ts'
+
+const step = (nodes: Portion, minReadyMs: number): Step => ({
+  key: `${nodes}/${minReadyMs}`,
+  nodes,
+  minReadyMs,
+})
 
 const WANTED: Wanted = {
   paused: false,
-  steps: [
-    { nodes: 1, minReadyMs: 300 },
-    { nodes: '50%', minReadyMs: 100 },
-    { nodes: '100%', minReadyMs: 0 },
-  ],
+  steps: [step(1, 300), step('50%', 100), step('100%', 0)],
   gates: [],
   maxFailedNodes: 0,
   progressDeadlineMs: 10_000,
@@ -24,6 +27,7 @@ const node = (name: string, changes: Partial<FleetNode> = {}): FleetNode => ({
   isHeld: false,
   version: 1,
   sinceMs: 0,
+  lastReportMs: 0,
   failedVersion: 0,
   ...changes,
 })
@@ -35,7 +39,7 @@ function plan(changes: Partial<Sight>, wanted: Partial<Wanted> = {}): Plan {
     progress: { stable: 1, refused: [] },
     nodes: ['a', 'b', 'c', 'd'].map((name) => node(name)),
     nowMs: 1_000,
-    judge: () => ({ verdict: 'Undecided', share: { low: 0, high: 1 }, total: 0, failedNodes: [] }),
+    judge: () => ({ verdict: 'Undecided', share: { low: 0, high: 1 }, total: 0, bad: 0, failedNodes: [] }),
     ...changes,
   })
   if (!planned) throw new Error('expected a plan')
@@ -55,7 +59,7 @@ describe('a further version', () => {
     {
       what: 'goes to no other node when the first falls silent before it has answered',
       nodes: [node('a', { isConnected: false, wasTold: true }), node('b')],
-      want: ['RollingOut', 'a'],
+      want: ['CanariesLost', 'a'],
     },
     {
       what: 'goes to another node when the owner of the first holds it',
@@ -75,7 +79,7 @@ describe('a further version', () => {
     {
       what: 'is not promoted by silence',
       nodes: [node('a', { version: 2, isConnected: false }), node('b', { isConnected: false })],
-      want: ['RollingOut', 'a'],
+      want: ['CanariesLost', 'a'],
     },
   ])('$what', ({ nodes, want }) => {
     const planned = plan({ nodes, progress: ON_STEP_1 })
@@ -103,7 +107,11 @@ describe('a further version', () => {
 
   it.each([
     { what: 'a node holds another', b: { isHeld: true }, reason: 'AllAgentsUpdated' },
-    { what: 'a node cannot load it', b: { failedVersion: 2 }, reason: 'AgentsFailing' },
+    {
+      what: 'a node cannot load it',
+      b: { problem: { version: 2, reason: 'DiskUnusable', message: '' } },
+      reason: 'AgentsFailing',
+    },
     { what: 'a node comes back with another', b: {}, reason: 'RollingOut' },
   ])('is $reason when $what', ({ b, reason }) => {
     const nodes = [node('a', { version: 2 }), node('b', b)]
@@ -124,7 +132,7 @@ describe('a further version', () => {
   })
 
   it('waits for a pin after a last step below all nodes', () => {
-    const steps = [{ nodes: 1, minReadyMs: 0 }]
+    const steps = [step(1, 0)]
     const planned = plan({ nodes: [node('a', { version: 2 }), node('b')], progress: ON_STEP_1 }, { steps })
     expect([planned.reason, chosen(planned)]).toEqual(['AwaitingPin', 'a'])
   })
@@ -151,7 +159,7 @@ describe('a further version', () => {
 })
 
 describe('going back', () => {
-  const failing = [node('a', { failedVersion: 2 }), node('b')]
+  const failing = [node('a', { failedVersion: 2, wasTold: true }), node('b')]
 
   it('follows when more nodes fail than may', () => {
     const planned = plan({ nodes: failing, progress: ON_STEP_1 })
@@ -166,17 +174,20 @@ describe('going back', () => {
   })
 
   it('does not follow from as many as may fail', () => {
-    const nodes = [node('a', { failedVersion: 2 }), node('b', { version: 2 }), node('c')]
-    const steps = [
-      { nodes: 2, minReadyMs: 0 },
-      { nodes: '100%' as const, minReadyMs: 0 },
-    ]
+    const nodes = [node('a', { failedVersion: 2, wasTold: true }), node('b', { version: 2 }), node('c')]
+    const steps = [step(2, 0), step('100%', 0)]
     const planned = plan({ nodes, progress: ON_STEP_1 }, { maxFailedNodes: 1, steps })
     expect(planned.progress.candidate?.step).toBe(1)
   })
 
   it('follows from a failed gate, and lasts until no node answers with the version', () => {
-    const failed = { verdict: 'Failed' as const, share: { low: 0.1, high: 0.3 }, total: 90, failedNodes: [] }
+    const failed = {
+      verdict: 'Failed' as const,
+      share: { low: 0.1, high: 0.3 },
+      total: 90,
+      bad: 18,
+      failedNodes: [],
+    }
     const nodes = [node('a', { version: 2 }), node('b')]
     const gates = [{ metric: 'errorRate', atMost: 0.01 }]
     const planned = plan({ nodes, progress: ON_STEP_1, judge: () => failed }, { gates })
@@ -184,10 +195,22 @@ describe('going back', () => {
       reason: 'RollingBack',
       progress: { refused: [{ reason: 'GateFailed' }] },
     })
-    expect(planned.message).toContain('between 10.0 % and 30.0 % of the answers were bad')
+    expect(planned.message).toContain(
+      'failed errorRate on a: measured 0.2 over 90 answers, required at most 0.01',
+    )
     const back = plan({ progress: planned.progress }, { gates })
     expect(back.reason).toBe('RolledBack')
-    expect(back.gates).toEqual([{ metric: 'errorRate', verdict: 'Failed', low: 0.1, high: 0.3, total: 90 }])
+    expect(back.gates).toEqual([
+      {
+        metric: 'errorRate',
+        verdict: 'Failed',
+        low: 0.1,
+        high: 0.3,
+        total: 90,
+        value: 0.2,
+        limit: 'at most 0.01',
+      },
+    ])
     expect(plan({ progress: planned.progress }).gates).toEqual([])
   })
 
@@ -216,5 +239,9 @@ it('says which versions there are when a pin names none', () => {
 
 it('moves no node for a pin that names no version', () => {
   const planned = plan({ nodes: [node('a', { version: 2 }), node('b')], progress: ON_STEP_1 }, { pin: 7 })
-  expect([planned.reason, chosen(planned), planned.progress]).toEqual(['VersionNotFound', 'a', ON_STEP_1])
+  expect([planned.reason, chosen(planned), planned.progress]).toMatchObject([
+    'VersionNotFound',
+    'a',
+    ON_STEP_1,
+  ])
 })

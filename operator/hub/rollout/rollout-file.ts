@@ -2,27 +2,37 @@
 import { join } from 'node:path'
 import { z } from 'zod'
 import { readRecord, removeTree, writeRecord } from '#federation/coordinator/store/files.ts'
+import { formatVersion } from '#federation/format-version.ts'
+import { Baselines } from './baselines.ts'
 import { Progress } from './progress.ts'
 
 const Back = z.object({ version: z.int(), nodes: z.array(z.string()) })
 export type Back = z.infer<typeof Back>
 
-const RolloutRecord = z.object({
+export const RolloutRecord = z.object({
+  formatVersion,
   progress: Progress,
   /** Nodes that were told of the candidate. */
   told: z.array(z.string()).optional(),
   /** Nodes that have had a higher version than this: they take it only if it was signed later. */
   back: Back.optional(),
+  /** Of a candidate that is retried. */
+  baselines: Baselines.optional(),
 })
-type RolloutRecord = z.infer<typeof RolloutRecord>
+export type RolloutRecord = z.infer<typeof RolloutRecord>
+
+interface Storage {
+  readonly write: (record: RolloutRecord) => Promise<void>
+  readonly remove: () => Promise<void>
+}
 
 export class RolloutFile {
-  readonly #path: string
+  readonly #storage: Storage
   #record: RolloutRecord | undefined
   #nodesBack: ReadonlySet<string>
 
-  private constructor(path: string, record: RolloutRecord | undefined) {
-    this.#path = path
+  constructor(storage: Storage, record: RolloutRecord | undefined) {
+    this.#storage = storage
     this.#record = record
     this.#nodesBack = new Set(record?.back?.nodes)
   }
@@ -30,7 +40,8 @@ export class RolloutFile {
   /** @param directory of the model */
   static async open(directory: string): Promise<RolloutFile> {
     const path = join(directory, 'rollout.json')
-    return new RolloutFile(path, await readRecord(path, RolloutRecord))
+    const storage: Storage = { write: (record) => writeRecord(path, record), remove: () => removeTree(path) }
+    return new RolloutFile(storage, await readRecord(path, RolloutRecord))
   }
 
   get progress(): Progress | undefined {
@@ -39,6 +50,10 @@ export class RolloutFile {
 
   get told(): readonly string[] {
     return this.#record?.told ?? []
+  }
+
+  get baselines(): Baselines {
+    return this.#record?.baselines ?? []
   }
 
   get back(): Back | undefined {
@@ -52,14 +67,14 @@ export class RolloutFile {
 
   async write(record: RolloutRecord): Promise<void> {
     if (JSON.stringify(record) === JSON.stringify(this.#record)) return
-    await writeRecord(this.#path, record)
+    await this.#storage.write(record)
     this.#record = record
     this.#nodesBack = new Set(record.back?.nodes)
   }
 
   async remove(): Promise<void> {
     if (!this.#record) return
-    await removeTree(this.#path)
+    await this.#storage.remove()
     this.#record = undefined
     this.#nodesBack = new Set()
   }

@@ -1,23 +1,16 @@
-// The rollout of one model: asks the planner when something is new, writes down how far it has come, and says what each node should have.
-// Nodes are told only what is on the disk already.
+// The rollout of one model: decides again when something is new, at a limited rate, and reports when deciding fails.
 import type { Logger } from 'pino'
 import type { RolloutState } from '#federation/wire/generated/tributary.ts'
 import { wakeAfter, type Clock } from '#federation/coordinator/clock.ts'
 import { toRequestError } from '#federation/coordinator/errors.ts'
 import { sleep } from '#federation/coordinator/sleep.ts'
 import type { VersionRecord } from '#federation/coordinator/store/records.ts'
+import { digestOfRollout } from '#operator/rollout-digest.ts'
 import type { Model } from '../model.ts'
-import { decidedBy, handlingOf, isKept, nodesConcerned, type Decided } from './decided.ts'
-import { FleetView } from './fleet-view.ts'
-import { judge } from './gates.ts'
-import { goBack, type Retreat } from './going-back.ts'
-import { planRollout, type Plan } from './planner.ts'
-import { newestWanted, type Progress } from './progress.ts'
+import { Decider } from './decider.ts'
+import type { Retreat } from './going-back.ts'
 import { RolloutFile } from './rollout-file.ts'
-import { rulesOf } from './rules.ts'
 import { NOT_LOOKED_YET } from './state.ts'
-import type { FleetNode } from './step-nodes.ts'
-import { nodesEverTold } from './told.ts'
 import type { RolloutOfModel, RolloutOutcome, Wish } from './wish.ts'
 
 export interface RolloutContext {
@@ -42,11 +35,8 @@ interface Trouble {
 export class Rollout implements RolloutOfModel {
   readonly #model: Model
   readonly #context: RolloutContext
-  readonly #fleet: FleetView
+  readonly #decider: Decider
   readonly #stopping = new AbortController()
-  readonly #file: RolloutFile
-  #first: number | undefined
-  #decided: Decided | undefined
   /** Why the last look came to no end. */
   #trouble: Trouble | undefined
   #looking: Promise<void> | undefined
@@ -57,8 +47,11 @@ export class Rollout implements RolloutOfModel {
   private constructor(model: Model, context: RolloutContext, file: RolloutFile) {
     this.#model = model
     this.#context = context
-    this.#file = file
-    this.#fleet = new FleetView(model)
+    const onDecided = (nodes: readonly string[]): void => {
+      this.#trouble = undefined
+      context.onChange(model, nodes)
+    }
+    this.#decider = new Decider(model, { ...context, onDecided }, file)
   }
 
   static async load(model: Model, context: RolloutContext): Promise<Rollout> {
@@ -66,7 +59,7 @@ export class Rollout implements RolloutOfModel {
   }
 
   poke(): void {
-    if (!this.#model.plan.rollout && !this.#decided && !this.#file.progress) return
+    if (!this.#model.plan.rollout && !this.#decider.state && !this.outcome) return
     this.#isNew = true
     this.#looking ??= this.#look().finally(() => (this.#looking = undefined))
   }
@@ -77,75 +70,32 @@ export class Rollout implements RolloutOfModel {
     this.#cancelTimer()
   }
 
-  /** The newest that the fleet did not give back. */
-  get base(): VersionRecord | undefined {
-    const { latest, versions, plan } = this.#model
-    const { progress } = this.#file
-    if (!progress || !plan.rollout) return latest
-    const newest = newestWanted(numbersOf(versions), progress)
-    return versions.find(({ version }) => version === newest) ?? latest
-  }
-
   /** For the operator; undefined without a rollout. */
   get state(): RolloutState | undefined {
     if (!this.#model.plan.rollout) return undefined
-    const state = this.#decided?.state ?? NOT_LOOKED_YET
+    const state = this.#decider.state ?? NOT_LOOKED_YET
     if (!this.#trouble) return state
     const { reason, message } = this.#trouble
-    return { ...state, stable: this.#progress?.stable ?? 0, reason, message }
+    const specDigest = digestOfRollout(this.#model.plan.rollout.rollout)
+    return { ...state, stable: this.#decider.stable, reason, message, specDigest }
+  }
+
+  get base(): VersionRecord | undefined {
+    return this.#decider.base
   }
 
   get outcome(): RolloutOutcome | undefined {
-    const { progress } = this.#file
-    return progress && { stable: progress.stable, refused: progress.refused.map(({ version }) => version) }
+    return this.#decider.outcome
   }
 
-  async restore({ stable, refused }: RolloutOutcome): Promise<void> {
+  async restore(outcome: RolloutOutcome): Promise<void> {
     // A decision that is being written was made from the outdated progress.
     await this.#deciding
-    const known = this.#file.progress?.refused ?? []
-    const atMs = this.#context.clock.now()
-    const refusals = refused.map(
-      (version) =>
-        known.find((refusal) => refusal.version === version) ?? {
-          version,
-          reason: 'Restored',
-          message: `version ${version} was rejected before the hub was restored`,
-          atMs,
-        },
-    )
-    await this.#file.write({ progress: { stable, refused: refusals } })
-    this.#decided = undefined
+    await this.#decider.restore(outcome)
   }
 
   wishFor(node: string): Wish | undefined {
-    const { latest, versions, plan } = this.#model
-    const progress = plan.rollout && this.#progress
-    if (!progress) return latest && { version: latest, manifest: latest.manifest }
-    const { stable, candidate } = progress
-    const isTold = candidate !== undefined && this.#decided?.told.has(node) === true
-    const wanted = this.#keptVersion(node) ?? (isTold ? candidate.version : stable)
-    const version = versions.find((each) => each.version === wanted) ?? latest
-    if (!version) return undefined
-    const manifest = this.#file.wentBack(node, version.version)
-      ? (version.renewed ?? version).manifest
-      : version.manifest
-    const handling = this.#decided && handlingOf(this.#decided, node)
-    const upcoming = versions.find((each) => each.version === candidate?.version && each !== version)
-    return { version, manifest, handling, upcoming }
-  }
-
-  /** The first version that a node was told of in steps is that of the fleet: further ones may come before this is written down. */
-  get #progress(): Progress | undefined {
-    if (this.#file.progress) return this.#file.progress
-    this.#first ??= this.#model.latest?.version
-    return this.#first === undefined ? undefined : { stable: this.#first, refused: [] }
-  }
-
-  /** All nodes keep what they have until this process has looked at the fleet. */
-  #keptVersion(node: string): number | undefined {
-    const version = !this.#decided || isKept(this.#decided, node) ? this.#fleet.versionOn(node) : 0
-    return version === 0 ? undefined : version
+    return this.#decider.wishFor(node)
   }
 
   async #look(): Promise<void> {
@@ -178,74 +128,7 @@ export class Rollout implements RolloutOfModel {
     onChange(this.#model, [])
   }
 
-  /** @returns when to look again though nothing is heard */
   async #decide(): Promise<number> {
-    const { clock, onChange } = this.#context
-    const { plan: modelPlan, versions } = this.#model
-    const nowMs = clock.now()
-    if (this.#model.isFrozen) return Number.POSITIVE_INFINITY
-    if (!modelPlan.rollout) {
-      this.#decided = undefined
-      this.#first = undefined
-      this.#trouble = undefined
-      onChange(this.#model, modelPlan.servingNodes)
-      // All nodes get the newest version now. That is where a later rollout begins, not where this one was.
-      await this.#file.remove()
-      return Number.POSITIVE_INFINITY
-    }
-    const rules = rulesOf(modelPlan.rollout)
-    const drawn = this.#file.progress?.candidate?.version ?? versions.at(-1)?.version ?? 0
-    const before = this.#file.progress?.stable ?? 0
-    const nodes = this.#fleet.nodes(drawn, {
-      held: rules.heldNodes,
-      told: new Set(this.#file.told),
-      stable: before,
-      nowMs,
-    })
-    const plan = planRollout({
-      wanted: rules.wanted,
-      versions: numbersOf(versions),
-      progress: this.#progress,
-      nodes,
-      nowMs,
-      judge: (gate, version, judged) =>
-        judge(gate, ...this.#fleet.counts(gate.metric, { version, before }, judged)),
-    })
-    if (!plan) return Number.POSITIVE_INFINITY
-    const next = decidedBy(rules, plan, { nodes, fleet: this.#fleet, nowMs })
-    const leaving = this.#nodesLeaving(plan, next.told, nodes)
-    const back = await goBack(this.#file.back, {
-      stable: plan.progress.stable,
-      versions,
-      nodes: leaving,
-      floorOn: (node) => this.#fleet.floorOn(node),
-      renew: this.#context.renew,
-    })
-    const told = plan.progress.candidate && nodesEverTold(nodes, next.told)
-    await this.#file.write({ progress: plan.progress, told, back })
-    this.#trouble = undefined
-    const concerned = nodesConcerned(this.#decided, next, modelPlan.servingNodes)
-    this.#decided = next
-    onChange(this.#model, [...leaving.map(({ name }) => name), ...concerned])
-    const windowEndsMs = next.switchTime?.closesMs ?? Number.POSITIVE_INFINITY
-    const windowOpensMs =
-      next.switchTime && next.switchTime.opensMs > nowMs ? next.switchTime.opensMs : windowEndsMs
-    return Math.min(plan.wakeAtMs ?? Number.POSITIVE_INFINITY, windowOpensMs)
-  }
-
-  /** Nodes that have a higher version than they should, or were told of one that was refused. */
-  #nodesLeaving(
-    { progress, chosen }: Plan,
-    told: ReadonlySet<string>,
-    nodes: readonly FleetNode[],
-  ): FleetNode[] {
-    const { stable, candidate } = progress
-    const before = this.#file.progress?.candidate?.version ?? 0
-    const isGivenUp = !candidate && before > stable
-    const isBack = ({ name, version, wasTold }: FleetNode): boolean =>
-      (version > stable && !chosen.has(name) && !told.has(name)) || (isGivenUp && wasTold)
-    return nodes.filter(isBack)
+    return this.#model.isFrozen ? Number.POSITIVE_INFINITY : this.#decider.decide()
   }
 }
-
-const numbersOf = (versions: readonly VersionRecord[]): number[] => versions.map(({ version }) => version)

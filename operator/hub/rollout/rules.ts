@@ -1,9 +1,10 @@
 // From the words of the manifest to what the planner needs. Every gate becomes a share of bad answers.
+import { digestOfRollout } from '#operator/rollout-digest.ts'
 import { Rollout, type Gate as WrittenGate } from '#crds/rollout.ts'
 import type { RolloutPlan } from '#federation/wire/generated/tributary.ts'
 import { cronProblem } from '#operator/cron.ts'
 import type { Gate } from './gates.ts'
-import type { Wanted } from './planner.ts'
+import type { Wanted } from './plan.ts'
 import type { Portion } from './step-nodes.ts'
 import type { WindowRule } from './windows.ts'
 
@@ -13,6 +14,8 @@ const ABOVE_P95 = 0.05
 const COMPARED_PERCENT = 10
 
 export interface Rules {
+  /** Of the spec that these rules come from. */
+  readonly specDigest: string
   readonly wanted: Wanted
   /** Nodes that fetch the version at one time, of those that should have it. */
   readonly concurrency: Portion
@@ -31,10 +34,16 @@ export function rulesOf(plan: RolloutPlan): Rules {
   const { steps, gates = [], windows = [], ...spec } = Rollout.parse(JSON.parse(plan.rollout))
   const selected = new Map(plan.steps.map(({ step, nodes }) => [step, new Set(nodes)]))
   return {
+    specDigest: digestOfRollout(plan.rollout),
     wanted: {
       paused: spec.paused,
       pin: spec.version,
-      steps: steps.map(({ nodes, minReadySeconds }, index) => ({
+      abort: spec.abort?.version,
+      reject: spec.reject?.versions,
+      retry: spec.retry,
+      promote: spec.promote,
+      steps: steps.map(({ nodes, minReadySeconds, nodeSelector }, index) => ({
+        key: digestOfRollout(JSON.stringify([nodes, minReadySeconds, nodeSelector])),
         nodes,
         minReadyMs: minReadySeconds * 1000,
         selected: selected.get(index),
@@ -56,6 +65,6 @@ export function rulesOf(plan: RolloutPlan): Rules {
 
 function gateOf({ metric, atMost, atLeast, worseByAtMost }: WrittenGate): Gate {
   if (worseByAtMost !== undefined) return { metric, worseByAtMost }
-  if (metric === 'latencyP95Seconds') return { metric, atMost: ABOVE_P95 }
+  if (metric === 'latencyP95Seconds') return { metric, atMost: ABOVE_P95, limitSeconds: atMost }
   return { metric, atMost: atLeast === undefined ? atMost : 1 - atLeast }
 }

@@ -1,15 +1,24 @@
 // What the operator hears of a rollout.
-import { RolloutState } from '#federation/wire/generated/tributary.ts'
+import { RolloutState, type StepNode } from '#federation/wire/generated/tributary.ts'
+import { hasFailed } from './evidence.ts'
 import type { FleetView } from './fleet-view.ts'
-import type { Plan } from './planner.ts'
+import type { Plan } from './plan.ts'
+import { isAhead, previousStable, waitingVersions } from './progress.ts'
 import type { Rules } from './rules.ts'
-import type { FleetNode } from './step-nodes.ts'
+import { installedOn, type FleetNode } from './step-nodes.ts'
 import type { SwitchTime } from './windows.ts'
 
 /** Before the first look: the operator takes a hub that says nothing for one of an older release. */
 export const NOT_LOOKED_YET = RolloutState.fromPartial({})
 
+const MAXIMUM_STEP_NODES = 50
+const MAXIMUM_LISTED = 20
+
+/** In the order in which the status lists them. */
+const NODE_STATES = ['Failed', 'Disconnected', 'Held', 'Pending', 'Serving'] as const
+
 export interface Outlook {
+  readonly versions: readonly number[]
   readonly rules: Rules
   readonly plan: Plan
   readonly nodes: readonly FleetNode[]
@@ -21,7 +30,7 @@ export interface Outlook {
 }
 
 export function rolloutState(outlook: Outlook): RolloutState {
-  const { rules, plan, nodes } = outlook
+  const { rules, plan, nodes, versions } = outlook
   const { stable, candidate, refused } = plan.progress
   const wanted = (name: string): number => (candidate && plan.chosen.has(name) ? candidate.version : stable)
   return {
@@ -35,7 +44,33 @@ export function rolloutState(outlook: Outlook): RolloutState {
     gates: plan.gates.map((gate) => ({ ...gate, total: Math.round(gate.total) })),
     refused: refused.map(({ version }) => version),
     stepSinceUnixMs: candidate?.stepSinceMs ?? 0,
+    specDigest: rules.specDigest,
+    previous: previousStable(versions, plan.progress),
+    stepNodes: listStepNodes(outlook),
+    waiting: waitingVersions(versions, plan.progress).slice(-MAXIMUM_LISTED),
+    ahead: [...new Set(nodes.map(installedOn))].filter((version) => isAhead(plan.progress, version)),
+    warnings: plan.warnings?.slice(0, MAXIMUM_LISTED) ?? [],
   }
+}
+
+function listStepNodes({ plan: { chosen, progress }, nodes }: Outlook): StepNode[] {
+  const version = progress.candidate?.version ?? 0
+  const stateOf = (node: FleetNode): (typeof NODE_STATES)[number] => {
+    if (hasFailed(node, version)) return 'Failed'
+    if (!node.isConnected) return 'Disconnected'
+    if (node.version === version) return 'Serving'
+    return node.isHeld ? 'Held' : 'Pending'
+  }
+  const members = nodes.filter(({ name }) => chosen.has(name))
+  const byState = Map.groupBy(members, stateOf)
+  const listed = NODE_STATES.flatMap((state) => {
+    const names = byState.get(state)?.map(({ name }) => name) ?? []
+    return names
+      .sort()
+      .slice(0, MAXIMUM_STEP_NODES)
+      .map((name) => ({ name, state }))
+  })
+  return listed.slice(0, MAXIMUM_STEP_NODES)
 }
 
 type Why = Pick<RolloutState, 'reason' | 'message'>

@@ -13,14 +13,36 @@ export interface FleetNode {
   readonly version: number
   /** Since when it does. */
   readonly sinceMs: number
-  /** The version that it could not load; 0: none. */
+  readonly lastReportMs: number
+  /** While no version answers, as during a restart of the agent: the one that did before. */
+  readonly lastVersion?: number | undefined
+  /** The version that it tried, and that failed in loading, shadowing or serving; 0: none. */
   readonly failedVersion: number
+  /** Any failure that its agent reports, also one that is not the version's fault. */
+  readonly problem?:
+    { readonly version: number; readonly reason: string; readonly message: string } | undefined
+  /** It has reconnected and not reported since. */
+  readonly isReportStale?: boolean
+}
+
+/** Failures that agents overcome by themselves. */
+const TRANSIENT = ['DownloadFailed', 'AgentSilent']
+
+export function installedOn({ version, lastVersion = 0 }: FleetNode): number {
+  return version > 0 ? version : lastVersion
+}
+
+/** Whether the node will not load the version until someone repairs it. */
+export function isBlocked({ problem }: FleetNode, version: number): boolean {
+  return problem?.version === version && !TRANSIENT.includes(problem.reason)
 }
 
 /** A number of nodes, or a percentage. */
 export type Portion = number | string
 
 export interface Step {
+  /** Changes when the step is edited. */
+  readonly key: string
   /** How many nodes have the version, those of earlier steps included. */
   readonly nodes: Portion
   /** The only nodes to choose from; absent: all. */
@@ -39,7 +61,9 @@ export function portionOf(portion: Portion, all: number, round: (count: number) 
  * @param nodes in the order in which they are drawn
  */
 export function stepNodes(nodes: readonly FleetNode[], steps: readonly Step[], version: number): FleetNode[] {
-  const drawn = new Set(nodes.filter((node) => node.version === version || (node.wasTold && !node.isHeld)))
+  const drawn = new Set(
+    nodes.filter((node) => installedOn(node) === version || (node.wasTold && !node.isHeld)),
+  )
   const canTell = (node: FleetNode): boolean => node.isConnected && !node.isHeld
   const inOrder = [...nodes.filter(canTell), ...nodes.filter((node) => !canTell(node))]
   for (const { nodes: portion, selected } of steps) {

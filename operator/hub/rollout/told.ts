@@ -1,6 +1,6 @@
 // Which nodes hear of a higher version now. Only some fetch it at the same time. An agent of an older release switches at once: it
 // hears of the version when the window is open, and never where its owner has to confirm it. Pure.
-import { portionOf, type FleetNode, type Portion } from './step-nodes.ts'
+import { installedOn, portionOf, type FleetNode, type Portion } from './step-nodes.ts'
 
 export interface Telling {
   readonly version: number
@@ -10,6 +10,8 @@ export interface Telling {
   readonly mayHear: (node: string) => boolean
   /** Whether the agent has fetched the version, and waits. */
   readonly isPrepared: (node: string) => boolean
+  /** Whether the agent has failed to load the version, and leaves its place to another. */
+  readonly hasGivenUp: (node: FleetNode) => boolean
 }
 
 export function placesOf(concurrency: Portion, nodes: number): number {
@@ -18,12 +20,14 @@ export function placesOf(concurrency: Portion, nodes: number): number {
 
 /** @param nodes that should have the version */
 export function toldNodes(nodes: readonly FleetNode[], telling: Telling): ReadonlySet<string> {
-  const { version, places, mayHear, isPrepared } = telling
+  const { version, places, mayHear, isPrepared, hasGivenUp } = telling
   const told = new Set<string>()
   let fetching = 0
-  for (const { name, isConnected, version: loaded, failedVersion } of nodes) {
+  for (const node of nodes) {
+    const { name, isConnected } = node
+    const loaded = installedOn(node)
     if (loaded !== version && !mayHear(name)) continue
-    const isDone = loaded === version || failedVersion === version || isPrepared(name)
+    const isDone = loaded === version || hasGivenUp(node) || isPrepared(name)
     if (!isDone && fetching >= places) continue
     told.add(name)
     if (!isDone && isConnected) fetching += 1

@@ -19,6 +19,10 @@ export interface Handling {
   readonly shadowPercent: number
   readonly switchTime: SwitchTime | undefined
   readonly confirm: boolean
+  /** The version is on a step. */
+  readonly candidate?: boolean
+  /** Grows with each retry. */
+  readonly attempt?: number | undefined
 }
 
 /** The decisions of a rollout that the EdgeModel's status records too. */

@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { pino } from 'pino'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { ServingLink } from '#edge-agent/agent/serving-link.ts'
 import { checkModelPlan } from '#federation/coordinator/plan/plans.ts'
 import { modelPlan } from '../testing/story.ts'
 import { Model } from '../model.ts'
@@ -86,18 +87,24 @@ describe('steps that come into the manifest', () => {
   })
 })
 
-it.each([
-  { failureReason: 'DownloadFailed', refused: [] },
-  { failureReason: 'ModelUnusable', refused: [2] },
-])('a canary that says $failureReason has the fleet refuse $refused', async ({ failureReason, refused }) => {
+it('a serving pod that is away for a moment, before it has seen the new version, rejects no version', async () => {
   model.plan = IN_STEPS
   await publish(1)
   const hub = await begin()
   await hub.look()
   const { record } = model.agents.of('a')
   await publish(2)
-  model.agents.report({ ...record!, failureReason, failedVersion: 2 })
+  model.agents.report(record!)
   await hub.look()
-  expect(hub.rollout.state?.refused).toEqual(refused)
+  // The real fetcher's report while no process listens on agent.sock.
+  const log = pino({ level: 'silent' })
+  const link = new ServingLink({ stateFolder: directory, download: () => Promise.resolve(''), log })
+  const wanted = { namespace: 'city', name: 'traffic', version: 2, manifest: model.latest!.manifest }
+  await link.install(() => [wanted], AbortSignal.timeout(100)).catch(() => undefined)
+  const [report] = await link.report()
+  model.agents.report({ ...report!, node: 'a', lastReportMs: 0 })
+  await hub.look()
   await hub.rollout.stop()
+  expect(hub.rollout.state).toMatchObject({ candidate: 2, refused: [] })
+  expect(hub.rollout.state?.message).toContain('waiting for a (AgentSilent)')
 })

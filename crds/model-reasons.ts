@@ -1,0 +1,168 @@
+// The reasons of an EdgeModel's conditions, in the form that reasons.ts describes.
+
+export const MODEL_REASONS = {
+  Admitting: {
+    conditions: ['Admitted', 'RolledOut'],
+    meaning: 'The hub reads the file; there is no version yet.',
+  },
+  ModelRefused: {
+    conditions: ['Admitted'],
+    meaning:
+      'The model cannot be served. The message says why: make another EdgeModel. If memory is the cause, raise `hub.resources.limits.memory`; the hub tries again.',
+  },
+  HubDataLost: {
+    conditions: ['Admitted', 'RolledOut'],
+    meaning:
+      'The hub lacks a version that the status or a node has. Nodes keep serving and upload it. If none can, see [backup.md](backup.md).',
+  },
+  AdoptionRequired: {
+    conditions: ['Admitted', 'RolledOut'],
+    meaning:
+      'The hub or the nodes have versions of an earlier EdgeModel with this name. Nodes keep serving them. Set `recovery.adopt` or `recovery.discard` to the UID in the message.',
+  },
+  NameConflict: {
+    conditions: ['ShortNameAmbiguous'],
+    meaning:
+      'Another EdgeModel on the same nodes answers to the same short name, so requests with that name fail. Use `<namespace>.<name>`.',
+  },
+  SourceUnreachable: {
+    conditions: ['Admitted'],
+    meaning: 'The hub cannot fetch the file. It tries again.',
+  },
+  HubUnreachable: {
+    conditions: ['Admitted', 'RolledOut', 'Published', 'Drifted'],
+    meaning: 'The hub does not answer: see [operations.md](operations.md).',
+  },
+  HubOutdated: {
+    conditions: ['RolledOut', 'Published'],
+    meaning:
+      'The hub is of an older release that does not know `spec.rollout`, one of its fields, or `spec.publishTo`. Upgrade it. A hub that knows no `rollout` at all publishes no version until then.',
+  },
+  RollingOut: { conditions: ['RolledOut'], meaning: 'Agents are loading the version.' },
+  NoMatchingNodes: {
+    conditions: ['RolledOut'],
+    meaning: 'The `nodeSelector` of the first step matches no serving node. Label one, or edit the step.',
+  },
+  CanariesLost: {
+    conditions: ['RolledOut'],
+    meaning:
+      'Nodes disconnected soon after they received the version, which may be the cause. The step waits for them. To continue, [abort or promote](rollouts.md#abort-reject-retry-and-promote) it.',
+  },
+  Soaking: {
+    conditions: ['RolledOut'],
+    meaning: 'The nodes of the step answer with the version, but not yet for `minReadySeconds`.',
+  },
+  Measuring: {
+    conditions: ['RolledOut'],
+    meaning: 'The gates have not decided yet. `GatesPassed` says what they wait for.',
+  },
+  WaitingForWindow: { conditions: ['RolledOut'], meaning: 'Nodes switch when the next window opens.' },
+  AwaitingConfirmation: {
+    conditions: ['RolledOut'],
+    meaning: 'Nodes wait until somebody [confirms](edge.md#the-owners-word) the version there.',
+  },
+  AwaitingPin: {
+    conditions: ['RolledOut'],
+    meaning:
+      'The last step has ended, and other nodes still have the version before. Promote or pin it to bring it to them.',
+  },
+  Paused: { conditions: ['RolledOut'], meaning: '`rollout.paused` is true. Nodes still go back.' },
+  ProgressDeadlineExceeded: {
+    conditions: ['RolledOut'],
+    meaning:
+      'The step has not ended within `progressDeadlineSeconds`. It continues if answers come; otherwise abort or promote it.',
+  },
+  RollingBack: {
+    conditions: ['RolledOut'],
+    meaning: 'The version failed, or was aborted or rejected. Its nodes roll back to the stable version.',
+  },
+  RolledBack: {
+    conditions: ['RolledOut'],
+    meaning:
+      'The fleet has rolled back, and the message says why. The next version starts its own rollout; `rollout.retry` repeats this one.',
+  },
+  DiskFull: {
+    conditions: ['RolledOut'],
+    meaning:
+      "The hub's volume has no room to write down how far the rollout is. Free some: it goes on by itself.",
+  },
+  InternalError: {
+    conditions: ['RolledOut'],
+    meaning: "The hub cannot go on with the rollout, and tries again. The hub's log says why.",
+  },
+  VersionNotFound: {
+    conditions: ['RolledOut'],
+    meaning: 'The hub has no version of the number in `rollout.version`. See `status.versions`.',
+  },
+  GateFailed: {
+    conditions: ['GatesPassed'],
+    meaning: 'The version answers worse than a gate allows: see `status.rollout.gates`.',
+  },
+  NotEnoughData: {
+    conditions: ['GatesPassed', 'Drifted'],
+    meaning: 'Too few answers were counted to decide. More requests do.',
+  },
+  NoMeasurements: {
+    conditions: ['GatesPassed'],
+    meaning:
+      'Nothing was counted for a gate: nobody asks the model, no labels come, or agents are of an older release.',
+  },
+  Drifted: {
+    conditions: ['Drifted'],
+    meaning:
+      'The model answers otherwise than on the first day of its version, on as many nodes as `retraining.drift` says. A campaign starts by itself.',
+  },
+  CampaignNotFound: {
+    conditions: ['RetrainingReady'],
+    meaning:
+      'No FederatedRound has the name in `retraining.federatedRoundRef`, so nothing can be copied. Create it.',
+  },
+  CampaignOfOtherModel: {
+    conditions: ['RetrainingReady'],
+    meaning: 'That FederatedRound trains another EdgeModel. Name one that trains this model.',
+  },
+  ScheduleUnusable: {
+    conditions: ['RetrainingReady'],
+    meaning: 'The schedule never comes, such as on 30 February, or its time zone does not exist.',
+  },
+  NodesNotReady: { conditions: ['RolledOut'], meaning: 'Only nodes that are not Ready are behind.' },
+  AgentsNotConnected: {
+    conditions: ['RolledOut'],
+    meaning: 'The hub has not heard some agents for two minutes although their nodes are Ready.',
+  },
+  AgentsFailing: {
+    conditions: ['RolledOut'],
+    meaning: 'Some agents cannot load the version: see `status.agents`.',
+  },
+  AwaitingRollout: {
+    conditions: ['Published'],
+    meaning: 'A version is copied once `RolledOut` is True for it.',
+  },
+  Publishing: { conditions: ['Published'], meaning: 'The hub copies the version.' },
+  CredentialsMissing: {
+    conditions: ['Published'],
+    meaning:
+      'The installation does not name the server: see [publishing](rollouts.md#copies-in-a-registry-or-bucket). The message says which Secret needs what.',
+  },
+  PublishDenied: {
+    conditions: ['Published'],
+    meaning: 'The server knows the hub, and does not let it write there. Change the rights of its user.',
+  },
+  VersionTaken: {
+    conditions: ['Published'],
+    meaning:
+      'Something else has the name of the version, such as a version of an earlier EdgeModel of this name. The hub replaces nothing: delete it, or change the `storageUri`.',
+  },
+  PublishFailed: {
+    conditions: ['Published'],
+    meaning: 'The server cannot be reached, or answers with an error. The hub tries again.',
+  },
+  Admitted: { conditions: ['Admitted'] },
+  AllAgentsUpdated: { conditions: ['RolledOut'] },
+  Pinned: { conditions: ['RolledOut'] },
+  GatesPassed: { conditions: ['GatesPassed'] },
+  RetrainingReady: { conditions: ['RetrainingReady'] },
+  NotDrifted: { conditions: ['Drifted'] },
+  NotServed: { conditions: ['RolledOut'] },
+  Published: { conditions: ['Published'] },
+} as const

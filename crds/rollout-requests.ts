@@ -1,0 +1,71 @@
+// The fields of spec.rollout with which users intervene. Each names its version, so that it cannot hit a later rollout.
+import { z } from 'zod'
+import { rule } from './rules.ts'
+
+const VersionNumber = z.int().min(1).max(2_147_483_647)
+
+const RequestId = z
+  .int()
+  .min(0)
+  .optional()
+  .describe('The request is carried out once. Change this number to repeat it.')
+
+export const REQUESTS = {
+  abort: z
+    .object({ version: VersionNumber.describe('A version that is not stable yet.') })
+    .optional()
+    .describe(
+      'Stops the rollout of a version and rolls its nodes back. It stays rejected until it is retried or pinned.',
+    ),
+  reject: z
+    .object({
+      versions: z
+        .array(VersionNumber)
+        .max(64)
+        .meta({ 'x-kubernetes-list-type': 'set' })
+        .describe('Their numbers.'),
+    })
+    .optional()
+    .describe(
+      'Versions that no node may serve. If one is stable, the fleet rolls back to the previous stable version.',
+    ),
+  retry: z
+    .object({ version: VersionNumber.describe('A version above the stable one.'), id: RequestId })
+    .optional()
+    .describe(
+      'Starts a rejected, aborted or skipped version at the first step, without its earlier failures and counts.',
+    ),
+  promote: z
+    .object({
+      version: VersionNumber.describe('The candidate.'),
+      step: z
+        .int()
+        .min(1)
+        .max(8)
+        .optional()
+        .describe(
+          'The step to end, from 1. Absent, or the last step: the version becomes stable on all nodes.',
+        ),
+      id: RequestId,
+    })
+    .optional()
+    .describe('Moves a version on without waiting for soak and gates.'),
+}
+
+/** A version cannot be both wanted and unwanted. */
+export const CONTRADICTIONS = ['version', 'retry.version'].flatMap((path) => {
+  const field = path.replace('.version', '')
+  const options = { fieldPath: `.${path}` }
+  return [
+    rule(
+      `!has(self.${field}) || !has(self.abort) || self.abort.version != self.${path}`,
+      'abort names the same version: remove one of the two',
+      options,
+    ),
+    rule(
+      `!has(self.${field}) || !has(self.reject) || !(self.${path} in self.reject.versions)`,
+      'reject names the same version: remove one of the two',
+      options,
+    ),
+  ]
+})

@@ -1,0 +1,345 @@
+import { describe, expect, it } from 'vitest'
+import { RolloutRecord } from './rollout-file.ts'
+import { TestHub } from './testing/test-hub.ts'
+
+const NODES = ['a', 'b', 'c', 'd']
+const ALL = { nodes: '100%', minReadySeconds: 0 }
+const STEPS = [{ nodes: 1, minReadySeconds: 600 }, { nodes: 2, minReadySeconds: 86_400 }, ALL]
+const ERROR_GATE = [{ metric: 'errorRate', atMost: 0.05 }]
+
+const errors = (bad: number, total: number) => [{ version: 2, metric: 'errorRate', bad, total }]
+const desired = (hub: TestHub): string => hub.plan.servingNodes.map((node) => hub.desired(node)).join('')
+const given = (hub: TestHub, version: number) =>
+  hub.plan.servingNodes.filter((node) => hub.desired(node) === version)
+
+/** All agents load their desired version. */
+async function follow(hub: TestHub, afterSeconds = 0) {
+  await hub.decide(afterSeconds)
+  await hub.decide()
+  for (const node of hub.plan.servingNodes) hub.report(node, { version: hub.desired(node) })
+  return hub.decide()
+}
+
+/** Version 1 serves everywhere, and the first step was just given version 2. */
+async function start(spec: object = {}, nodes = NODES) {
+  const hub = new TestHub(nodes, { steps: STEPS, ...spec })
+  hub.publish()
+  await follow(hub)
+  hub.publish()
+  await hub.decide()
+  const edit = (fields: object): void => hub.apply({ steps: STEPS, ...spec, ...fields })
+  return { hub, edit, canary: given(hub, 2)[0] ?? '' }
+}
+
+describe('evidence', () => {
+  it.each([
+    ...['ModelUnusable', 'ModelSetAside', 'ModelFailing'].map((reason) => ({ reason, refused: [2] })),
+    ...['AgentSilent', 'DownloadFailed', 'DiskUnusable', 'InternalError', 'ManifestUntrusted', 'Unheard'].map(
+      (reason) => ({ reason, refused: [] }),
+    ),
+  ])('$reason on the canary rejects $refused, and the message names both', async ({ reason, refused }) => {
+    const { hub, canary } = await start()
+    hub.report(canary, { version: 1, failure: { reason, version: 2 } })
+    const state = await hub.decide()
+    expect(state.refused).toEqual(refused)
+    expect(state.message).toMatch(new RegExp(`${canary}(: | \\()${reason}`))
+  })
+
+  it('a failure of one version rejects no other, and skipped versions do not start', async () => {
+    const { hub, canary } = await start()
+    for (const version of [3, 4]) hub.publish(version)
+    hub.report(canary, { version: 1, failure: { reason: 'ModelUnusable', version: 2 } })
+    await hub.decide()
+    expect(await hub.decide()).toMatchObject({ candidate: 4, refused: [2] })
+    hub.report(given(hub, 4)[0]!, { version: 1, failure: { reason: 'ModelUnusable', version: 4 } })
+    await hub.decide()
+    expect(await hub.decide()).toMatchObject({ candidate: 0, refused: [2, 4], waiting: [] })
+  })
+
+  it('a restart of the hub does not lower the number of tolerated failures', async () => {
+    const { hub } = await start({
+      steps: [{ nodes: 4, minReadySeconds: 600 }],
+      maxFailedNodes: '25%',
+      gates: ERROR_GATE,
+    })
+    await follow(hub)
+    hub.restart()
+    hub.report('a', { version: 2, counts: errors(40, 100) })
+    expect(await hub.decide()).toMatchObject({ candidate: 2, refused: [] })
+  })
+
+  it('a node with a full disk is tolerated like a failed one', async () => {
+    const { hub } = await start({ steps: [ALL], maxFailedNodes: 1 })
+    for (const node of NODES.slice(1)) hub.report(node, { version: 2 })
+    hub.report('a', { version: 1, failure: { reason: 'DiskUnusable', version: 2 } })
+    expect(await hub.decide()).toMatchObject({ stable: 2, reason: 'AgentsFailing' })
+  })
+
+  it('a step waits when 9 of 10 canaries vanish, also after a restart, until it is promoted', async () => {
+    const nodes = Array.from({ length: 100 }, (_, index) => `n${index}`)
+    const { hub, edit } = await start({ steps: [{ nodes: 10, minReadySeconds: 600 }, ALL] }, nodes)
+    await follow(hub)
+    const lost = given(hub, 2).slice(1)
+    const reportOthers = (): void => {
+      for (const node of nodes) if (!lost.includes(node)) hub.report(node, { version: hub.desired(node) })
+    }
+    for (const node of lost) hub.disconnect(node)
+    const state = await hub.decide(601)
+    expect(state).toMatchObject({ reason: 'CanariesLost', chosen: 10, refused: [] })
+    expect(state.message).toContain('and 4 more disconnected soon after receiving version 2')
+    hub.restart()
+    reportOthers()
+    expect(await hub.decide(601)).toMatchObject({ reason: 'CanariesLost', chosen: 10 })
+    edit({ promote: { version: 2, step: 1 } })
+    await hub.decide()
+    reportOthers()
+    expect(await hub.decide()).toMatchObject({ stable: 2 })
+  })
+
+  it('a canary that leaves after its soak does not hold the step', async () => {
+    const { hub, canary } = await start({ steps: [{ nodes: 2, minReadySeconds: 600 }, ALL] })
+    await follow(hub)
+    hub.nowMs += 600_000
+    hub.report(canary, { version: 2 })
+    hub.disconnect(canary)
+    expect(await hub.decide()).toMatchObject({ step: 2 })
+  })
+})
+
+it.each([
+  { what: 'removing the first step', steps: STEPS.slice(1), step: 1 },
+  { what: 'adding a step in front', steps: [{ nodes: 1, minReadySeconds: 3600 }, ...STEPS], step: 1 },
+  { what: 'changing a later step', steps: [...STEPS.slice(0, 2), { nodes: 4 }], step: 2 },
+])('$what skips no soak, also if the hub is down meanwhile', async ({ steps, step }) => {
+  const { hub, edit } = await start()
+  await follow(hub)
+  expect(await follow(hub, 600)).toMatchObject({ step: 2, reason: 'Soaking' })
+  edit({ steps })
+  hub.restart()
+  expect(await follow(hub, 60)).toMatchObject({ step, chosen: 2, reason: 'Soaking' })
+})
+
+describe('requests', () => {
+  it('abort rolls the canary back, and does not hit the next version', async () => {
+    const { hub, edit } = await start()
+    await follow(hub)
+    edit({ abort: { version: 2 } })
+    const state = await follow(hub)
+    expect([state.reason, state.refused, desired(hub)]).toEqual(['RolledBack', [2], '1111'])
+    hub.publish()
+    expect(await follow(hub)).toMatchObject({ candidate: 3, reason: 'Soaking', warnings: [] })
+  })
+
+  it('reject rolls the fleet back to the previous stable version, not to a skipped one', async () => {
+    const { hub, edit } = await start({ steps: [ALL] })
+    for (const version of [3, 4]) hub.publish(version)
+    await follow(hub)
+    expect(await follow(hub)).toMatchObject({ stable: 4, previous: 2 })
+    edit({ reject: { versions: [4] } })
+    expect(hub.decider.base?.version).toBe(2)
+    expect(await follow(hub)).toMatchObject({ stable: 2, candidate: 0, refused: [4], reason: 'RolledBack' })
+    expect(hub.stored?.back).toEqual({ version: 2, nodes: NODES })
+    edit({ reject: { versions: [4] }, retry: { version: 3 } })
+    expect(await follow(hub)).toMatchObject({ stable: 3, reason: 'AllAgentsUpdated' })
+  })
+
+  it('retry ignores old failures, happens once, and again with another id', async () => {
+    const { hub, edit, canary } = await start()
+    const fail = () => hub.report(canary, { version: 1, failure: { reason: 'ModelFailing', version: 2 } })
+    fail()
+    await hub.decide()
+    edit({ retry: { version: 2 } })
+    await hub.decide()
+    expect([(await hub.decide()).refused, desired(hub)]).toEqual([[], '1111'])
+    hub.report(canary, { version: 1 })
+    await hub.decide()
+    const first = hub.decider.wishFor(canary)?.handling
+    expect(first).toMatchObject({ candidate: true, attempt: 1000 })
+    fail()
+    await hub.decide()
+    hub.restart()
+    expect(await follow(hub)).toMatchObject({ candidate: 0, refused: [2] })
+    edit({ retry: { version: 2, id: 1 } })
+    expect(await follow(hub)).toMatchObject({ candidate: 2, refused: [] })
+    expect(hub.decider.wishFor(canary)?.handling?.attempt).toBe(1001)
+  })
+
+  it.each([
+    { agent: 'keeps its counts', counts: errors(100, 1100), refused: [] },
+    { agent: 'resets its counts', counts: errors(0, 1000), refused: [] },
+    { agent: 'counts new errors', counts: errors(200, 200), refused: [2] },
+  ])('a retry on an agent that $agent rejects $refused', async ({ counts, refused }) => {
+    const { hub, edit, canary } = await start({ gates: ERROR_GATE })
+    hub.report(canary, { version: 2, counts: errors(100, 100) })
+    expect((await hub.decide()).refused).toEqual([2])
+    hub.report(canary, { version: 1, counts: errors(100, 100) })
+    edit({ retry: { version: 2 } })
+    await hub.decide()
+    hub.report(canary, { version: 2, counts })
+    const state = await hub.decide()
+    expect([state.refused, state.gates[0]?.verdict]).toEqual([
+      refused,
+      refused.length > 0 ? 'Failed' : 'Passed',
+    ])
+  })
+
+  it('promote ends one step once, or all steps', async () => {
+    const { hub, edit } = await start()
+    const promote = { version: 2, step: 1 }
+    edit({ promote })
+    expect(await follow(hub)).toMatchObject({ step: 2, reason: 'Soaking' })
+    edit({ promote, steps: STEPS.slice(1) })
+    expect(await follow(hub)).toMatchObject({ step: 1, reason: 'Soaking' })
+    edit({ promote: { version: 2 } })
+    expect(await follow(hub)).toMatchObject({ stable: 2, reason: 'AllAgentsUpdated', warnings: [] })
+    hub.publish()
+    expect(await follow(hub)).toMatchObject({ candidate: 3, step: 1 })
+  })
+
+  it.each([
+    [{ abort: { version: 9 } }, 'abort names version 9: the model has no such version, only 2, 1'],
+    [{ reject: { versions: [9] } }, 'reject names version 9: the model has no such version'],
+    [{ retry: { version: 9 } }, 'retry names version 9: the model has no such version'],
+    [{ promote: { version: 9 } }, 'promote names version 9: the model has no such version'],
+    [{ abort: { version: 1 } }, 'its rollout is over'],
+    [{ reject: { versions: [1] } }, 'no earlier stable version is known'],
+    [{ retry: { version: 2 } }, 'its rollout was still running'],
+    [{ promote: { version: 2, step: 4 } }, 'there are only 3 steps'],
+  ])('%j has no effect, and is reported', async (fields, warning) => {
+    const { hub, edit } = await start()
+    edit(fields)
+    const state = await follow(hub)
+    expect(state).toMatchObject({ stable: 1, candidate: 2, step: 1, refused: [] })
+    expect(state.warnings).toEqual([expect.stringContaining(warning)])
+  })
+})
+
+describe('campaigns start', () => {
+  it('from the stable version, not from a candidate or one that was pinned away', async () => {
+    const { hub, edit } = await start({ steps: [ALL] })
+    expect(hub.decider.base?.version).toBe(1)
+    await follow(hub)
+    expect(hub.decider.base?.version).toBe(2)
+    edit({ version: 1 })
+    expect(hub.decider.base?.version).toBe(1)
+    hub.publish()
+    const state = await follow(hub)
+    expect([hub.decider.base?.version, state.reason, state.waiting]).toEqual([1, 'Pinned', [2, 3]])
+    expect(state.message).toContain('waiting behind the pin: version 3, 2')
+  })
+
+  it('from the newest version if no node serves the model', async () => {
+    const { hub } = await start({}, [])
+    expect(hub.decider.base?.version).toBe(2)
+  })
+})
+
+describe('no node is downgraded', () => {
+  async function restored(versions: number[], refused: number[], loaded: number[]) {
+    const hub = new TestHub(NODES, { steps: STEPS, retry: { version: 6 } })
+    for (const version of versions) hub.publish(version)
+    await hub.decider.restore({ stable: 2, refused })
+    NODES.forEach((node, index) => hub.report(node, { version: loaded[index] ?? 0 }))
+    return hub
+  }
+
+  it('after a restore, unless its version was rejected', async () => {
+    const hub = await restored([2, 4, 5], [5, 6], [2, 4, 4, 5])
+    expect(await hub.decide()).toMatchObject({ stable: 2, candidate: 0, ahead: [4], refused: [5, 6] })
+    expect(desired(hub)).toBe('2442')
+  })
+
+  it('when it returns with a newer version between two passes, or when its agent restarts', async () => {
+    const hub = await restored([2, 4], [6], [2, 2, 2, 2])
+    await hub.decide()
+    hub.report('a', { version: 4 })
+    expect(desired(hub)).toBe('4222')
+    hub.report('a', { version: 0, failure: { reason: 'AgentSilent', version: 4 } })
+    await hub.decide()
+    expect(desired(hub)).toBe('4222')
+  })
+
+  it.each([
+    { ahead: ['a'], want: { stable: 4 } },
+    { ahead: NODES, want: { stable: 2, candidate: 7 } },
+  ])('and nodes that are ahead ($ahead) do not block the rollout', async ({ ahead, want }) => {
+    const hub = await restored([2, 4], [], [2, 2, 2, 2])
+    await hub.decide()
+    hub.publish(7)
+    for (const node of ahead) hub.report(node, { version: 7 })
+    hub.apply({ steps: ahead.length === 1 ? [ALL] : STEPS })
+    expect(await follow(hub)).toMatchObject(want)
+    expect(given(hub, 7)).toEqual(ahead)
+  })
+
+  it('but one that was offline during a pin rolls back afterwards', async () => {
+    const { hub, edit } = await start({ steps: [ALL] })
+    await follow(hub)
+    hub.disconnect('a')
+    edit({ version: 1 })
+    await hub.decide()
+    edit({ paused: true })
+    await hub.decide()
+    expect(hub.desired('a')).toBe(1)
+  })
+})
+
+describe('the state', () => {
+  it.each([
+    {
+      selected: [],
+      reason: 'NoMatchingNodes',
+      message: 'the nodeSelector of step 1 matches no serving node',
+    },
+    { selected: ['a'], reason: 'RollingOut', message: 'not connected: a' },
+  ])('tells a selector of $selected apart', async ({ selected, reason, message }) => {
+    const hub = new TestHub(NODES, {})
+    hub.publish()
+    await follow(hub)
+    hub.disconnect('a')
+    hub.apply({ steps: STEPS }, { selected: [selected] })
+    hub.publish()
+    const state = await hub.decide()
+    expect([state.reason, state.stepNodes]).toEqual([
+      reason,
+      selected.map((name) => ({ name, state: 'Disconnected' })),
+    ])
+    expect(state.message).toContain(message)
+  })
+
+  it.each([
+    [{ metric: 'errorRate', atMost: 0.05 }, 0.03, 'at most 0.05'],
+    [{ metric: 'accuracy', atLeast: 0.9 }, 0.97, 'at least 0.9'],
+    [{ metric: 'accuracy', worseByAtMost: 0.02 }, 0.97, 'at most 0.02 worse than the stable version'],
+    [{ metric: 'latencyP95Seconds', atMost: 0.2 }, 0.97, 'at least 0.95 within 0.2 s'],
+  ])('shows %j in its own unit', async (gate, value, limit) => {
+    const { hub, canary } = await start({ gates: [gate] })
+    hub.report(canary, { version: 2, counts: [{ version: 2, metric: gate.metric, bad: 3, total: 100 }] })
+    expect((await hub.decide()).gates).toMatchObject([{ value, limit, total: 100 }])
+  })
+})
+
+describe('the record', () => {
+  const OF_0_2_0 = {
+    progress: {
+      ...{ stable: 1, candidate: { version: 3, step: 1, stepSinceMs: 5 } },
+      refused: [{ version: 2, reason: 'GateFailed', message: 'bad', atMs: 4 }],
+    },
+    ...{ told: ['a', 'b'], back: { version: 1, nodes: ['a'] } },
+  }
+
+  it('of release 0.2.0 resumes at its step, and gets no marker', async () => {
+    const hub = new TestHub(NODES, { steps: STEPS })
+    for (const version of [1, 2, 3]) hub.publish(version)
+    hub.stored = OF_0_2_0
+    hub.restart()
+    expect(await hub.decide()).toMatchObject({ candidate: 3, step: 2, stepSinceUnixMs: 5, refused: [2] })
+    expect(desired(hub)).toBe('3311')
+    expect(hub.stored).not.toHaveProperty('formatVersion')
+  })
+
+  it('may have the marker 1, and no higher one', () => {
+    const opens = (formatVersion: number) => RolloutRecord.safeParse({ ...OF_0_2_0, formatVersion }).success
+    expect([1, 2].map(opens)).toEqual([true, false])
+  })
+})

@@ -1,0 +1,75 @@
+// What counts against a candidate: failed gates, and nodes that tried it and failed. Nodes that vanished after they received it hold
+// the step, but reject nothing. Pure.
+import { toGateRecord, type Judged } from './gate-figures.ts'
+import { listNodes, listSome, type Wanted } from './plan.ts'
+import type { Candidate, Refusal } from './progress.ts'
+import { portionOf, type FleetNode } from './step-nodes.ts'
+
+export interface Evidence {
+  readonly wanted: Wanted
+  readonly candidate: Candidate
+  /** The nodes of the step that are not held. */
+  readonly members: readonly FleetNode[]
+  readonly connected: readonly FleetNode[]
+  readonly gates: readonly Judged[]
+}
+
+/** Even in a step without a soak, a node must stay this long for its departure to be unrelated to the version. */
+const MINIMUM_PROBATION_MS = 60_000
+const MAXIMUM_QUOTED = 200
+
+/** A failure that a node reported before it was sent the version stems from an earlier attempt. */
+export function hasFailed(node: FleetNode, version: number): boolean {
+  return node.wasTold && node.failedVersion === version
+}
+
+/** Of all nodes of the step, connected or not: a restart must not lower it. */
+export function toleratedFailures({ wanted, members }: Evidence): number {
+  return portionOf(wanted.maxFailedNodes, members.length, Math.floor)
+}
+
+/** After a restart of the hub, the first nodes that reconnect do not represent the step. */
+export function isReconnecting({ members, connected }: Evidence): boolean {
+  return members.filter(({ isExpected }) => isExpected).length > connected.length
+}
+
+export function findVanished({ wanted, candidate, members }: Evidence): FleetNode[] {
+  const { version, step } = candidate
+  const probationMs = Math.max(MINIMUM_PROBATION_MS, wanted.steps[step]?.minReadyMs ?? 0)
+  const excused = new Set(candidate.excused)
+  return members.filter((node) => {
+    if (node.isConnected || excused.has(node.name) || hasFailed(node, version)) return false
+    return node.version === version ? node.lastReportMs - node.sinceMs < probationMs : node.wasTold
+  })
+}
+
+export function findRefusal(evidence: Evidence): Pick<Refusal, 'reason' | 'message'> | undefined {
+  const { wanted, candidate, connected, gates } = evidence
+  const { version } = candidate
+  const failed = gates.find(({ judgement }) => judgement.verdict === 'Failed')
+  if (failed && !isReconnecting(evidence)) {
+    const { metric, value = 0, total, limit = '' } = toGateRecord(failed)
+    const { failedNodes } = failed.judgement
+    const nodes = failedNodes.length > 0 ? listSome(failedNodes.toSorted()) : listNodes(connected)
+    const figure = `measured ${value} over ${total} answers, required ${limit}`
+    return { reason: 'GateFailed', message: `version ${version} failed ${metric} on ${nodes}: ${figure}` }
+  }
+  const failures = describeFailures(evidence)
+  if (failures.length <= toleratedFailures(evidence)) return undefined
+  const nodes = `${failures.length} ${failures.length === 1 ? 'node' : 'nodes'} (${listSome(failures)})`
+  const message = `version ${version} failed on ${nodes}; maxFailedNodes is ${wanted.maxFailedNodes}`
+  return { reason: 'NodesFailed', message }
+}
+
+/** One text for each failed node. Only the first quotes its agent, to keep the condition short. */
+function describeFailures({ candidate, members, gates }: Evidence): string[] {
+  const causes = new Map<string, string>()
+  const failed = members.filter((node) => hasFailed(node, candidate.version))
+  for (const { name, problem } of failed) {
+    const quote = causes.size === 0 && problem?.message ? `: ${problem.message.slice(0, MAXIMUM_QUOTED)}` : ''
+    causes.set(name, `${problem?.reason ?? 'failed'}${quote}`)
+  }
+  for (const { gate, judgement } of gates)
+    for (const name of judgement.failedNodes) if (!causes.has(name)) causes.set(name, `gate ${gate.metric}`)
+  return [...causes].map(([name, cause]) => `${name}: ${cause}`)
+}

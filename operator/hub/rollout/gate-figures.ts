@@ -1,0 +1,30 @@
+// Gates are evaluated as shares of bad answers. This converts figure and limit back to the unit that the manifest uses. Pure.
+import type { Gate, Judgement } from './gates.ts'
+import type { GateRecord } from './progress.ts'
+
+export interface Judged {
+  readonly gate: Gate
+  readonly judgement: Judgement
+}
+
+/** Removes the noise of floating-point subtraction. */
+const complement = (share: number): number => Number((1 - share).toFixed(12))
+
+/** Agents count requests against the latency limit and report no times: that figure is the share within the limit. */
+function toOwnUnit({ metric }: Gate, badShare: number): number {
+  return metric === 'errorRate' ? badShare : complement(badShare)
+}
+
+function describeLimit(gate: Gate): string {
+  const { metric, atMost, worseByAtMost = 0, limitSeconds } = gate
+  if (atMost === undefined) return `at most ${worseByAtMost} worse than the stable version`
+  const limit = `${metric === 'errorRate' ? 'at most' : 'at least'} ${toOwnUnit(gate, atMost)}`
+  return limitSeconds === undefined ? limit : `${limit} within ${limitSeconds} s`
+}
+
+export function toGateRecord({ gate, judgement }: Judged): GateRecord {
+  const { verdict, share, bad, total } = judgement
+  // Two digits, so that the status does not change with every request.
+  const value = total > 0 && { value: toOwnUnit(gate, Number((bad / total).toPrecision(2))) }
+  return { metric: gate.metric, verdict, ...share, total, ...value, limit: describeLimit(gate) }
+}

@@ -1,0 +1,158 @@
+// Applies what users request in spec.rollout: a pin, abort, reject, retry and promote. Pure. Pin, abort and reject hold while they are in
+// the spec. Retry and promote are carried out once, so a field that stays in Git cannot loop. A request without effect yields a warning.
+import { listSome, type Sight, type VersionRequest, type Wanted } from './plan.ts'
+import {
+  completeRollout,
+  isRefused,
+  previousStable,
+  withRefusal,
+  withStable,
+  withoutCandidate,
+  withoutRefusal,
+  type Progress,
+} from './progress.ts'
+
+type Input = Pick<Sight, 'wanted' | 'versions' | 'nowMs'>
+type OneTimeField = 'retry' | 'promote'
+
+interface Outcome {
+  readonly progress: Progress
+  /** Why the request has no effect. */
+  readonly problem?: string | undefined
+  /** It may still take effect later. */
+  readonly isPending?: boolean
+}
+
+const MAXIMUM_HANDLED = 64
+
+export function applyRequests(input: Input, before: Progress): { progress: Progress; warnings: string[] } {
+  const { abort, reject = [], retry, promote } = input.wanted
+  let progress = applyPin(input, before)
+  const warnings: string[] = []
+  const take = (field: string, version: number, outcome: Outcome): void => {
+    progress = outcome.progress
+    if (outcome.problem) warnings.push(`spec.rollout.${field} names version ${version}: ${outcome.problem}`)
+  }
+  if (abort !== undefined) take('abort', abort, applyAbort(input, progress, abort))
+  // Ascending, so that the fleet does not roll back to a version that is rejected next.
+  for (const version of reject.toSorted((a, b) => a - b))
+    take('reject', version, applyReject(input, progress, version))
+  if (retry) {
+    const active = before.candidate?.version
+    const apply = (): Outcome => applyRetry(input, progress, { version: retry.version, active })
+    take('retry', retry.version, applyOnce(progress, keyOf('retry', retry), apply))
+  }
+  if (promote) {
+    const apply = (): Outcome => applyPromote(input, progress, promote)
+    take('promote', promote.version, applyOnce(progress, keyOf('promote', promote), apply))
+  }
+  return { progress, warnings }
+}
+
+/** After a restore, the hub cannot know whether it handled the requests in the spec. Repeating one could skip a soak. */
+export function markRequestsHandled(wanted: Wanted, progress: Progress): Progress {
+  const problem = 'not repeated after the hub was restored; change its id to repeat it'
+  let marked = progress
+  for (const field of ['retry', 'promote'] as const) {
+    const request = wanted[field]
+    if (request)
+      marked = applyOnce(marked, keyOf(field, request), () => ({ progress: marked, problem })).progress
+  }
+  return marked
+}
+
+function keyOf(field: OneTimeField, { version, step = 0, id = 0 }: VersionRequest): string {
+  return `${field}/${version}/${step}/${id}`
+}
+
+function applyOnce(progress: Progress, key: string, apply: () => Outcome): Outcome {
+  const { handled = [] } = progress
+  const known = handled.find((each) => each.key === key)
+  if (known) return { progress, problem: known.problem }
+  const outcome = apply()
+  if (outcome.isPending) return outcome
+  const { problem } = outcome
+  const entry = { key, ...(problem && { problem }) }
+  return { progress: { ...outcome.progress, handled: [...handled, entry].slice(-MAXIMUM_HANDLED) }, problem }
+}
+
+function applyPin({ wanted: { pin }, versions }: Input, progress: Progress): Progress {
+  if (pin === undefined || !versions.includes(pin)) return progress
+  // A pin overrides an earlier rejection.
+  const { gates: _gates, ...pinned } = withStable(withoutRefusal(withoutCandidate(progress), pin), pin)
+  return { ...pinned, pinnedAway: versions.at(-1) }
+}
+
+function describeMissing(versions: readonly number[]): string {
+  return `the model has no such version, only ${listSome(versions.toReversed())}`
+}
+
+function applyAbort({ versions, nowMs }: Input, progress: Progress, version: number): Outcome {
+  if (isRefused(progress, version)) return { progress }
+  if (!versions.includes(version)) return { progress, problem: describeMissing(versions) }
+  if (version <= progress.stable)
+    return { progress, problem: 'its rollout is over; use spec.rollout.reject to roll back from it' }
+  const message = `version ${version} was aborted by spec.rollout.abort`
+  return { progress: withRefusal(progress, { version, reason: 'Aborted', message, atMs: nowMs }) }
+}
+
+function applyReject({ wanted, versions, nowMs }: Input, progress: Progress, version: number): Outcome {
+  if (isRefused(progress, version)) return { progress }
+  if (!versions.includes(version)) return { progress, problem: describeMissing(versions) }
+  if (version === wanted.pin) return { progress, problem: 'spec.rollout.version pins it' }
+  const stable = version === progress.stable ? previousStable(versions, progress) : progress.stable
+  if (stable === undefined)
+    return { progress, problem: 'no earlier stable version is known; pin one with spec.rollout.version' }
+  const message = `version ${version} was rejected by spec.rollout.reject`
+  const { gates: _gates, ...rest } = withStable(progress, stable)
+  return { progress: withRefusal(rest, { version, reason: 'Rejected', message, atMs: nowMs }) }
+}
+
+/** @param active the candidate before any request was applied */
+function applyRetry(
+  input: Input,
+  progress: Progress,
+  { version, active }: { version: number; active: number | undefined },
+): Outcome {
+  const { wanted, nowMs } = input
+  const problem =
+    version === active ? 'its rollout was still running' : findObstacle(input, progress, version)
+  if (problem) return { progress, problem }
+  if (wanted.pin !== undefined)
+    return { progress, isPending: true, problem: 'it waits until spec.rollout.version is removed' }
+  if (active !== undefined)
+    return { progress, isPending: true, problem: `it waits until the rollout of version ${active} ends` }
+  // Based on the time, so that it also grows after the hub lost its volume.
+  const attempt = Math.max((progress.attempt ?? 0) + 1, Math.floor(nowMs / 1000))
+  const candidate = { version, step: 0, stepSinceMs: nowMs, isRetry: true }
+  return { progress: { ...withoutRefusal(progress, version), candidate, attempt } }
+}
+
+/** Why a version can be neither retried nor promoted. */
+function findObstacle(
+  { wanted, versions }: Input,
+  { stable }: Progress,
+  version: number,
+): string | undefined {
+  if (!versions.includes(version)) return describeMissing(versions)
+  if (version <= stable) return `version ${stable} was already stable`
+  const isBlocked = wanted.abort === version || wanted.reject?.includes(version)
+  return isBlocked ? 'spec.rollout.abort or reject names it too' : undefined
+}
+
+function applyPromote(input: Input, progress: Progress, { version, step }: VersionRequest): Outcome {
+  const { wanted, nowMs } = input
+  const { candidate } = progress
+  const count = wanted.steps.length
+  const problem = isRefused(progress, version)
+    ? 'it was rejected; retry it first'
+    : findObstacle(input, progress, version)
+  if (problem) return { progress, problem }
+  if (candidate?.version !== version)
+    return { progress, isPending: true, problem: 'it waits until the rollout of that version starts' }
+  if (step === undefined || step === count) return { progress: completeRollout(progress, version) }
+  if (step > count) return { progress, problem: `step is ${step}, but there are only ${count} steps` }
+  if (step <= candidate.step) return { progress, problem: `step ${step} had already ended` }
+  const stepKeys = wanted.steps.slice(0, step + 1).map(({ key }) => key)
+  return { progress: { ...progress, candidate: { ...candidate, step, stepSinceMs: nowMs, stepKeys } } }
+}
