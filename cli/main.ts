@@ -10,6 +10,7 @@ import packageDescription from '../package.json' with { type: 'json' }
 import { checkCommand } from './check-command.ts'
 import { modelCommand } from './model-command.ts'
 import { newCommand } from './new-command.ts'
+import { rolloutCommand } from './rollout-command.ts'
 import { runCommand } from './run-command.ts'
 import { simulateCommand } from './simulate-command.ts'
 import type { Surroundings } from './surroundings.ts'
@@ -30,6 +31,7 @@ async function runTool(): Promise<void> {
   program.addCommand(runCommand(surroundings))
   program.addCommand(simulateCommand(surroundings))
   program.addCommand(watchCommand(surroundings))
+  program.addCommand(rolloutCommand())
   program.addCommand(checkCommand())
   program.addCommand(modelCommand())
   await program.parseAsync()

@@ -1,0 +1,141 @@
+// Turns a rollout command into a merge patch of spec.rollout. Pure. Throws if the command does not fit the state of the rollout.
+import type { EdgeModelStatus } from '#crds/edge-model.ts'
+import type { Rollout } from '#crds/rollout.ts'
+import type { EdgeModelResource } from '#operator/resources.ts'
+
+export type Action = 'abort' | 'reject' | 'retry' | 'promote' | 'undo'
+
+export interface ActionFlags {
+  revision?: number
+  toRevision?: number
+  full?: boolean
+}
+
+interface Change {
+  /** Null removes a field. */
+  readonly patch: object
+  readonly summary: string
+}
+
+interface Current {
+  readonly spec: Rollout
+  readonly status: NonNullable<EdgeModelStatus['rollout']>
+  readonly newest: number
+  /** Differs from the id of every earlier request. */
+  readonly id: number
+}
+
+/** The limit of spec.rollout.reject.versions. */
+const MAXIMUM_REJECTED = 64
+
+export function planChange(action: Action, model: EdgeModelResource, flags: ActionFlags): Change {
+  const newest = model.status?.versions?.[0]?.version ?? 0
+  if (flags.toRevision !== undefined) {
+    requireVersion(flags.toRevision, newest)
+    const patch = { ...unblock(model.spec.rollout, flags.toRevision), version: flags.toRevision }
+    return {
+      patch,
+      summary: `pinned version ${flags.toRevision}; remove spec.rollout.version to roll out newer ones`,
+    }
+  }
+  return { abort, reject, retry, promote, undo }[action](readCurrent(model, newest), flags)
+}
+
+function readCurrent(
+  { metadata, spec: { rollout: spec }, status }: EdgeModelResource,
+  newest: number,
+): Current {
+  if (!spec) throw new Error('the EdgeModel has no spec.rollout; `rollout undo --to-revision` pins a version')
+  if (!status?.rollout) throw new Error('the EdgeModel has no rollout status yet; see `kubectl describe`')
+  const { generation = 0 } = metadata
+  // A restored object starts again at generation 1.
+  const id = Math.max(generation, spec.retry?.id ?? 0, spec.promote?.id ?? 0) + 1
+  return { spec, status: status.rollout, newest, id }
+}
+
+function requireVersion(version: number, newest: number): void {
+  if (version > newest) throw new Error(`there is no version ${version}; the newest is ${newest}`)
+}
+
+function requireCandidate({ status }: Current): number {
+  if (status.candidateVersion === undefined) throw new Error('no rollout is in progress')
+  return status.candidateVersion
+}
+
+function requireNoPin({ spec }: Current, remedy: string): void {
+  if (spec.version !== undefined)
+    throw new Error(`spec.rollout.version pins version ${spec.version}; ${remedy}`)
+}
+
+/** Removes the fields that would roll the version out. */
+function withdraw(spec: Rollout, version: number): object {
+  return {
+    ...(spec.retry?.version === version && { retry: null }),
+    ...(spec.promote?.version === version && { promote: null }),
+  }
+}
+
+/** Removes the fields that would reject the version. */
+function unblock(spec: Rollout | undefined, version: number): object {
+  const versions = spec?.reject?.versions.filter((each) => each !== version) ?? []
+  return {
+    ...(spec?.abort?.version === version && { abort: null }),
+    ...(spec?.reject && { reject: versions.length > 0 ? { versions } : null }),
+  }
+}
+
+function abort(current: Current): Change {
+  const version = requireCandidate(current)
+  return {
+    patch: { ...withdraw(current.spec, version), abort: { version } },
+    summary: `abort of version ${version} requested`,
+  }
+}
+
+function reject(current: Current, { revision: version = 0 }: ActionFlags): Change {
+  const { spec, status, newest } = current
+  requireVersion(version, newest)
+  if (spec.version === version) requireNoPin(current, 'pin another one with `rollout undo --to-revision`')
+  if (version === status.stableVersion && status.previousVersion === undefined)
+    throw new Error(
+      `no stable version before ${version} is known; pin one with \`rollout undo --to-revision\``,
+    )
+  // The hub keeps older entries rejected after they leave the list.
+  const versions = [...new Set([...(spec.reject?.versions ?? []), version])].slice(-MAXIMUM_REJECTED)
+  return {
+    patch: { ...withdraw(spec, version), reject: { versions } },
+    summary: `rejection of version ${version} requested`,
+  }
+}
+
+function retry(current: Current, { revision }: ActionFlags): Change {
+  const { spec, status, newest, id } = current
+  const { stableVersion = 0, refusedVersions = [] } = status
+  const version = revision ?? refusedVersions.findLast((each) => each > stableVersion)
+  if (version === undefined)
+    throw new Error(`no version above the stable version ${stableVersion} was rejected`)
+  requireVersion(version, newest)
+  requireNoPin(current, 'remove the field first')
+  if (version <= stableVersion)
+    throw new Error(`version ${version} is not above the stable version ${stableVersion}`)
+  if (status.candidateVersion !== undefined)
+    throw new Error(`the rollout of version ${status.candidateVersion} is in progress; abort it first`)
+  const patch = { ...withdraw(spec, version), ...unblock(spec, version), retry: { version, id } }
+  return { patch, summary: `retry of version ${version} requested` }
+}
+
+function promote(current: Current, { full }: ActionFlags): Change {
+  const { spec, status, id } = current
+  if (spec.paused && !full) return { patch: { paused: false }, summary: 'rollout resumed' }
+  const version = requireCandidate(current)
+  const step = full ? null : Number.parseInt(status.step ?? '1', 10)
+  const summary = `promotion of version ${version} ${step === null ? 'to all nodes' : `past step ${step}`} requested`
+  return { patch: { promote: { version, step, id }, ...(spec.paused && { paused: false }) }, summary }
+}
+
+function undo(current: Current): Change {
+  const { candidateVersion, stableVersion = 0, previousVersion = 0 } = current.status
+  if (candidateVersion !== undefined) return abort(current)
+  const { patch, summary } = reject(current, { revision: stableVersion })
+  return { patch, summary: `${summary}; the fleet rolls back to version ${previousVersion}` }
+}

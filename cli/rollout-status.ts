@@ -1,0 +1,42 @@
+// Describes the rollout of an EdgeModel, and whether it has ended. Pure.
+import type { EdgeModelStatus } from '#crds/edge-model.ts'
+import type { EdgeModelResource } from '#operator/resources.ts'
+
+interface RolloutReport {
+  readonly text: string
+  readonly outcome: 'succeeded' | 'failed' | 'running'
+}
+
+export function describeRollout({ metadata, status }: EdgeModelResource): RolloutReport {
+  const find = (type: string) => status?.conditions?.find((each) => each.type === type)
+  const rolledOut = find('RolledOut')
+  if (
+    !status ||
+    !rolledOut ||
+    status.observedGeneration !== metadata.generation ||
+    status.rollout?.specPending
+  )
+    return { text: 'Waiting for the operator and the hub to observe the spec', outcome: 'running' }
+  const stalled = find('Stalled')
+  const shown = stalled?.status === 'True' ? stalled : rolledOut
+  const text = [`${shown.reason}: ${shown.message}`, ...describeDetails(status.rollout)].join('\n  ')
+  if (shown === stalled || FAILED.includes(shown.reason)) return { text, outcome: 'failed' }
+  return { text, outcome: rolledOut.status === 'True' ? 'succeeded' : 'running' }
+}
+
+const FAILED = ['RolledBack', 'ProgressDeadlineExceeded', 'HubOutdated']
+
+function describeDetails(rollout: EdgeModelStatus['rollout']): string[] {
+  if (!rollout) return []
+  const { step, stepNodes = [], stepNodeCount = 0, gates = [], waitingVersions } = rollout
+  const nodes = stepNodes.map(({ name, state }) => `${name} (${state})`)
+  if (stepNodeCount > nodes.length) nodes.push(`${stepNodeCount - nodes.length} more`)
+  return [
+    ...(step ? [`step ${step}: ${nodes.join(', ') || 'no nodes'}`] : []),
+    ...gates.map(
+      ({ metric, verdict, value = 'nothing', count = 0, limit = 'unknown' }) =>
+        `gate ${metric}: ${verdict}; measured ${value} over ${count} answers, required ${limit}`,
+    ),
+    ...(waitingVersions ? [`waiting versions: ${waitingVersions.join(', ')}`] : []),
+  ]
+}

@@ -1,0 +1,78 @@
+// Follows and controls the rollout of an EdgeModel. A command only edits spec.rollout, so it needs no right beyond patching the object.
+import { setTimeout as sleep } from 'node:timers/promises'
+import { Registry } from 'prom-client'
+import { createKubeClient } from '#operator/kube/client.ts'
+import { isConflict } from '#operator/kube/errors.ts'
+import { loadUserKubeConfig, namespaceOf } from '#operator/kube/kube-config.ts'
+import { createKubeMetrics } from '#operator/kube/metrics.ts'
+import { edgeModels, type EdgeModelResource } from '#operator/resources.ts'
+import { planChange, type Action, type ActionFlags } from './rollout-patch.ts'
+import { describeRollout } from './rollout-status.ts'
+import type { WatchFlags } from './watch.ts'
+
+export interface ChangeFlags extends WatchFlags, ActionFlags {}
+
+export interface StatusFlags extends WatchFlags {
+  watch: boolean
+  /** Seconds; 0: none. */
+  timeout: number
+}
+
+const POLL_MS = 1_000
+const MAXIMUM_ATTEMPTS = 5
+
+function connect(name: string, { context, kubeconfig: file, namespace }: WatchFlags) {
+  const config = loadUserKubeConfig({ ...(file && { file }), ...(context && { context }) })
+  const metrics = createKubeMetrics(new Registry())
+  const client = createKubeClient(config, { metrics, userAgent: 'kubectl-tributary' })
+  const ref = { namespace: namespace ?? namespaceOf(config), name }
+  const read = async (): Promise<EdgeModelResource> => {
+    const model = await client.get(edgeModels, ref)
+    if (!model) throw new Error(`there is no EdgeModel ${name} in the namespace ${ref.namespace}`)
+    return model
+  }
+  return { client, ref, read }
+}
+
+export async function changeRollout(action: Action, name: string, flags: ChangeFlags): Promise<void> {
+  const { client, ref, read } = connect(name, flags)
+  try {
+    let intended: string | undefined
+    for (let attempt = 1; ; attempt++) {
+      const model = await read()
+      const { patch, summary } = planChange(action, model, flags)
+      // After a conflict the command must not hit a version or step that the user has not seen.
+      if ((intended ??= summary) !== summary)
+        throw new Error('the rollout changed meanwhile; check its status')
+      const body = { metadata: { resourceVersion: model.metadata.resourceVersion }, spec: { rollout: patch } }
+      const patched = await client.mergePatch(edgeModels, ref, body).catch((error: unknown) => {
+        if (isConflict(error) && attempt < MAXIMUM_ATTEMPTS) return undefined
+        throw error
+      })
+      if (!patched) continue
+      process.stdout.write(`EdgeModel ${name}: ${summary}\n`)
+      return
+    }
+  } finally {
+    client.close()
+  }
+}
+
+export async function showStatus(name: string, flags: StatusFlags): Promise<void> {
+  const { client, read } = connect(name, flags)
+  const deadlineMs = flags.timeout > 0 ? performance.now() + flags.timeout * 1000 : Infinity
+  try {
+    for (let printed = ''; ;) {
+      const { text, outcome } = describeRollout(await read())
+      if (text !== printed) process.stdout.write(`${text}\n`)
+      printed = text
+      if (outcome === 'failed') throw new Error(`the rollout of ${name} did not succeed`)
+      if (outcome === 'succeeded' || !flags.watch) return
+      if (performance.now() >= deadlineMs)
+        throw new Error(`the rollout of ${name} has not ended after ${flags.timeout} s`)
+      await sleep(POLL_MS)
+    }
+  } finally {
+    client.close()
+  }
+}
