@@ -105,7 +105,7 @@ describe('the hub is told', () => {
   it('nothing new of a model without rollout', () => {
     const nodes = [aNode('a', { labels: HELD })]
     expect(Object.keys(planOf(sight(undefined, { model: modelWith(undefined), nodes })) ?? {})).toEqual([
-      ...['uid', 'namespace', 'name', 'storageUri', 'digest', 'servingNodes', 'data'],
+      ...['uid', 'namespace', 'name', 'storageUri', 'digest', 'servingNodes', 'data', 'history'],
     ])
   })
 })
