@@ -65,7 +65,9 @@ export async function addVersion(
 ): Promise<VersionRecord> {
   const highest = highestVersion(model.known)
   const plausible = onAgents.filter((each) => each <= highest + MAXIMUM_VERSION_GAP)
-  const version = plausible.reduce((most, each) => Math.max(most, each), highest) + 1
+  let version = plausible.reduce((most, each) => Math.max(most, each), highest) + 1
+  // Such a number, left in Git from an earlier object, would keep this version from ever being recovered.
+  while (model.known.reported.skipVersions.includes(version)) version += 1
   const createdMs = notBefore(model, context.clock.now())
   const facts = { createdMs, campaign, round, metrics, participants, samples }
   const described = { version, ...file, parentDigest, ...facts }
@@ -135,4 +137,10 @@ async function noteTrouble(
     const { reason, message } = toRequestError(error)
     model.trouble = { reason, message }
   }
+}
+
+/** It was rejected for lack of memory, of which there is more now, or by 0.2.0, which rejected models that it could not train. */
+export function mayBeAdmittedNow({ admission, history }: Model, { memoryBytes }: ModelCompiler): boolean {
+  if (admission?.outcome !== 'Refused') return false
+  return history.record.uid === '' || (admission.memoryBytes ?? Infinity) < memoryBytes
 }

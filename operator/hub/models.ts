@@ -6,7 +6,7 @@ import type { Logger } from 'pino'
 import { SerialQueue } from '#federation/serial-queue.ts'
 import type { ModelCompiler } from '#federation/coordinator/compiler.ts'
 import { RequestError } from '#federation/coordinator/errors.ts'
-import { admit } from './admission.ts'
+import { admit, mayBeAdmittedNow } from './admission.ts'
 import type { Fleet } from './fleet.ts'
 import { renewManifest, signAnew } from './manifests.ts'
 import { loadModels, moveToOwnDirectory } from './model-directories.ts'
@@ -20,6 +20,7 @@ import { withLastRolledOut } from './publishing/publishing.ts'
 import type { ModelRegistry } from './recovery/adoption.ts'
 import { Deletions } from './recovery/deletions.ts'
 import { Recovery } from './recovery/recovery.ts'
+import { findServedAhead, restartSteps } from './recovery/versions.ts'
 import type { Clock } from '#federation/coordinator/clock.ts'
 import { type CheckedModelPlan, refuseChanges } from '#federation/coordinator/plan/plans.ts'
 import type { BlobReference, BlobStore } from '#federation/coordinator/store/blobs.ts'
@@ -69,6 +70,10 @@ export class Models {
       run: async (change) => this.#changes.run(change),
       adopt: async (earlier, later) => this.#adopt(earlier, later),
       remove: async (model) => this.#remove(model),
+      reset: async (model) => {
+        await this.#remove(model)
+        Object.assign(await this.#create(model.plan), { planSerial: model.planSerial })
+      },
       notify: (model, nodes) => this.#notify(model, nodes),
     }
     const shared = { ...context, registry, deletions: this.deletions }
@@ -107,7 +112,8 @@ export class Models {
     const model = this.#models.get(uid)
     if (model?.admission?.outcome !== 'Ready' || !model.latest) return undefined
     if (model.isFrozen || model.mayBeOutdated) return undefined
-    const { version, digest, size, campaign } = model.base ?? model.latest
+    const { version, digest, size, campaign } =
+      findServedAhead(model, this.recovery.inventory.ofModel(model.key)) ?? model.base ?? model.latest
     // The first campaign sets the scales for all that follow.
     const isTrained = campaign !== ''
     return { version, digest, size, unlearnt: isTrained ? undefined : unlearntIn(model.plan.data) }
@@ -275,6 +281,7 @@ export class Models {
     const adopted = await moveToOwnDirectory(earlier.directory, later.plan, clock.now())
     adopted.planSerial = later.planSerial
     await this.#register(adopted)
+    await restartSteps(adopted)
     this.#unregister(earlier)
     this.#unregister(later)
     this.#start(adopted)
@@ -282,10 +289,4 @@ export class Models {
     updateNodes()
     sweep()
   }
-}
-
-/** It was rejected for lack of memory, of which there is more now, or by 0.2.0, which rejected models that it could not train. */
-function mayBeAdmittedNow({ admission, history }: Model, { memoryBytes }: ModelCompiler): boolean {
-  if (admission?.outcome !== 'Refused') return false
-  return history.record.uid === '' || (admission.memoryBytes ?? Infinity) < memoryBytes
 }

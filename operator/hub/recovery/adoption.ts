@@ -16,6 +16,8 @@ export interface ModelRegistry {
   adopt(earlier: Model, later: Model): Promise<void>
   /** Removes a model from the nodes and the volume, and records its deletion. */
   remove(model: Model): Promise<void>
+  /** Removes a model, and creates an empty one from its plan. */
+  reset(model: Model): Promise<void>
   /** The model's state, and what these nodes should serve, may have changed. */
   notify(model: Model, nodes: readonly string[]): void
 }
@@ -50,6 +52,7 @@ export async function advanceLineage(
     )
     await registry.adopt(earlier, model)
   }
+  if (decision.kind === 'dropRecord') await registry.reset(model)
   if (decision.kind === 'adoptFromNodes') await adoptFromNodes(context, model, decision.uid, onNodes)
   if (decision.kind === 'discard') await discard(context, model, decision.uid, candidates)
   return decision

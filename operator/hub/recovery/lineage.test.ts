@@ -65,9 +65,9 @@ it.each<[string, Changes, RegExp]>([
     /^adoptFromNodes old$/,
   ],
   [
-    'adopt, too late',
+    'adopt, left in Git beside trained versions',
     { ...SETTLED, hasTrainedVersions: true, reported: { adopt: 'old' } },
-    /^ask .*remove the field/,
+    /^settled$/,
   ],
   ['adopt, left in Git', { ...SETTLED, uid: 'old', reported: { adopt: 'old' } }, /^settled$/],
   ['adopt, left in Git after a deletion', { ...SETTLED, reported: { adopt: 'deleted' } }, /^settled$/],

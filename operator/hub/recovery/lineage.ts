@@ -45,6 +45,8 @@ export type LineageDecision =
   | { readonly kind: 'wait' }
   | { readonly kind: 'assign'; readonly uid: string }
   | { readonly kind: 'adoptRecord' }
+  /** The versions on the nodes are wanted instead of those that the hub has. */
+  | { readonly kind: 'dropRecord' }
   | { readonly kind: 'adoptFromNodes'; readonly uid: string }
   | { readonly kind: 'discard'; readonly uid: string }
   | { readonly kind: 'ask'; readonly message: string }
@@ -58,16 +60,20 @@ export function decideLineage(input: LineageInput): LineageDecision {
 }
 
 function followAdopt(input: LineageInput): LineageDecision | undefined {
-  const { reported, earlier, uid, objectUid, isDeleted } = input
+  const { reported, uid, objectUid, isDeleted } = input
   const { adopt } = reported
-  // A field that stayed in Git has no effect once it is carried out, or its versions are deleted.
-  if (adopt === undefined || adopt === uid || adopt === objectUid || isDeleted(adopt)) return undefined
+  // A field that stayed in Git has no effect once it is carried out, its versions are deleted, or the model has its own.
+  if (adopt === undefined || [uid, objectUid].includes(adopt) || isDeleted(adopt)) return undefined
+  if (hasOwnHistory(input, adopt)) return adopt === input.disputedUid ? { kind: 'dropRecord' } : undefined
+  return findAdoptable(input, adopt)
+}
+
+function findAdoptable(input: LineageInput, adopt: string): LineageDecision {
+  const { earlier } = input
   const reject = (why: string): LineageDecision => ({
     kind: 'ask',
     message: `spec.recovery.adopt is ${adopt}, but ${why}`,
   })
-  if (input.hasTrainedVersions)
-    return reject('this EdgeModel has trained versions of its own: remove the field')
   if (earlier?.uid === adopt) {
     return earlier.data === input.data
       ? { kind: 'adoptRecord' }
@@ -79,6 +85,11 @@ function followAdopt(input: LineageInput): LineageDecision | undefined {
   const known = earlier?.uid ?? input.disputedUid
   const remedy = known === undefined ? 'wait for the nodes, or remove the field' : `did you mean ${known}?`
   return reject(`neither the hub nor a connected node has versions with this UID: ${remedy}`)
+}
+
+function hasOwnHistory({ hasTrainedVersions, reported }: LineageInput, adopt: string): boolean {
+  const isListed = (reported.uid ?? adopt) !== adopt && reported.versions.some(({ version }) => version > 1)
+  return hasTrainedVersions || isListed
 }
 
 function followDiscard({

@@ -7,7 +7,11 @@ import type { StoredVersion } from './inventory.ts'
 export interface KnownHistory {
   readonly record: Readonly<HistoryRecord>
   /** What the hub has, oldest first. */
-  readonly versions: readonly { readonly version: number; readonly campaign: string }[]
+  readonly versions: readonly {
+    readonly version: number
+    readonly campaign: string
+    readonly createdMs: number
+  }[]
   readonly reported: ModelHistory
 }
 
@@ -73,6 +77,30 @@ export function isDisputed(known: KnownHistory, { manifest, currentOn }: StoredV
   const { record } = known
   const { uid, version, model } = manifest
   if (uid === undefined || uid === record.uid || version === 1 || currentOn.size === 0) return false
-  if (hasTrainedVersions(known)) return false
+  // A later one proves that the hub's record is from before the object was deleted and created again.
+  if (hasTrainedVersions(known)) return Date.parse(manifest.created) > (known.versions.at(-1)?.createdMs ?? 0)
   return highestVersion(known) <= 1 || record.lost.some(({ digest }) => digest === model.digest)
+}
+
+/** The numbers of this model's versions on the nodes' disks, ascending. */
+export function versionsOnNodes({ record }: KnownHistory, onNodes: readonly StoredVersion[]): number[] {
+  const own = onNodes.filter(({ manifest }) => manifest.uid === record.uid)
+  return own.map(({ manifest }) => manifest.version).sort((a, b) => a - b)
+}
+
+/**
+ * The version to wait for instead of the awaited one, if the status is from a backup and the nodes have moved on. It is the oldest
+ * that they store: newer ones may have been on a step.
+ */
+export function replaceOutdatedAwaited(
+  known: KnownHistory,
+  onNodes: readonly StoredVersion[],
+): number | undefined {
+  const { record, reported } = known
+  const { awaited } = record
+  const stored = versionsOnNodes(known, onNodes)
+  if (awaited === undefined || hasVersion(known, awaited) || stored.includes(awaited)) return undefined
+  const highest = Math.max(reported.highestVersion, reported.versions[0]?.version ?? 0)
+  if (!stored.some((version) => version > highest)) return undefined
+  return stored.find((version) => version > awaited && !reported.refused.includes(version))
 }

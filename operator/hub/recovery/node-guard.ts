@@ -60,7 +60,8 @@ function keepsUnknownVersion(model: Model, installed: Installed, wanted: number 
   return version > wanted && !isRolledBack(model, version)
 }
 
-function isRolledBack({ plan, rollout }: Model, version: number): boolean {
+/** Whether a pin or a rejection moves nodes off this version. */
+export function isRolledBack({ plan, rollout }: Model, version: number): boolean {
   if (!plan.rollout) return false
   const { version: pin } = JSON.parse(plan.rollout.rollout) as { version?: number }
   return pin !== undefined || (rollout?.outcome?.refused.includes(version) ?? false)

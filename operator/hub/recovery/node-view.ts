@@ -35,7 +35,9 @@ export class NodeView {
     const before = this.#summary
     this.#loaded = loaded
     this.#summary = loaded.map((model) => `${modelKey(model)} ${model.version} ${model.digest}`).join()
-    if (!envelopes) return this.#summary !== before
+    if (!envelopes && this.#summary === before) return false
+    for (const model of loaded) recovery.poke(modelKey(model))
+    if (!envelopes) return true
     const ignored = recovery.inventory.set(this.#node, envelopes)
     if (ignored > 0)
       logger.warn({ node: this.#node, ignored }, 'ignoring stored versions whose signature does not verify')

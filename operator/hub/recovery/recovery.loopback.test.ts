@@ -182,6 +182,103 @@ describe('an object with a new UID', () => {
   })
 })
 
+describe('a volume and an object that are both from a backup', () => {
+  const SOAKING = rollout({ steps: [{ nodes: 1, minReadySeconds: 600 }, { nodes: '100%' }] })
+  const restoreWithoutStatus = async (backup: string, spec = fleet.spec): Promise<void> => {
+    await fleet.restore(backup)
+    fleet.recreateObject()
+    fleet.spec = spec
+    await fleet.apply()
+  }
+
+  it('do not bring back a model that was deleted since', async () => {
+    fleet = await TestFleet.start()
+    const backup = await fleet.backUp()
+    await fleet.control('deleteModel')
+    fleet.recreateObject()
+    const successor = fleet.uid
+    await fleet.applyUntilReady()
+    await fleet.serve(1)
+    for (let campaigns = 0; campaigns < 2; campaigns++) await fleet.serve(await fleet.train())
+    const before = served().map((each) => [...each, 4])
+    await restoreWithoutStatus(backup)
+    await fleet.waitFor(new RegExp(`spec.recovery.adopt to ${successor}`))
+    fleet.history.adopt = successor
+    await fleet.applyUntilReady()
+    await fleet.serve(await fleet.train())
+    expect(served()).toEqual(before)
+  })
+
+  it('let campaigns start from what the nodes serve, while that passes the steps again', async () => {
+    fleet = await TestFleet.start({}, AT_ONCE)
+    const backup = await fleet.backUp()
+    await fleet.serve(await fleet.train())
+    await restoreWithoutStatus(backup, SOAKING)
+    await expect.poll(versions).toEqual([3, 2, 1])
+    await fleet.train()
+    const [next, before] = (await fleet.state()).versions
+    expect(next).toMatchObject({ version: 4, parentDigest: before?.digest })
+  })
+
+  it('do not wait for a stable version that the nodes have left behind', async () => {
+    fleet = await TestFleet.start()
+    const status = fleet.history
+    for (let campaigns = 0; campaigns < 2; campaigns++) await fleet.serve(await fleet.train())
+    await fleet.restore()
+    fleet.history = status
+    await fleet.applyUntilReady()
+    await expect.poll(versions).toEqual([4, 3, 1])
+    expect(served()).toEqual(onBoth(1, 2, 3, 4))
+  })
+
+  it('forget a pin that has ended, and reuse no number of a version that was rolled back', async () => {
+    fleet = await TestFleet.start({}, AT_ONCE)
+    const pin = async (version: number): Promise<void> => {
+      fleet.spec = rollout({ version })
+      await fleet.apply()
+      await fleet.serve(version)
+    }
+    await pin(1)
+    const backup = await fleet.backUp()
+    await fleet.train()
+    await pin(3)
+    await pin(2)
+    const before = structuredClone(served())
+    await restoreWithoutStatus(backup, SOAKING)
+    await expect.poll(async () => (await fleet.state()).rollout?.reason).toBe('Soaking')
+    expect(await fleet.train()).toBe(4)
+    expect(served()).toEqual(before)
+  })
+})
+
+describe('spec.recovery', () => {
+  it('does no harm to a later object if it stays in Git', async () => {
+    fleet = await TestFleet.start()
+    await fleet.control('deleteModel')
+    fleet.recreateObject()
+    fleet.history = { adopt: MODEL, skipVersions: [2] }
+    await fleet.applyUntilReady()
+    await fleet.serve(1)
+    await fleet.serve(await fleet.train())
+    await fleet.restore()
+    await fleet.applyUntilReady()
+    await expect.poll(versions).toEqual([3, 1])
+    expect(served().map((each) => each.slice(-2))).toEqual(onBoth(1, 3))
+  })
+
+  it('skips a version only when the nodes could upload the one before', async () => {
+    fleet = await TestFleet.start()
+    await fleet.serve(await fleet.train())
+    await fleet.restore(undefined, { connect: false })
+    fleet.history.skipVersions = [3]
+    await fleet.apply()
+    await expect.poll(versions).toEqual([1])
+    for (const node of fleet.nodes) node.connect()
+    await fleet.serve(2)
+    expect(served()).toEqual(onBoth(1, 2, 3, 2))
+  })
+})
+
 describe('a model without an object', () => {
   const GRACE_MS = 3_600_000
 

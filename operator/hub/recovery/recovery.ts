@@ -9,6 +9,7 @@ import { isRecoverable } from './lost-versions.ts'
 import { UploadRequests } from './upload-requests.ts'
 import {
   addStoredVersion,
+  applyNodes,
   applyStatus,
   describeLoss,
   publishSource,
@@ -179,16 +180,23 @@ export class Recovery {
     await applyStatus(context, model)
     model.isConfirmed ||= model.planSerial > 0
     await publishSource(context, model)
+    await applyNodes(model, this.inventory.ofModel(model.key))
     const { awaited } = model.history.record
-    const isSkipped = awaited !== undefined && model.known.reported.skipVersions.includes(awaited)
-    // Older versions that nodes still store come first: one of them is the version to roll back to.
-    const isUploading = this.#recoverable(model).some((each) => this.uploads.lastFailure(each) === undefined)
-    if (isSkipped && !isUploading) await skipAwaited(context, model, awaited)
+    if (awaited !== undefined && this.#maySkip(model, awaited)) await skipAwaited(context, model, awaited)
     await updateHistory(model)
     if (model.latest !== latest) context.registry.notify(model, model.plan.servingNodes)
     const message = describeLoss(model, this.#recoverable(model), (each) => this.uploads.lastFailure(each))
     const pending = message === undefined ? undefined : { reason: 'HubDataLost', message }
     await this.#finish(model, { isFrozen: pending !== undefined, pending })
+  }
+
+  /** Older versions that nodes still store come first: one of them is the version to roll back to. */
+  #maySkip(model: Model, awaited: number): boolean {
+    if (!model.known.reported.skipVersions.includes(awaited)) return false
+    const hasReports =
+      this.inventory.ofModel(model.key).length > 0 || model.agents.all().some(({ connected }) => connected)
+    const isUploading = this.#recoverable(model).some((each) => this.uploads.lastFailure(each) === undefined)
+    return (hasReports || model.plan.servingNodes.length === 0) && !isUploading
   }
 
   async #finish(

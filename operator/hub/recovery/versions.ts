@@ -1,17 +1,26 @@
 // Brings the versions of one model in line with its status: restores what can be restored, and reports what is still missing.
 import type { Logger } from 'pino'
 import type { Clock } from '#federation/coordinator/clock.ts'
+import type { VersionRecord } from '#federation/coordinator/store/records.ts'
 import { addVersion } from '../admission.ts'
 import { type ManifestsContext, putManifest } from '../manifests.ts'
 import type { Model } from '../model.ts'
 import type { StoredVersion } from './inventory.ts'
-import { hasVersion, highestVersion, mergeStatus } from './lost-versions.ts'
+import {
+  hasVersion,
+  highestVersion,
+  mergeStatus,
+  replaceOutdatedAwaited,
+  versionsOnNodes,
+} from './lost-versions.ts'
+import { isRolledBack } from './node-guard.ts'
 
 export interface VersionsContext extends ManifestsContext {
   readonly clock: Clock
   readonly logger: Logger
 }
 
+const MAXIMUM_RECOVERED = 20
 const UNTRAINED = { campaign: '', round: 0, metrics: {}, participants: 0, samples: 0 }
 
 /** If the status is ahead of the hub, its stable and rejected versions replace the hub's. */
@@ -33,8 +42,39 @@ export async function applyStatus({ logger }: VersionsContext, model: Model): Pr
   model.confirmedRevision = history.record.revision
 }
 
+/** Nodes can be ahead of both the volume and the status. */
+export async function applyNodes(model: Model, onNodes: readonly StoredVersion[]): Promise<void> {
+  const awaited = replaceOutdatedAwaited(model.known, onNodes)
+  if (awaited !== undefined) {
+    await setStable(model, awaited, model.known.reported.refused)
+    model.history.update({ awaited })
+  }
+  // Also versions that were rolled back and are not recovered: their numbers are taken.
+  const highest = Math.max(highestVersion(model.known), versionsOnNodes(model.known, onNodes).at(-1) ?? 0)
+  if (model.latest) model.history.update({ highest })
+}
+
+/** A recovered version that all connected nodes serve, or have passed, while it goes through the steps again. */
+export function findServedAhead(model: Model, onNodes: readonly StoredVersion[]): VersionRecord | undefined {
+  const { known, base, rollout } = model
+  const [lowest = 0] = versionsOnNodes(
+    known,
+    onNodes.filter(({ currentOn }) => currentOn.size > 0),
+  )
+  const isAhead = lowest > (base?.version ?? 0) && known.record.recovered?.includes(lowest) === true
+  if (!isAhead || !rollout || isRolledBack(model, lowest)) return undefined
+  return model.versions.find(({ version }) => version === lowest)
+}
+
 export async function setStable(model: Model, stable: number, refused: readonly number[]): Promise<void> {
   if (model.plan.rollout) await model.rollout?.restore({ stable, refused })
+}
+
+/** Without a status, nothing shows that the adopted record is current: a pin that it remembers may have ended long ago. */
+export async function restartSteps(model: Model): Promise<void> {
+  const outcome = model.rollout?.outcome
+  if (outcome && model.known.reported.uid === undefined)
+    await setStable(model, outcome.stable, outcome.refused)
 }
 
 /** Publishes the source file as version 1, unless the status says that version 1 was another file. */
@@ -62,6 +102,9 @@ export async function addStoredVersion(
   await context.blobs.hold(async () => {
     const manifest = await context.blobs.put(stored.envelope)
     await model.addVersion({ version, ...file, createdMs: Date.parse(created), ...origin, manifest })
+  })
+  model.history.update({
+    recovered: [...(model.history.record.recovered ?? []), version].slice(-MAXIMUM_RECOVERED),
   })
   const { namespace, name } = model.plan
   context.logger.info({ namespace, name, version }, 'recovered a version from a node')
@@ -119,7 +162,7 @@ export function describeLoss(
     const why =
       'no connected agent can upload it (that needs an agent newer than 0.2.0 and the same signing key)'
     const isSkipped = model.known.reported.skipVersions.includes(missing)
-    return `${finding}; ${isSkipped ? 'it is skipped, but neither an older version nor the source file is available' : `${why}: wait for one, ${remedy}`}`
+    return `${finding}; ${isSkipped ? 'it is skipped, and the hub waits for an older version from the nodes, or for the source file' : `${why}: wait for one, ${remedy}`}`
   }
   const failure = lastFailure(stored)
   return `${finding}; ${failure === undefined ? 'an agent is uploading it' : `an upload failed (${failure}) and is retried; or ${remedy}`}`

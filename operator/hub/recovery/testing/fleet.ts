@@ -243,20 +243,20 @@ export class TestFleet {
   }
 
   /** The nodes reconnect before the operator does. @param backup absent: an empty volume */
-  async restore(backup?: string): Promise<void> {
+  async restore(backup?: string, { connect } = { connect: true }): Promise<void> {
     await this.#restart(async (volume) => {
       await rm(volume, { recursive: true })
       if (backup !== undefined) await cp(backup, volume, { recursive: true })
-    })
+    }, connect)
   }
 
   get #campaignUid(): string {
     return `${CAMPAIGN.slice(0, -3)}${100 + this.#campaigns}`
   }
 
-  async #restart(whileDown: (volume: string) => Promise<void>): Promise<void> {
+  async #restart(whileDown: (volume: string) => Promise<void>, connect = true): Promise<void> {
     for (const node of this.nodes) node.disconnect()
     await this.story.restart(async () => whileDown(this.story.test.directory))
-    for (const node of this.nodes) node.connect()
+    if (connect) for (const node of this.nodes) node.connect()
   }
 }
