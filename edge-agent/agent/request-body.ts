@@ -11,7 +11,7 @@ import { measureJson } from './json-size.ts'
 import type { Reservation } from './request-budget.ts'
 
 /** Tensors have at most 16 dimensions. */
-const MAXIMUM_DEPTH = 256
+const MAXIMUM_DEPTH = 1024
 const DECOMPRESSORS = { gzip: createGunzip, deflate: createInflate }
 /** Types that clients put on JSON, curl's among them. */
 const MAY_BE_JSON = /json|octet-stream|x-www-form-urlencoded|text\/plain/

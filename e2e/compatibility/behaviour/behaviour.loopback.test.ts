@@ -29,8 +29,11 @@ describe.each(KINDS)('%s', (kind) => {
       const released = (await readOutcomes(release, kind))[name]
       if (!released) expect.fail(`not recorded: run node e2e/compatibility/behaviour/main.ts ${kind}`)
       const regressions = findRegressions(kind, released, now)
-      if (EXCEPTIONS.some((each) => each.kind === kind && each.name === name && each.release === release)) {
-        expect(now).toMatchObject({ accepted: true })
+      const exception = EXCEPTIONS.find(
+        (each) => each.kind === kind && each.name === name && each.release === release,
+      )
+      if (exception) {
+        expect(now).toMatchObject({ accepted: exception.isWrongVerdict !== true })
         expect(regressions, `the exception for ${release} is not needed`).not.toEqual([])
       } else expect(regressions, `release ${release}`).toEqual([])
     }

@@ -9,11 +9,20 @@ export interface Exception {
   readonly release: Release
   /** Part of the line in CHANGELOG.md that tells users. */
   readonly changelog: string
+  /** The case is a check whose exit code is its result, and the release passed what it could not do. */
+  readonly isWrongVerdict?: true
 }
 
 const BINARY = 'Fixed: requests for binary outputs were answered in JSON'
 
 export const EXCEPTIONS: readonly Exception[] = [
+  {
+    kind: 'commands',
+    name: 'node federation/cli/main.ts model inspect argmax.onnx',
+    release: '9a42cf6',
+    changelog: 'Fixed: `model inspect` called a model trainable that no campaign could compile',
+    isWrongVerdict: true,
+  },
   {
     kind: 'requests',
     name: "parameters of an output {'binary_data':true}",

@@ -21,14 +21,14 @@ afterAll(async () => {
 
 it.each([
   { name: 'a Parquet file in gzip', content: gzipSync('PAR1'), want: 'only text may be compressed' },
-  { name: 'bzip2', content: 'BZh91AY&SY', want: 'it is compressed with bzip2' },
+  { name: 'bzip2', content: 'BZh91AY&SYabcd\0\0', want: 'it is compressed with bzip2' },
 ])('refuses $name', async ({ content, want }) => {
   const path = join(folder, 'wrong')
   await writeFile(path, content)
   await expect(readTable(path, ['y'], LIMITS)).rejects.toThrow(want)
 })
 
-it.each(['{a}', '{', '{}', ' {a', '[{a', 'PAR1', 'PAR1_mean', 'BZh', 'BZh9'])(
+it.each(['{a}', '{', '{}', ' {a', '[{a', 'PAR1', 'PAR1_mean', 'BZh', 'BZh91AY&SY'])(
   'reads a CSV file whose first column is named %j, also compressed',
   async (name) => {
     const [path, text] = [join(folder, 'named'), `${name},b,y\n1,2,0\n`]

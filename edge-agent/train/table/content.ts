@@ -18,7 +18,8 @@ const ZSTD = '(\u00B5/\u00FD'
 const OTHER_FILES: readonly (readonly [start: RegExp, name: string])[] = [
   [/^\u00D0\u00CF\cQ\u00E0/, 'a spreadsheet of an old form'],
   // With the magic number of the first block, or of the end of an empty file: a column name may begin with BZh.
-  [/^BZh[1-9](?:1AY&SY|\cWrE8P)/, 'compressed with bzip2'],
+  // After the block's checksum come a flag and a 24-bit offset, whose first byte is a control character.
+  [/^BZh[1-9](?:1AY&SY[\s\S]{0,8}[^\t\n\r -\u00FF]|\cWrE8P)/, 'compressed with bzip2'],
   [/^\u00FD7zXZ/, 'compressed with xz'],
   [/^\u0089HDF/, 'an HDF5 file'],
 ]

@@ -9,6 +9,7 @@ export const COMMAND_FILES: Readonly<Record<string, string | Uint8Array | undefi
   'model.onnx': MODELS['dense']?.onnx,
   'lstm.onnx': MODELS['lstm-state-inputs']?.onnx,
   'fixed32.onnx': MODELS['dynbatch-fixed32']?.onnx,
+  'argmax.onnx': MODELS['argmax-only']?.onnx,
   'varying.onnx': MODELS['varying-length']?.onnx,
   'settings.json': JSON.stringify({
     loss: { type: 'Huber', delta: 0.5 },
@@ -34,6 +35,7 @@ const CASES: readonly CommandCase[] = [
   { line: `${FIRST_TOOL} model inspect model.onnx --output y --frozen w1 b* --json`, prints: 'json' },
   { line: `${FIRST_TOOL} model inspect lstm.onnx` },
   { line: `${FIRST_TOOL} model inspect fixed32.onnx` },
+  { line: `${FIRST_TOOL} model inspect argmax.onnx` },
   { line: `${FIRST_TOOL} model compile model.onnx ${TRAINING} --batch-size 32` },
   { line: `${FIRST_TOOL} model pack lstm.onnx --out packed.onnx` },
   { line: `${TOOL} --version` },

@@ -15,7 +15,7 @@ const counting = (first: number, step: number, length = 6): string[] =>
   Array.from({ length }, (_, row) => String(first + row * step))
 
 /** What the first name of a header may begin with: signatures of other formats, and signs of comments. */
-const BEGINNINGS = ['{', '{"', '[', 'PAR1', 'BZh', 'PK', 'SQLite format 3', 'NUMPY', 'ARROW1']
+const BEGINNINGS = ['{', '{"', '[', 'PAR1', 'BZh', 'BZh91AY&SY', 'PK', 'SQLite format 3', 'NUMPY', 'ARROW1']
 const MORE_BEGINNINGS = ['ORC', 'Obj', '<', '<?xml', '%PDF', '#', '# ', '//', '%', ';', 'sep=', '7z', 'Rar!']
 const quoted = (name: string): string => (name.includes('"') ? `"${name.replaceAll('"', '""')}"` : name)
 

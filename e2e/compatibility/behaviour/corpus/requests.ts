@@ -83,6 +83,9 @@ export const REQUESTS: Readonly<Record<string, RequestCase>> = {
   'null for optional fields': withFields({ id: null, parameters: null, outputs: null }),
   'unknown fields': withFields({ model_name: 'other', trace: { spans: [[1], [2]] } }),
   'an unknown field nested 40 deep': { body: BODY.replace('{', `{"x":${'['.repeat(40)}${']'.repeat(40)},`) },
+  'an unknown field nested 500 deep': {
+    body: BODY.replace('{', `{"x":${'['.repeat(500)}${']'.repeat(500)},`),
+  },
   'brackets in a string': withFields({ note: `\\"${'[{'.repeat(500)}` }),
   'no outputs named': withFields({ outputs: [] }),
   'an output named twice': withFields({ outputs: [{ name: 'y' }, { name: 'y' }] }),
