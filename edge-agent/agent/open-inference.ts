@@ -102,7 +102,9 @@ function authenticate(c: Context, { tokens, metrics }: OpenInferenceOptions): vo
   if (!tokens || tokens.allows(scope, c.req.header('Authorization'))) return
   metrics.countRejection('Unauthorized')
   const message = `a valid token for ${scope} is needed; send it as "Authorization: Bearer <token>"`
-  throw new Refusal(401, message, { 'WWW-Authenticate': 'Bearer' })
+  // RFC 6750, section 3: the error code is only for a request that had a token.
+  const error = c.req.header('Authorization') === undefined ? '' : ', error="invalid_token"'
+  throw new Refusal(401, message, { 'WWW-Authenticate': `Bearer realm="${scope}"${error}` })
 }
 
 function found(c: Context, { catalogue, started }: OpenInferenceOptions): Serving {
