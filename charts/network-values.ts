@@ -96,7 +96,7 @@ export const NetworkPolicy = z
         ],
       },
     ]).describe(
-      'More egress rules of the hub, for model sources, registries, buckets and its proxy. By default everything but link-local addresses. Empty: none.',
+      'More egress rules of the hub, for model sources, registries, buckets and its proxy. By default everything but link-local addresses. Empty: none. It cannot close apiServerPorts, which include 443: restrict model sources with hub.allowedSources.',
     ),
   })
   .prefault({})

@@ -94,7 +94,7 @@ export const REASONS = {
     },
     HubDataLost: {
       conditions: ['Failed'],
-      meaning: 'The hub does not know a campaign that had begun. Create it again.',
+      meaning: 'The hub has lost a campaign that had begun, or some of its rounds. Create it again.',
     },
     ControllersStarting: {
       conditions: ['ControllersAvailable'],

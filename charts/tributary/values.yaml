@@ -296,7 +296,8 @@ networkPolicy:
   # replace the edge node's address with its own. Empty: all.
   hubFrom: []
   # More egress rules of the hub, for model sources, registries, buckets and its proxy. By default everything
-  # but link-local addresses. Empty: none.
+  # but link-local addresses. Empty: none. It cannot close apiServerPorts, which include 443: restrict model
+  # sources with hub.allowedSources.
   hubEgress:
     - to:
         - namespaceSelector: {}

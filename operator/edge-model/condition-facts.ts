@@ -136,6 +136,8 @@ export function phaseOf(facts: ConditionFacts[]): string {
     NodesNotReady: 'RollingOut',
     RollingOut: 'RollingOut',
     Soaking: 'RollingOut',
+    CanariesLost: 'RollingOut',
+    NoMatchingNodes: 'RollingOut',
     Measuring: 'RollingOut',
     WaitingForWindow: 'RollingOut',
     AwaitingConfirmation: 'RollingOut',

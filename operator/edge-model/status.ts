@@ -82,6 +82,8 @@ export function transitions(before: EdgeModelStatus | undefined, after: EdgeMode
       warnReasons: {
         RolledOut: [
           'ProgressDeadlineExceeded',
+          'CanariesLost',
+          'NoMatchingNodes',
           'RollingBack',
           'RolledBack',
           'VersionNotFound',

@@ -47,6 +47,10 @@ describe('a campaign whose pods are rejected', () => {
     expect(ready(seen)?.message).toContain('exceeded quota')
   })
 
+  it('is Waiting, not Training', () => {
+    expect(decide(rejectAll(open)).status?.phase).toBe('Waiting')
+  })
+
   it('is Ready once no pod is missing', () => {
     expect(ready({ ...rejectAll(open), campaign, pods: all })).toMatchObject({ status: 'True' })
   })

@@ -30,7 +30,7 @@ export function statusOf(
   const common = {
     ...commonStatus(campaign, conditionFacts(seen, situation, placed, rejection), now),
     observedUid: campaign.uid,
-    phase: phaseOf(situation),
+    phase: rejection !== undefined && phaseOf(situation) === 'Training' ? 'Waiting' : phaseOf(situation),
     rounds: campaign.spec.rounds,
   }
   if (situation.kind === 'ended' && situation.restored) return { ...situation.restored, ...common }
