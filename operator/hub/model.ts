@@ -56,6 +56,8 @@ export class Model {
   confirmedRevision = 0
   /** The operator has told this process that the EdgeModel does not exist. */
   isOrphanConfirmed = false
+  /** How often this process has replaced the rollout's progress. */
+  restores = 0
   /** The versions that were already rejected when the model was loaded. */
   rejectedAtStart: readonly number[] = []
   /** Nodes that keep a version which the hub lacks and their agent cannot upload. */

@@ -16,6 +16,8 @@ const HistoryRecord = z.object({
   lost: z.array(z.object({ version: z.int(), digest: z.string(), createdMs: z.number() })),
   /** The lost version that the fleet serves. The model is frozen until it is back. */
   awaited: z.int().optional(),
+  /** Rejections of an adopted record that no status confirms. The version may have been retried since. */
+  doubtfulRejections: z.array(z.int()).optional(),
   /** Versions that nodes uploaded, the newest 20. */
   recovered: z.array(z.int()).optional(),
   /** The admitted source file, with its data description. */

@@ -33,7 +33,12 @@ export function guardNode({ installed, model, wanted, isInGracePeriod }: GuardIn
   if (!model) return isInGracePeriod && !installed.isDeleted() ? 'keep' : 'follow'
   if (model.history.record.isRetired) return 'follow'
   const own = model.versions.find(({ version }) => version === installed.version)
+  if (installed.stored && model.history.record.doubtfulRejections?.includes(installed.version)) return 'keep'
   if (own?.digest === installed.digest) return guardKnownVersion(model, installed.version, wanted)
+  return guardUnknownVersion(model, installed, wanted)
+}
+
+function guardUnknownVersion(model: Model, installed: Installed, wanted: number | undefined): Verdict {
   if (installed.isDeleted()) return 'follow'
   if (model.isFrozen || model.mayBeOutdated) return 'keep'
   return keepsUnknownVersion(model, installed, wanted) ? 'keep' : 'follow'

@@ -220,6 +220,21 @@ describe('a volume and an object that are both from a backup', () => {
     expect(next).toMatchObject({ version: 4, parentDigest: before?.digest })
   })
 
+  it('do not roll back a version that was rejected then, and retried since', async () => {
+    fleet = await TestFleet.start({}, AT_ONCE)
+    const ask = async (request: object, version: number): Promise<void> => {
+      fleet.spec = rollout({ steps: [{ nodes: '100%', minReadySeconds: 0 }], ...request })
+      await fleet.apply()
+      await fleet.serve(version)
+    }
+    await ask({ reject: { versions: [2] } }, 1)
+    const backup = await fleet.backUp()
+    await ask({ retry: { version: 2 } }, 2)
+    await restoreWithoutStatus(backup, AT_ONCE)
+    await expect.poll(async () => (await fleet.state()).rollout?.stable).toBe(2)
+    expect(served()).toEqual(onBoth(1, 2, 1, 2))
+  })
+
   it('do not wait for a stable version that the nodes have left behind', async () => {
     fleet = await TestFleet.start()
     const status = fleet.history

@@ -207,7 +207,7 @@ export class Recovery {
     model.isConfirmed ||= model.planSerial > 0 && next.pending !== undefined
     Object.assign(model, next)
     const { skipVersions } = model.known.reported
-    const forNodes = JSON.stringify([model.isFrozen, model.isConfirmed, skipVersions])
+    const forNodes = JSON.stringify([model.isFrozen, model.isConfirmed, model.restores, skipVersions])
     const forOperator = JSON.stringify(model.historyState())
     const before = this.#announced.get(model)
     this.#announced.set(model, { forNodes, forOperator })

@@ -44,6 +44,7 @@ export async function applyStatus({ logger }: VersionsContext, model: Model): Pr
 
 /** Nodes can be ahead of both the volume and the status. */
 export async function applyNodes(model: Model, onNodes: readonly StoredVersion[]): Promise<void> {
+  await liftDoubtfulRejections(model, onNodes)
   const awaited = replaceOutdatedAwaited(model.known, onNodes)
   if (awaited !== undefined) {
     await setStable(model, awaited, model.known.reported.refused)
@@ -67,14 +68,31 @@ export function findServedAhead(model: Model, onNodes: readonly StoredVersion[])
 }
 
 export async function setStable(model: Model, stable: number, refused: readonly number[]): Promise<void> {
-  if (model.plan.rollout) await model.rollout?.restore({ stable, refused })
+  if (!model.plan.rollout) return
+  // No decision may start from the old progress while the new one is written. The caller's reconcile unfreezes.
+  model.isFrozen = true
+  model.restores += 1
+  await model.rollout?.restore({ stable, refused })
 }
 
 /** Without a status, nothing shows that the adopted record is current: a pin that it remembers may have ended long ago. */
 export async function restartSteps(model: Model): Promise<void> {
   const outcome = model.rollout?.outcome
-  if (outcome && model.known.reported.uid === undefined)
-    await setStable(model, outcome.stable, outcome.refused)
+  if (!outcome || model.known.reported.uid !== undefined) return
+  await setStable(model, outcome.stable, outcome.refused)
+  model.history.update({ doubtfulRejections: outcome.refused.filter((version) => version > outcome.stable) })
+}
+
+/** A rejected version that nodes serve after a restore passes the steps again, instead of being rolled back at once. */
+async function liftDoubtfulRejections(model: Model, onNodes: readonly StoredVersion[]): Promise<void> {
+  const { doubtfulRejections = [] } = model.history.record
+  const served = onNodes.filter(({ currentOn }) => currentOn.size > 0).map(({ manifest }) => manifest.version)
+  const lifted = doubtfulRejections.filter((version) => served.includes(version))
+  const outcome = model.rollout?.outcome
+  if (lifted.length === 0) return
+  const isKept = (version: number): boolean => !lifted.includes(version)
+  if (outcome) await setStable(model, outcome.stable, outcome.refused.filter(isKept))
+  model.history.update({ doubtfulRejections: doubtfulRejections.filter(isKept) })
 }
 
 /** Publishes the source file as version 1, unless the status says that version 1 was another file. */
@@ -130,7 +148,9 @@ export async function updateHistory(model: Model): Promise<void> {
   const { history, known, latest } = model
   const { lost, awaited, revision, fingerprint } = history.record
   const now = JSON.stringify([latest?.version, model.rollout?.outcome])
+  const stable = model.rollout?.outcome?.stable ?? Infinity
   history.update({
+    doubtfulRejections: history.record.doubtfulRejections?.filter((version) => version > stable),
     highest: highestVersion(known),
     lost: lost.filter(({ version }) => !hasVersion(known, version)),
     awaited: awaited !== undefined && hasVersion(known, awaited) ? undefined : awaited,

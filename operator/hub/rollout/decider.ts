@@ -97,7 +97,9 @@ export class Decider {
     const { stable, candidate } = progress
     const isTold = candidate !== undefined && this.#decided?.told.has(node) === true
     const wanted = this.#versionFor(node, isTold ? candidate.version : stable, progress)
-    const version = versions.find((each) => each.version === wanted) ?? latest
+    // The node may keep a version that the hub has lost. The newest one may not have passed its steps.
+    const find = (number: number) => versions.find((each) => each.version === number)
+    const version = find(wanted) ?? find(stable) ?? latest
     if (!version) return undefined
     const manifest = this.#file.wentBack(node, version.version)
       ? (version.renewed ?? version).manifest
