@@ -18,7 +18,7 @@ const BINARY = 'Fixed: requests for binary outputs were answered in JSON'
 export const EXCEPTIONS: readonly Exception[] = [
   {
     kind: 'commands',
-    name: 'node federation/cli/main.ts model inspect argmax.onnx',
+    name: 'federation/cli/main.ts model inspect argmax.onnx',
     release: '9a42cf6',
     changelog: 'Fixed: `model inspect` called a model trainable that no campaign could compile',
     isWrongVerdict: true,
