@@ -18,6 +18,8 @@ const recording = JSON.parse(await readFile(join(RECORDED, '4c8f96b', 'stored.js
 const inFirstObject: Mark = (text, version) => text.replace('{', `{"formatVersion":${version},`)
 
 describe.each<[format: string, file: string, mark: Mark]>([
+  ['rollout.json', 'rollout.json', inFirstObject],
+  ['agents.json', 'agents.json', inFirstObject],
   ['publishing.json', 'publishing.json', inFirstObject],
   ['samples.json', 'samples.json', inFirstObject],
   ['owner.json', 'city/traffic/owner.json', inFirstObject],
