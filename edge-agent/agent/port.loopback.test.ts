@@ -60,6 +60,12 @@ async function statusOf(
   }
 }
 
+async function readChallenge(port: number, headers: Record<string, string>): Promise<string | undefined> {
+  const request = get({ host, port, path: '/v2', servername, headers, ca: first.authority, agent: false })
+  const [response] = (await once(request, 'response')) as [IncomingMessage]
+  return response.resume().headers['www-authenticate']
+}
+
 it('protects the model routes, and follows the Secrets without a restart', async () => {
   await write({ ...filesOf(first), inference: 'ask\n', feedback: 'label\n' })
   let port = 0
@@ -86,6 +92,8 @@ it('protects the model routes, and follows the Secrets without a restart', async
     for (const path of ['/healthz', '/metrics', '/v2/health/live', '/v2/health/ready'])
       expect(await statuses(path)).toEqual([200, 200, 200])
     expect(await statuses('/v2')).toEqual([401, 200, 401])
+    expect(await readChallenge(port, {})).toBe('Bearer realm="inference"')
+    expect(await readChallenge(port, { Authorization: 'Bearer wrong' })).toContain('error="invalid_token"')
     expect(await statuses('/v2/models/feedback')).toEqual([401, 404, 401])
     expect(await statuses('/v2/models/a/infer')).toEqual([401, 405, 401])
     for (const path of ['/v2/models/a/feedback', '/v2/models/a/%66eedback'])
