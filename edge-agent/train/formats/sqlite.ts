@@ -5,6 +5,8 @@ import { DatabaseSync } from 'node:sqlite'
 import { setImmediate } from 'node:timers/promises'
 import { pathToFileURL } from 'node:url'
 
+import { describeNewerFormat } from '#federation/format-version.ts'
+
 import { Mismatch } from '../table/header.ts'
 import type { Rows } from '../table/rows.ts'
 import { Unreadable } from '../table/unreadable.ts'
@@ -74,7 +76,14 @@ async function readAt(
   return await readFrom(database, settings, limits)
 }
 
+/** The marker of the collector's databases (collect/store/format.ts). Users' own databases may use it for anything. */
+function assertKnownFormat(database: DatabaseSync): void {
+  const version = Number(database.prepare('PRAGMA user_version').get()?.['user_version'])
+  if (version > 1) throw new Unreadable(describeNewerFormat(version))
+}
+
 async function readFrom(database: DatabaseSync, settings: TableSettings, limits: Limits): Promise<Rows> {
+  if (settings.collected) assertKnownFormat(database)
   const table = identifier(tableIn(database, settings.sqlite?.table))
   const names = database
     .prepare(`SELECT * FROM ${table}`)
