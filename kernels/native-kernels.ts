@@ -32,6 +32,16 @@ export function limitData(bytes: number): void {
   addon.limitData(bytes)
 }
 
+/** Returns memory that was freed to the kernel. Does nothing when there is no add-on; the images have it. */
+export function trimMemory(): void {
+  try {
+    const addon = createRequire(import.meta.url)(ADDON) as { trimMemory: () => void }
+    addon.trimMemory()
+  } catch {
+    // The memory stays with the allocator, which reuses it.
+  }
+}
+
 /** The fastest kernels that this machine can run. */
 export function loadKernels(path: string = ADDON): LoadedKernels {
   try {

@@ -112,7 +112,8 @@ export class RequestBudget {
     try {
       const mustWait = () => this.#reserved > this.#reservedBySmall && !this.#fits(0, 0)
       for (let step = 0; step < DRAIN_STEPS && mustWait(); step++) await delay(DRAIN_STEP_MS)
-      if (!this.#fits(0, 0)) this.#collect()
+      // A trial gets the memory that this process leaves, so what past requests left behind must go first.
+      if (this.#garbageBytes >= WORTH_COLLECTING_BYTES || !this.#fits(0, 0)) this.#collect()
       return await load()
     } finally {
       this.#loadingBytes -= bytes

@@ -4,6 +4,7 @@ import { readFile } from 'node:fs/promises'
 import { totalmem } from 'node:os'
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
+import { trimMemory } from '#kernels/native-kernels.ts'
 
 /** The container's limit, or the machine's memory where there is none. */
 export function memoryLimit(): number {
@@ -32,6 +33,7 @@ export function collectGarbage(): void {
   collect()
   // Buffers are freed in the background; the next collection waits for that.
   collect()
+  trimMemory()
 }
 
 /**

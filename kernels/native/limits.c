@@ -2,6 +2,7 @@
 #include "limits.h"
 
 #include <errno.h>
+#include <malloc.h>
 #include <string.h>
 #include <sys/resource.h>
 
@@ -16,5 +17,15 @@ napi_value limit_data(napi_env env, napi_callback_info info) {
   }
   const struct rlimit data = {(rlim_t)bytes, (rlim_t)bytes}, core = {0, 0};
   if (setrlimit(RLIMIT_DATA, &data) != 0 || setrlimit(RLIMIT_CORE, &core) != 0) napi_throw_error(env, NULL, strerror(errno));
+  return NULL;
+}
+
+// trimMemory(): returns freed memory to the kernel. glibc keeps hundreds of megabytes after a burst of large allocations.
+napi_value trim_memory(napi_env env, napi_callback_info info) {
+  (void)env;
+  (void)info;
+#ifdef __GLIBC__
+  malloc_trim(0);
+#endif
   return NULL;
 }

@@ -68,7 +68,9 @@ export class LimitedAgent {
         ?.models.some(({ name, version }) => name === wanted.name && version === wanted.version)
     await waitFor({ what: 'the agent to load its models', timeoutMs: 180_000 }, async () =>
       Promise.resolve(versions.every(isLoaded) || !this.isRunning || undefined),
-    )
+    ).catch((cause: unknown) => {
+      throw new Error(`the agent has not loaded its models: ${this.#log}`, { cause })
+    })
     if (!this.isRunning) throw new Error(`the agent has exited: ${this.#log}`)
   }
 

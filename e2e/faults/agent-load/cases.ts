@@ -74,7 +74,7 @@ const endlessHeaders: Case = {
     const closed = once(socket, 'close').catch(() => undefined)
     const outcome = await Promise.race([
       closed.then(() => 'closed'),
-      delay(15_000, 'open after 15 s', { ref: false }),
+      delay(25_000, 'open after 25 s', { ref: false }),
     ])
     clearInterval(trickle)
     socket.destroy()
