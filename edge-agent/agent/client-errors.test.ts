@@ -82,6 +82,14 @@ it.each<{ name: string; model?: string; init: RequestInit; status: number; text:
   },
   { name: 'NaN', init: binary([1, NaN, 1]), status: 400, text: 'input x: element 1 is NaN' },
   {
+    name: 'finite values that overflow in the model',
+    model: 'sum',
+    init: {
+      body: JSON.stringify({ inputs: ['x', 'z'].map((name) => ({ ...zeros(name, 1), data: [3e38] })) }),
+    },
+    ...{ status: 400, text: 'expected a finite number within' },
+  },
+  {
     name: 'infinity, answered in binary',
     init: binary([Infinity, 1, 1], { binary_data_output: true }),
     status: 200,

@@ -4,6 +4,8 @@ import { columnOf, type ModelDescription, type TensorDescription, type TensorVal
 /** Up to these sizes a timeout or a crash is the model's failure. Above them it is the request's. */
 const ORDINARY_SAMPLES = 64
 const ORDINARY_BYTES = 1024 * 1024
+/** Beyond it even a square overflows float32, so any model may fail. Nanoseconds since 1970 stay below it. */
+const LARGEST_ORDINARY_VALUE = 1e19
 /** A slot and a header, in JavaScript or in ONNX Runtime. */
 const BYTES_PER_STRING = 32
 
@@ -51,8 +53,9 @@ export function findInputFlaw(
   expected: readonly TensorDescription[],
 ): string | undefined {
   for (const [index, { name, data }] of inputs.entries()) {
-    const at = findNonFinite(data, expected[index] ?? {})
-    if (at >= 0) return `input ${name}: element ${at} is ${String(data[at])}, expected a finite number`
+    const at = findExtremeValue(data, expected[index] ?? {})
+    if (at >= 0)
+      return `input ${name}: element ${at} is ${String(data[at])}, expected a finite number within ±1e19`
   }
   return undefined
 }
@@ -66,13 +69,13 @@ export function findBatchMismatch(
   return sizes.size > 1 ? `the inputs have different batch sizes: ${[...sizes].join(', ')}` : undefined
 }
 
-function findNonFinite(
+function findExtremeValue(
   data: TensorValue['data'],
   input: Pick<TensorDescription, 'columns' | 'window'>,
 ): number {
   if (!(data instanceof Float32Array || data instanceof Float64Array)) return -1
   for (let at = 0; at < data.length; at++) {
-    if (Number.isFinite(data[at])) continue
+    if (Math.abs(data[at] ?? 0) <= LARGEST_ORDINARY_VALUE) continue
     // NaN stands for a missing value where the model fills it in.
     if (!Number.isNaN(data[at]) || !input.columns || !columnOf(at, input)?.optional) return at
   }
