@@ -81,6 +81,19 @@ describe('the status of a model whose hub lost data', () => {
     expect(decide(observe(hubWith(6, { awaitsPlan: true }), BEFORE)).status).toBe(BEFORE)
   })
 
+  it('does not warn of agents that have not reconnected when the recovery ends', () => {
+    const recovering = decide(observe({ phase: Phase.UNKNOWN }, BEFORE)).status
+    expect(BEFORE.agents).toMatchObject([{ reason: 'NoAgent' }])
+    expect(transitions(recovering, BEFORE).map(({ reason }) => reason)).not.toContain('NoAgent')
+  })
+
+  it('reports an adoption, but not the first status after an upgrade', () => {
+    const { history: _history, ...upgraded } = BEFORE
+    const reasons = (before?: EdgeModelStatus) => transitions(before, BEFORE).map(({ reason }) => reason)
+    expect(reasons()).toContain('VersionsAdopted')
+    expect(reasons(upgraded)).not.toContain('VersionsAdopted')
+  })
+
   it('lists the versions that stay lost, and warns once', () => {
     const { status } = decide(observe(hubWith(6, { lostVersions: [4, 3] }), BEFORE))
     expect(status?.history?.lostVersions).toEqual([4, 3])

@@ -75,7 +75,13 @@ export function transitions(before: EdgeModelStatus | undefined, after: EdgeMode
     ...version,
     ...recoveryEvents(before, after),
     ...retrainingEvents(before?.retraining, after.retraining),
-    ...nodeEvents(before?.agents, after.agents, NO_WARNING),
+    ...adoptionEvents(before, after),
+    // A recovery can end before all agents have reconnected.
+    ...nodeEvents(
+      before?.agents,
+      after.agents,
+      before?.phase === 'Recovering' ? [...NO_WARNING, 'NoAgent'] : NO_WARNING,
+    ),
     ...conditionEvents(before?.conditions, after.conditions, {
       sayWhenTrue: ['Admitted', 'RolledOut', 'Published'],
       sayReasons: { RolledOut: ['AwaitingConfirmation', 'AwaitingPin', 'Paused'] },
@@ -104,6 +110,20 @@ export function transitions(before: EdgeModelStatus | undefined, after: EdgeMode
       ),
       { warnWhenFalse: ['Admitted'] },
     ),
+  ]
+}
+
+/** Trained versions appear together with another UID. */
+function adoptionEvents(before: EdgeModelStatus | undefined, after: EdgeModelStatus): EventFact[] {
+  const isTrained = (status?: EdgeModelStatus): boolean => (status?.versions?.[0]?.version ?? 0) > 1
+  const uid = after.history?.uid
+  if (uid === undefined || uid === before?.history?.uid || isTrained(before) || !isTrained(after)) return []
+  return [
+    {
+      type: 'Normal',
+      reason: 'VersionsAdopted',
+      note: `continues the versions that were signed for UID ${uid}`,
+    },
   ]
 }
 
