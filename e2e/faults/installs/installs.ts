@@ -131,7 +131,7 @@ async function versionAnswering({ catalogue }: InstallerContext): Promise<number
 }
 
 async function stop({ catalogue, firstMinutes }: InstallerContext): Promise<void> {
-  await firstMinutes.close()
+  firstMinutes.close()
   for (const { thread } of catalogue.all()) await thread.terminate()
 }
 
