@@ -72,8 +72,7 @@ describe('a campaign in zones', () => {
     const all = await tiered()
     await startPods(all)
     const found = await modelAfter(all.zones.campaign, 3)
-    // What the test itself fetched is left out.
-    const sent = (await all.zones.sentByHub()) - found.byteLength
+    const sent = await all.zones.sentByHub()
     expectClose(found, wanted)
     expect(sent).toBe((await all.east.cachedBytes()) + (await all.west.cachedBytes()))
     expect(await all.zones.campaign.state()).toMatchObject({
@@ -99,7 +98,7 @@ describe('a campaign in zones', () => {
     const start = new Float32Array((await flat.compileByHand()).initialParameters.buffer)
     expect(relativeDistance(start, found)).toBeGreaterThan(0.1)
     expect(relativeDistance(wanted, found)).toBeLessThan(2e-3)
-    const sent = (await all.zones.sentByHub()) - found.byteLength
+    const sent = await all.zones.sentByHub()
     expect(sent).toBe((await all.east.cachedBytes()) + (await all.west.cachedBytes()))
   })
 

@@ -45,7 +45,7 @@ export async function startTestHub(changes: Partial<HubOptions> = {}): Promise<T
     })
   const registry = new Registry()
   const test: TestHub = {
-    directory,
+    directory: changes.directory ?? directory,
     authority: certificate.authority,
     files,
     verificationKey: keys.publicKey,
