@@ -39,6 +39,15 @@ function countingModel(): Uint8Array {
   })
 }
 
+/** y = x × 10³⁸, which overflows float32 for an input as ordinary as 10. */
+function overflowingModel(): Uint8Array {
+  return modelBytes({
+    nodes: [node('Mul', ['x', 'c'], 'y')],
+    initializers: { c: { type: 'float32', shape: [1], data: Float32Array.of(1e38) } },
+    inputs: [{ name: 'x', type: 'float32', shape: ['n', 3] }],
+  })
+}
+
 beforeAll(async () => {
   catalogue = new Catalogue()
   metrics = new AgentMetrics(catalogue)
@@ -55,6 +64,7 @@ beforeAll(async () => {
   await serve('city', 'shared', { version: 3 })
   await serve('harbour', 'shared', { version: 4 })
   await serve('city', 'counts', { version: 1, model: countingModel() })
+  await serve('city', 'overflows', { version: 1, model: overflowingModel() })
 })
 
 afterAll(async () => {
@@ -224,7 +234,7 @@ describe('inference', () => {
   })
 
   it('refuses an output that JSON cannot hold', async () => {
-    const answer = await post('/v2/models/traffic/infer', { inputs: [tensor({ data: [3e38, 1, 1] })] })
+    const answer = await post('/v2/models/overflows/infer', { inputs: [tensor({ data: [10, 1, 1] })] })
     expect(answer).toEqual({
       status: 500,
       body: { error: 'output y: element 0 is Infinity, which JSON cannot hold; ask for binary data' },
@@ -265,14 +275,14 @@ describe('inference', () => {
 })
 
 it('counts answers and failures of the model for the hub, and not what a client got wrong', async () => {
-  const model = { namespace: 'city', name: 'traffic' }
+  const model = { namespace: 'city', name: 'overflows' }
   catalogue.counts.follow(model, { slowerThanSeconds: 60, comparedPercent: 0, shadowPercent: 0 })
   const counted = () =>
     new Map(catalogue.counts.report(model).map(({ metric, bad, total }) => [metric, [bad, total]]))
   const [bad = 0, total = 0] = counted().get('errorRate') ?? []
-  const statuses = [[1], [3e38], []].map(async ([element]) => {
+  const statuses = [[1], [10], []].map(async ([element]) => {
     const inputs = [tensor({ data: [element, 1, 1] })]
-    return (await post('/v2/models/traffic/infer', { inputs })).status
+    return (await post('/v2/models/overflows/infer', { inputs })).status
   })
   expect(await Promise.all(statuses)).toEqual([200, 500, 400])
   expect(counted()).toEqual(
