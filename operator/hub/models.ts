@@ -29,8 +29,6 @@ import type { VersionRecord } from '#federation/coordinator/store/records.ts'
 import type { BaseVersion } from '#federation/coordinator/hub/surveying.ts'
 import { unlearntIn } from '#training/data/learnt-scales.ts'
 
-export type { Publication }
-
 export interface ModelsContext {
   readonly blobs: BlobStore
   readonly source: ModelSource
