@@ -259,13 +259,16 @@ export class Models {
     await stopModel(model)
     const digests = [...history.record.lost, ...versions].map(({ digest }) => digest)
     // On a full disk the deletion can only be recorded afterwards.
-    await this.deletions.add({ uid, key, digests }).catch(() => undefined)
+    const isRecorded = await this.deletions.add({ uid, key, digests }).then(
+      () => true,
+      () => false,
+    )
     await removeTree(model.directory)
     this.#unregister(model)
     this.#context.onChange(model, [])
     this.#context.updateNodes()
     this.#context.sweep()
-    await this.deletions.save()
+    if (!isRecorded) await this.deletions.save()
   }
 
   /** Writing the later plan into the earlier directory is the commit; loadModels() finishes the rest after a crash. */
