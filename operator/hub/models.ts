@@ -86,6 +86,7 @@ export class Models {
     await this.deletions.load()
     for (const model of await loadModels(this.#directory, this.#context.clock.now()))
       await this.#register(model)
+    this.recovery.electActiveModels()
     await signAnew(this.all(), this.#context)
     await this.#changes.run(async () => {
       for (const model of this.all()) {
@@ -194,11 +195,12 @@ export class Models {
   async #create(plan: CheckedModelPlan): Promise<Model> {
     const model = await Model.create(join(this.#directory, plan.uid), plan)
     await this.#register(model)
+    this.recovery.electActiveModels()
     this.#start(model)
     return model
   }
 
-  /** It stays frozen until recovery has looked at it. */
+  /** It stays frozen until recovery has looked at it. The caller elects the active models. */
   async #register(model: Model): Promise<void> {
     model.isFrozen = true
     const onChange = (changed: Model, nodes: readonly string[]): void => {
@@ -208,7 +210,6 @@ export class Models {
     await loadParts(model, { ...this.#context, onChange })
     this.#models.set(model.plan.uid, model)
     this.#context.fleet.plan(model, [], model.plan.servingNodes)
-    this.recovery.electActiveModels()
   }
 
   #unregister(model: Model): void {
@@ -282,6 +283,7 @@ export class Models {
     const adopted = await moveToOwnDirectory(earlier.directory, later.plan, clock.now())
     adopted.planSerial = later.planSerial
     await this.#register(adopted)
+    this.recovery.electActiveModels()
     await restartSteps(adopted)
     this.#unregister(earlier)
     this.#unregister(later)
