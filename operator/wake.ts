@@ -5,6 +5,7 @@ import { Change_Kind as ChangeKind } from '#federation/wire/generated/tributary.
 import type { Change as HubChange } from '#federation/wire/generated/tributary.ts'
 import type { Caches } from './caches.ts'
 import { isTrue } from './conditions.ts'
+import { isNamesake } from './edge-model/name-conflict.ts'
 import type { HubNews } from './hub-client/hub-client.ts'
 import type { Change, ReadonlyCache } from './kube/cache.ts'
 import type { WorkQueue } from './kube/queue.ts'
@@ -149,14 +150,10 @@ function wakeModel(caches: Caches, queues: Queues, change: HubChange): void {
   })
 }
 
-/** Agents serve a model as `<name>` and as `<namespace>.<name>`. Models that share one of these names report the conflict. */
+/** Models that share a name on the agents report the conflict. */
 function wakeNamesakes({ models }: Caches, queues: Queues, changed: ObjectRef): void {
-  const qualify = ({ namespace = '', name }: ObjectRef): string => `${namespace}.${name}`
-  for (const { metadata: other } of models.values()) {
-    const isNamesake = other.name === changed.name && other.namespace !== changed.namespace
-    if (isNamesake || other.name === qualify(changed) || qualify(other) === changed.name)
-      queues.models.add(keyOf(other))
-  }
+  for (const { metadata } of models.values())
+    if (isNamesake(changed, metadata)) queues.models.add(keyOf(metadata))
 }
 
 /** Its collectors give news all the time: they are looked at together. */

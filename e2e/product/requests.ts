@@ -3,16 +3,13 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { predict, type Prediction } from '#cli/run/inference.ts'
 import type { Cluster } from '#e2e/cluster/cluster.ts'
 import { waitFor } from '#e2e/cluster/wait.ts'
+import { qualifiedName } from '#federation/model-name.ts'
 import type { Ref } from './campaign.ts'
 import { edgeNodes } from './install.ts'
 import { ResponseLog, type ResponseCounts } from './response-log.ts'
 
 const SAMPLE = Array.from({ length: 784 }, (_, pixel) => pixel % 2)
 const PAUSE_MS = 200
-
-function qualifiedName({ namespace, name }: Ref): string {
-  return `${namespace}.${name}`
-}
 
 async function infer(cluster: Cluster, node: string, ref: Ref): Promise<Prediction> {
   return predict(`http://${await cluster.agentAddress(node)}`, qualifiedName(ref), [SAMPLE])

@@ -1,19 +1,16 @@
 // Agents serve a model as `<namespace>.<name>` and, if that is unambiguous on the node, as `<name>`. A second team can thus break
 // the first team's clients without touching its objects; both are told. Pure.
+import { type NamedModel, qualifiedName } from '#federation/model-name.ts'
 import type { ConditionFacts } from '#operator/conditions.ts'
 import { selectedNodes } from '#operator/nodes.ts'
-import type { EdgeModel, NodeView } from '#operator/objects.ts'
+import type { NodeView } from '#operator/objects.ts'
 import type { Observation } from './decision.ts'
-
-type Named = Pick<EdgeModel, 'namespace' | 'name'>
 
 const MAXIMUM_NAMED = 5
 
-const qualify = ({ namespace, name }: Named): string => `${namespace}.${name}`
-
-export function isNamesake(one: Named, other: Named): boolean {
+export function isNamesake(one: NamedModel, other: NamedModel): boolean {
   if (one.name === other.name) return one.namespace !== other.namespace
-  return one.name === qualify(other) || qualify(one) === other.name
+  return one.name === qualifiedName(other) || qualifiedName(one) === other.name
 }
 
 /** The condition exists only while it is True. */
@@ -28,8 +25,8 @@ export function nameConflictFacts(
       spec.serving && selectedNodes(spec.serving.nodeSelector, nodes).some(({ name }) => own.has(name)),
   )
   if (others.length === 0) return []
-  const names = others.map(qualify).sort()
+  const names = others.map(qualifiedName).sort()
   const more = names.length > MAXIMUM_NAMED ? ` and ${names.length - MAXIMUM_NAMED} more` : ''
-  const message = `nodes of this model also serve ${names.slice(0, MAXIMUM_NAMED).join(', ')}${more}; clients must use qualified names, here ${qualify(model)}`
+  const message = `nodes of this model also serve ${names.slice(0, MAXIMUM_NAMED).join(', ')}${more}; clients must use qualified names, here ${qualifiedName(model)}`
   return [{ type: 'ShortNameAmbiguous', status: 'True', reason: 'NameConflict', message }]
 }

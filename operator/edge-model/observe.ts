@@ -30,8 +30,8 @@ export async function observe(sources: Sources, ref: ObjectRef): Promise<Observa
   const campaigns = campaignsOf(sources, model)
   const hub = await ask(() => sources.hub.getModel(model.uid))
   const namesakes = [...sources.models.values()]
+    .filter(({ metadata }) => metadata.deletionTimestamp === undefined && isNamesake(model, metadata))
     .map((each) => observedOf(each))
-    .filter((other) => !other.deleting && isNamesake(model, other))
   return {
     now: sources.now(),
     model,
