@@ -8,7 +8,7 @@ export const MODEL_REASONS = {
   ModelRefused: {
     conditions: ['Admitted'],
     meaning:
-      'The model cannot be served. The message says why: make another EdgeModel. If memory is the cause, raise `hub.resources.limits.memory`; the hub tries again.',
+      'The model cannot be served. The message gives the cause; create another EdgeModel. If memory is the cause, raise `hub.resources.limits.memory`; the hub then retries.',
   },
   HubDataLost: {
     conditions: ['Admitted', 'RolledOut'],
@@ -27,11 +27,11 @@ export const MODEL_REASONS = {
   },
   SourceUnreachable: {
     conditions: ['Admitted'],
-    meaning: 'The hub cannot fetch the file. It tries again.',
+    meaning: 'The hub cannot fetch the file. It retries.',
   },
   HubUnreachable: {
     conditions: ['Admitted', 'RolledOut', 'Published', 'Drifted'],
-    meaning: 'The hub does not answer: see [operations.md](operations.md).',
+    meaning: 'The hub does not respond: see [operations.md](operations.md).',
   },
   HubOutdated: {
     conditions: ['RolledOut', 'Published'],
@@ -50,7 +50,7 @@ export const MODEL_REASONS = {
   },
   Soaking: {
     conditions: ['RolledOut'],
-    meaning: 'The nodes of the step answer with the version, but not yet for `minReadySeconds`.',
+    meaning: 'The nodes of the step serve the version, but not yet for `minReadySeconds`.',
   },
   Measuring: {
     conditions: ['RolledOut'],
@@ -66,7 +66,7 @@ export const MODEL_REASONS = {
     meaning:
       'The last step has ended, and other nodes still have the version before. Promote or pin it to bring it to them.',
   },
-  Paused: { conditions: ['RolledOut'], meaning: '`rollout.paused` is true. Nodes still go back.' },
+  Paused: { conditions: ['RolledOut'], meaning: '`rollout.paused` is true. Nodes still roll back.' },
   ProgressDeadlineExceeded: {
     conditions: ['RolledOut'],
     meaning:
@@ -84,11 +84,11 @@ export const MODEL_REASONS = {
   DiskFull: {
     conditions: ['RolledOut'],
     meaning:
-      "The hub's volume has no room to write down how far the rollout is. Free some: it goes on by itself.",
+      "The hub's volume has no space to persist the rollout's progress. Free some, and the rollout resumes.",
   },
   InternalError: {
     conditions: ['RolledOut'],
-    meaning: "The hub cannot go on with the rollout, and tries again. The hub's log says why.",
+    meaning: 'The hub cannot continue the rollout, and retries. Its log has the cause.',
   },
   VersionNotFound: {
     conditions: ['RolledOut'],
@@ -96,21 +96,21 @@ export const MODEL_REASONS = {
   },
   GateFailed: {
     conditions: ['GatesPassed'],
-    meaning: 'The version answers worse than a gate allows: see `status.rollout.gates`.',
+    meaning: 'The version performs worse than a gate allows: see `status.rollout.gates`.',
   },
   NotEnoughData: {
     conditions: ['GatesPassed', 'Drifted'],
-    meaning: 'Too few answers were counted to decide. More requests do.',
+    meaning: 'Too few responses were counted to decide. More requests are needed.',
   },
   NoMeasurements: {
     conditions: ['GatesPassed'],
     meaning:
-      'Nothing was counted for a gate: nobody asks the model, no labels come, or agents are of an older release.',
+      'Nothing was counted for a gate: the model receives no requests or no labels, or agents are of an older release.',
   },
   Drifted: {
     conditions: ['Drifted'],
     meaning:
-      'The model answers otherwise than on the first day of its version, on as many nodes as `retraining.drift` says. A campaign starts by itself.',
+      'The predictions differ from those on the first day of the version, on as many nodes as `retraining.drift` requires. A campaign starts automatically.',
   },
   CampaignNotFound: {
     conditions: ['RetrainingReady'],
@@ -123,12 +123,12 @@ export const MODEL_REASONS = {
   },
   ScheduleUnusable: {
     conditions: ['RetrainingReady'],
-    meaning: 'The schedule never comes, such as on 30 February, or its time zone does not exist.',
+    meaning: 'The schedule never fires, such as on 30 February, or its time zone does not exist.',
   },
   NodesNotReady: { conditions: ['RolledOut'], meaning: 'Only nodes that are not Ready are behind.' },
   AgentsNotConnected: {
     conditions: ['RolledOut'],
-    meaning: 'The hub has not heard some agents for two minutes although their nodes are Ready.',
+    meaning: 'Some agents have been disconnected for two minutes, although their nodes are Ready.',
   },
   AgentsFailing: {
     conditions: ['RolledOut'],
@@ -146,7 +146,7 @@ export const MODEL_REASONS = {
   },
   PublishDenied: {
     conditions: ['Published'],
-    meaning: 'The server knows the hub, and does not let it write there. Change the rights of its user.',
+    meaning: 'The hub is authenticated, but not allowed to write there. Change the permissions of its user.',
   },
   VersionTaken: {
     conditions: ['Published'],
@@ -155,7 +155,7 @@ export const MODEL_REASONS = {
   },
   PublishFailed: {
     conditions: ['Published'],
-    meaning: 'The server cannot be reached, or answers with an error. The hub tries again.',
+    meaning: 'The server cannot be reached, or returns an error. The hub retries.',
   },
   Admitted: { conditions: ['Admitted'] },
   AllAgentsUpdated: { conditions: ['RolledOut'] },
