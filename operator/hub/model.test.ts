@@ -2,7 +2,9 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { Model } from './model.ts'
+import { RolloutState } from '#federation/wire/generated/tributary.ts'
+import { Model, stageOfModel } from './model.ts'
+import type { RolloutOfModel } from './rollout/wish.ts'
 import { checkModelPlan } from '#federation/coordinator/plan/plans.ts'
 import type { VersionRecord } from '#federation/coordinator/store/records.ts'
 import { modelPlan } from './testing/story.ts'
@@ -29,5 +31,18 @@ describe('the newest version of a campaign', () => {
     expect(model.state().versions.some(({ campaign }) => campaign === 'early')).toBe(false)
     expect(model.newestOf('early')).toMatchObject({ version: 2, round: 6 })
     expect(model.newestOf('other')).toBeUndefined()
+  })
+})
+
+describe('the stage of a model', () => {
+  it('changes with the counts of a gate, and not with the number of updated nodes', async () => {
+    const model = await Model.create(directory, checkModelPlan(modelPlan()))
+    const stageWith = (total: number, updated: number): string => {
+      const state = RolloutState.fromPartial({ step: 1, updated, gates: [{ metric: 'errorRate', total }] })
+      model.rollout = { state } as RolloutOfModel
+      return stageOfModel(model)
+    }
+    expect(stageWith(20, 1)).not.toBe(stageWith(10, 1))
+    expect(stageWith(10, 2)).toBe(stageWith(10, 1))
   })
 })

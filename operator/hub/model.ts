@@ -261,10 +261,13 @@ export function toModelVersion(record: VersionRecord): ModelVersion {
   return { version, digest, size, parentDigest, createdUnixMs: createdMs, ...from }
 }
 
-/** Changes when the model is admitted or refused, cannot be read, has a new version, or is published; not by what agents say. */
+/**
+ * Changes when the model is admitted or refused, cannot be read, has a new version, or is published; not with an agent's report.
+ * Gates count too: they change only with a pass of the rollout, which has already waited `restMs`.
+ */
 export function stageOfModel(model: Model): string {
   const { admission, trouble, latest, rollout, publishing, pending, isConfirmed, isFrozen } = model
-  const { step, reason } = rollout?.state ?? {}
+  const { step, reason, gates } = rollout?.state ?? {}
   const recovery = [isConfirmed, isFrozen, pending?.reason, model.history.record.revision]
   return JSON.stringify([
     admission?.outcome,
@@ -272,6 +275,7 @@ export function stageOfModel(model: Model): string {
     latest?.version,
     step,
     reason,
+    gates,
     publishing?.states,
     recovery,
   ])
