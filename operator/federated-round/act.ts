@@ -52,7 +52,7 @@ export async function act(
     case 'expectNoPods':
       return expectNoPods(client, campaign)
     case 'deleteCampaign':
-      return hub.deleteCampaign(action.uid)
+      return hub.deleteCampaign(action.uid, { orphaned: false })
     case 'rememberDeletion':
       return context.deleted.add(action.uid, now)
     case 'publishVersion':

@@ -39,7 +39,7 @@ export interface HubClient {
   /** The text of the hub's record: empty if it has none, undefined if it keeps no records, as an older release or a simulation. */
   getCompletion?(identity: CampaignIdentity): Promise<string | undefined>
   /** @param options.orphaned its FederatedRound vanished without a deletion, so the hub keeps its record */
-  deleteCampaign(uid: string, options?: { orphaned: boolean }): Promise<void>
+  deleteCampaign(uid: string, options: { orphaned: boolean }): Promise<void>
   publishVersion(request: PublishRequest): Promise<ModelVersion>
   /** What the collectors of a DeviceProfile say; undefined: the hub is of an older release that does not hear them. */
   readCollection(request: CollectionRequest): Promise<CollectionState | undefined>

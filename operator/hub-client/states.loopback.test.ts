@@ -55,7 +55,7 @@ describe('the operator and its hub', () => {
     const next = clientOf(test.hub.port, test.authority)
     expect(await next.getCampaign(CAMPAIGN)).toMatchObject({ known: false })
     expect(await next.getCompletion?.(identity)).toBe('{}')
-    await next.deleteCampaign(CAMPAIGN)
+    await next.deleteCampaign(CAMPAIGN, { orphaned: false })
     expect(await next.getCompletion?.(identity)).toBe('')
   })
 

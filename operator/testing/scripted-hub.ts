@@ -103,7 +103,7 @@ export class ScriptedHub implements HubClient {
     })
   }
 
-  deleteCampaign(uid: string, { orphaned } = { orphaned: false }): Promise<void> {
+  deleteCampaign(uid: string, { orphaned }: { orphaned: boolean }): Promise<void> {
     return this.#answer(() => {
       for (const [key, plan] of this.completions)
         if (plan.uid === uid && !orphaned) this.completions.delete(key)

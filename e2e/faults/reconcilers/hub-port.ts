@@ -1,6 +1,7 @@
 // One operator's connection to the scripted hub, which outlives operators. Calls can go wrong; after the operator's
 // death nothing gets through any more.
 import type {
+  CampaignIdentity,
   CampaignPlan,
   CampaignState,
   CollectionRequest,
@@ -54,7 +55,12 @@ export class HubPort implements HubClient {
     return this.#call('deleteModel', '', () => this.#options.hub.deleteModel(uid))
   }
 
+  orphanModel(uid: string): Promise<void> {
+    return this.#call('orphanModel', '', () => this.#options.hub.orphanModel(uid))
+  }
+
   async applyCampaign(plan: CampaignPlan): Promise<void> {
+    if (plan.completion !== undefined) return this.#record(plan)
     const { round } = plan
     const detail = round ? `round ${String(round.round)}.${String(round.attempt)}` : 'finished'
     return this.#call('applyCampaign', detail, async () => {
@@ -68,8 +74,12 @@ export class HubPort implements HubClient {
     return this.#call('getCampaign', '', () => this.#options.hub.getCampaign(uid))
   }
 
-  deleteCampaign(uid: string): Promise<void> {
-    return this.#call('deleteCampaign', '', () => this.#options.hub.deleteCampaign(uid))
+  getCompletion(identity: CampaignIdentity): Promise<string | undefined> {
+    return this.#call('getCompletion', '', () => this.#options.hub.getCompletion(identity))
+  }
+
+  deleteCampaign(uid: string, options: { orphaned: boolean }): Promise<void> {
+    return this.#call('deleteCampaign', '', () => this.#options.hub.deleteCampaign(uid, options))
   }
 
   publishVersion(request: PublishRequest): Promise<ModelVersion> {
@@ -95,6 +105,14 @@ export class HubPort implements HubClient {
 
   close(): void {
     this.#dead = true
+  }
+
+  /** Such a plan only updates the hub's record of the campaign. */
+  #record(plan: CampaignPlan): Promise<void> {
+    return this.#call('applyCampaign', 'record', () => {
+      this.#options.planned(plan.uid, false)
+      return this.#options.hub.applyCampaign(plan)
+    })
   }
 
   async #call<T>(method: string, detail: string, work: () => Promise<T>): Promise<T> {

@@ -29,7 +29,7 @@ export interface Trace {
 export const EMPTY_TRACE: Trace = { writes: [], reads: [], events: [], calls: [] }
 
 /** Calls that change what the hub holds; a crash around the others is one between two writes. */
-const CHANGING = /^(apply|delete|publish)/
+const CHANGING = /^(apply|delete|orphan|publish)/
 /**
  * Each pass calls the hub; these of many calls of a name are at different stages of what is going on. So close together that there is
  * one in each stage, however many passes a run happens to make.
