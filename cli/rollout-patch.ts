@@ -1,6 +1,7 @@
 // Turns a rollout command into a merge patch of spec.rollout. Pure. Throws if the command does not fit the state of the rollout.
 import type { EdgeModelStatus } from '#crds/edge-model.ts'
 import type { Rollout } from '#crds/rollout.ts'
+import { RECOVERY_REASONS } from '#operator/edge-model/recovery.ts'
 import type { EdgeModelResource } from '#operator/resources.ts'
 
 export type Action = 'abort' | 'reject' | 'retry' | 'promote' | 'undo'
@@ -20,41 +21,59 @@ interface Change {
 interface Current {
   readonly spec: Rollout
   readonly status: NonNullable<EdgeModelStatus['rollout']>
-  readonly newest: number
+  readonly model: EdgeModelResource
   /** Differs from the id of every earlier request. */
   readonly id: number
 }
 
 /** The limit of spec.rollout.reject.versions. */
 const MAXIMUM_REJECTED = 64
+/** The limit of status.versions. */
+const MAXIMUM_LISTED = 10
 
 export function planChange(action: Action, model: EdgeModelResource, flags: ActionFlags): Change {
-  const newest = model.status?.versions?.[0]?.version ?? 0
   if (flags.toRevision !== undefined) {
-    requireVersion(flags.toRevision, newest)
+    requireVersion(model, flags.toRevision)
     const patch = { ...unblock(model.spec.rollout, flags.toRevision), version: flags.toRevision }
     return {
       patch,
       summary: `pinned version ${flags.toRevision}; remove spec.rollout.version to roll out newer ones`,
     }
   }
-  return { abort, reject, retry, promote, undo }[action](readCurrent(model, newest), flags)
+  return { abort, reject, retry, promote, undo }[action](readCurrent(model), flags)
 }
 
-function readCurrent(
-  { metadata, spec: { rollout: spec }, status }: EdgeModelResource,
-  newest: number,
-): Current {
+function readCurrent(model: EdgeModelResource): Current {
+  const { metadata, status } = model
+  const spec = model.spec.rollout
   if (!spec) throw new Error('the EdgeModel has no spec.rollout; `rollout undo --to-revision` pins a version')
   if (!status?.rollout) throw new Error('the EdgeModel has no rollout status yet; see `kubectl describe`')
   const { generation = 0 } = metadata
   // A restored object starts again at generation 1.
   const id = Math.max(generation, spec.retry?.id ?? 0, spec.promote?.id ?? 0) + 1
-  return { spec, status: status.rollout, newest, id }
+  return { spec, status: status.rollout, model, id }
 }
 
-function requireVersion(version: number, newest: number): void {
-  if (version > newest) throw new Error(`there is no version ${version}; the newest is ${newest}`)
+function requireVersion({ status = {} }: EdgeModelResource, version: number): void {
+  const listed = status.versions?.map((each) => each.version) ?? []
+  if (listed.includes(version)) return
+  if (listed.length === 0) throw new Error('the EdgeModel has no version yet; see `kubectl describe`')
+  const known = `the newest are ${listed.join(', ')}`
+  if (status.history?.lostVersions?.includes(version))
+    throw new Error(`the hub has lost version ${version}, and no node has uploaded it; ${known}`)
+  // Only the hub knows the versions that are too old for the status.
+  if (listed.length === MAXIMUM_LISTED && version < Math.min(...listed)) return
+  const newest = Math.max(...listed)
+  throw new Error(`there is no version ${version}; ${version > newest ? `the newest is ${newest}` : known}`)
+}
+
+/** The status is frozen during a recovery, and a hub that restores its rollout discards any retry or promotion in the spec. */
+function requireNoRecovery({ status }: EdgeModelResource): void {
+  const found = status?.conditions?.find(({ reason }) => RECOVERY_REASONS.some((each) => each === reason))
+  if (found)
+    throw new Error(
+      `the EdgeModel is stalled with ${found.reason}; try again after its recovery: ${found.message}`,
+    )
 }
 
 function requireCandidate({ status }: Current): number {
@@ -93,8 +112,8 @@ function abort(current: Current): Change {
 }
 
 function reject(current: Current, { revision: version = 0 }: ActionFlags): Change {
-  const { spec, status, newest } = current
-  requireVersion(version, newest)
+  const { spec, status, model } = current
+  requireVersion(model, version)
   if (spec.version === version) requireNoPin(current, 'pin another one with `rollout undo --to-revision`')
   if (version === status.stableVersion && status.previousVersion === undefined)
     throw new Error(
@@ -109,12 +128,13 @@ function reject(current: Current, { revision: version = 0 }: ActionFlags): Chang
 }
 
 function retry(current: Current, { revision }: ActionFlags): Change {
-  const { spec, status, newest, id } = current
+  const { spec, status, model, id } = current
+  requireNoRecovery(model)
   const { stableVersion = 0, refusedVersions = [] } = status
   const version = revision ?? refusedVersions.findLast((each) => each > stableVersion)
   if (version === undefined)
     throw new Error(`no version above the stable version ${stableVersion} was rejected`)
-  requireVersion(version, newest)
+  requireVersion(model, version)
   requireNoPin(current, 'remove the field first')
   if (version <= stableVersion)
     throw new Error(`version ${version} is not above the stable version ${stableVersion}`)
@@ -125,8 +145,9 @@ function retry(current: Current, { revision }: ActionFlags): Change {
 }
 
 function promote(current: Current, { full }: ActionFlags): Change {
-  const { spec, status, id } = current
+  const { spec, status, model, id } = current
   if (spec.paused && !full) return { patch: { paused: false }, summary: 'rollout resumed' }
+  requireNoRecovery(model)
   const version = requireCandidate(current)
   const step = full ? null : Number.parseInt(status.step ?? '1', 10)
   const summary = `promotion of version ${version} ${step === null ? 'to all nodes' : `past step ${step}`} requested`
