@@ -18,6 +18,8 @@ export function rolloutCommand(): Command {
       .option('-n, --namespace <name>', "its namespace; the context's unless given")
       .option('--context <name>', 'context of the kubeconfig')
       .option('--kubeconfig <file>', 'instead of KUBECONFIG and ~/.kube/config')
+      .option('--as <user>', 'user or service account to impersonate')
+      .option('--as-group <group>', 'group to impersonate, with --as; can be repeated', collect)
   const addChange = (action: Action, description: string): Command =>
     add(action, description).action((name: string, flags: ChangeFlags) =>
       orFailure(async () => (await import('./rollout.ts')).changeRollout(action, name, flags)),
@@ -52,6 +54,10 @@ export function rolloutCommand(): Command {
     'abort the current rollout or, without one, roll back to the previous stable version',
   ).option('--to-revision <version>', 'pin this version instead', parseVersion)
   return rollout
+}
+
+function collect(value: string, earlier: string[] = []): string[] {
+  return [...earlier, value]
 }
 
 function parseVersion(text: string): number {

@@ -85,3 +85,15 @@ it('abort, retry, promote and undo move the fleet, and status reports the outcom
   expect(await reconcile()).toBe('222')
   expect(await run('reject', '--revision=9')).toBe('1 tributary: there is no version 9; the newest is 2\n')
 }, 600_000)
+
+it('--as and --as-group use the rights of that user and those groups', async () => {
+  await kubectl(['create', 'role', 'reader', '--verb=get', '--resource=edgemodels'])
+  await kubectl(['create', 'rolebinding', 'reader', '--role=reader', '--group=readers'])
+  hub.publish()
+  await reconcile()
+
+  expect(await run('status', '--as=ann')).toMatch(/^1 .*User "ann" cannot get/)
+  const reader = ['--as=ann', '--as-group=readers', '--as-group=others']
+  expect(await run('undo', '--to-revision=1', ...reader)).toMatch(/^1 .*User "ann" cannot patch/)
+  expect(await run('status', '--as-group=readers')).toMatch(/^1 .*--as must name a user/)
+}, 120_000)

@@ -10,9 +10,14 @@ import { planChange, type Action, type ActionFlags } from './rollout-patch.ts'
 import { describeRollout } from './rollout-status.ts'
 import type { WatchFlags } from './watch.ts'
 
-export interface ChangeFlags extends WatchFlags, ActionFlags {}
+interface ConnectionFlags extends WatchFlags {
+  as?: string
+  asGroup?: string[]
+}
 
-export interface StatusFlags extends WatchFlags {
+export interface ChangeFlags extends ConnectionFlags, ActionFlags {}
+
+export interface StatusFlags extends ConnectionFlags {
   watch: boolean
   /** Seconds; 0: none. */
   timeout: number
@@ -21,8 +26,23 @@ export interface StatusFlags extends WatchFlags {
 const POLL_MS = 1_000
 const MAXIMUM_ATTEMPTS = 5
 
-function connect(name: string, { context, kubeconfig: file, namespace }: WatchFlags) {
+/** Adds the headers to every request. The Kubernetes client has no setting for groups. */
+function impersonate(config: ReturnType<typeof loadUserKubeConfig>, { as, asGroup }: ConnectionFlags): void {
+  if (as === undefined && !asGroup) return
+  // The API server ignores an empty user, and would grant the caller's own rights.
+  if (!as) throw new Error('--as must name a user, also with --as-group')
+  const headers = { 'Impersonate-User': as, ...(asGroup && { 'Impersonate-Group': asGroup }) }
+  const applyCredentials = config.applyToHTTPSOptions.bind(config)
+  config.applyToHTTPSOptions = async (options) => {
+    await applyCredentials(options)
+    options.headers = Object.assign({}, options.headers, headers)
+  }
+}
+
+function connect(name: string, flags: ConnectionFlags) {
+  const { context, kubeconfig: file, namespace } = flags
   const config = loadUserKubeConfig({ ...(file && { file }), ...(context && { context }) })
+  impersonate(config, flags)
   const metrics = createKubeMetrics(new Registry())
   const client = createKubeClient(config, { metrics, userAgent: 'kubectl-tributary' })
   const ref = { namespace: namespace ?? namespaceOf(config), name }
