@@ -9,7 +9,7 @@ import type { Cluster } from '#e2e/cluster/cluster.ts'
 import { progressTo } from '#e2e/cluster/progress.ts'
 import type { Progress } from '#e2e/cluster/progress.ts'
 import { toolPath } from '#e2e/cluster/tools.ts'
-import { waitForCompletion, waitForRollout } from '#e2e/product/campaign.ts'
+import { waitForRollout } from '#e2e/product/campaign.ts'
 import { applyManifests, applyModelFile, placeData } from '#e2e/product/example.ts'
 import type { ExampleName, LabelledSample } from '#e2e/product/example.ts'
 import { predictClasses } from '#e2e/product/inference.ts'
@@ -18,11 +18,10 @@ import { clusterUp, productUp, step } from '#e2e/product/up.ts'
 import { compare, showComparison } from '../../examples/compare.ts'
 import { openExample } from '../../examples/campaign.ts'
 import { plot, table } from '../../examples/plot.ts'
+import { followCampaign } from './follow-campaign.ts'
 
 /** Test samples that each agent is asked for. */
 const QUESTIONS = 200
-
-const CAMPAIGN_LIMIT_MS = 20 * 60_000
 
 const program = new Command('demo')
   .addOption(
@@ -89,7 +88,7 @@ async function watchCampaign(cluster: Cluster, example: ExampleName): Promise<nu
   const accuracies: number[] = []
   let last = ''
   const ref = { namespace: example, name: example }
-  await waitForCompletion(cluster, ref, CAMPAIGN_LIMIT_MS, (status) => {
+  await followCampaign(cluster, ref, (status) => {
     for (const { round, metrics } of status.history ?? [])
       accuracies[round - 1] = metrics['accuracy'] ?? Number.NaN
     const line = watchLine(example, status)
