@@ -32,7 +32,11 @@ export class FleetView {
   /** The version that answers on a node, or did before its agent restarted; 0: none, or one that is not the model's. */
   versionOn(node: string): number {
     const { record } = this.#model.agents.of(node)
-    return versionOf(record?.lastLoaded ?? record, this.#digests())
+    const loaded = record?.lastLoaded ?? record
+    if (!loaded) return 0
+    // Called for every node: a map of all versions would cost more than this search from the newest.
+    const found = this.#model.versions.findLast(({ version }) => version <= loaded.version)
+    return found?.version === loaded.version && found.digest === loaded.digest ? found.version : 0
   }
 
   /** The version that its agent has fetched, and that waits; 0: none. */
