@@ -1,6 +1,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { DatabaseSync } from 'node:sqlite'
 
 import { afterEach, beforeEach, expect, it } from 'vitest'
 
@@ -54,4 +55,11 @@ it('finds nothing where there is no database, or a broken one', () => {
   expect(newestRows(file, sensor, reach)).toEqual([])
   writeFileSync(file, 'no database at all '.repeat(100))
   expect(newestRows(file, sensor, reach)).toEqual([])
+})
+
+it('reads no rows from a database of a newer release', () => {
+  expect(recalled('a', {})).toEqual(['a0'])
+  using database = new DatabaseSync(file)
+  database.exec('PRAGMA user_version = 2')
+  expect(newestRows(file, sensor, { rows: 2, among: 100, beforeMs: 0 })).toEqual([])
 })

@@ -2,6 +2,7 @@
 import { existsSync } from 'node:fs'
 import { DatabaseSync } from 'node:sqlite'
 
+import { NewerReadingsError, checkReadingsFormat } from '../../train/formats/readings-format.ts'
 import type { Sensor } from '../configuration.ts'
 import type { Row } from '../row.ts'
 
@@ -17,7 +18,7 @@ export interface Reach {
 const MOST_ROWS = 1_000_000
 
 /**
- * The oldest first. None when there is no database yet, or a broken one, which is the writer's to replace.
+ * The oldest first. None when there is no database yet, or it is broken or of a newer release: the writer reports both.
  * @param file of the sensor
  */
 export function newestRows(file: string, { name, properties }: Sensor, reach: Reach): Row[] {
@@ -26,6 +27,7 @@ export function newestRows(file: string, { name, properties }: Sensor, reach: Re
   const counts = new Map<string, number>()
   try {
     using database = new DatabaseSync(file)
+    checkReadingsFormat(database)
     const newest = database.prepare('SELECT * FROM readings ORDER BY rowid DESC LIMIT ?').iterate(MOST_ROWS)
     let [looked, newestMs] = [0, -Infinity]
     for (const row of newest) {
@@ -40,7 +42,8 @@ export function newestRows(file: string, { name, properties }: Sensor, reach: Re
       found.push({ sensor: name, device, timeMs, values })
     }
   } catch (error) {
-    if ((error as { errcode?: number }).errcode === undefined) throw error
+    const isFromSqlite = (error as { errcode?: number }).errcode !== undefined
+    if (!isFromSqlite && !(error instanceof NewerReadingsError)) throw error
   }
   return found.reverse()
 }

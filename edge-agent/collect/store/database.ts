@@ -3,8 +3,8 @@
 import { existsSync, renameSync, rmSync } from 'node:fs'
 import { DatabaseSync, type StatementSync } from 'node:sqlite'
 
+import { checkReadingsFormat } from '../../train/formats/readings-format.ts'
 import type { Row } from '../row.ts'
-import { checkReadingsFormat } from './format.ts'
 
 export interface DatabaseSettings {
   readonly file: string

@@ -1,8 +1,8 @@
 // Writes the rows of one sensor, whatever state the disk and the database are in, and says what came of them.
 import { causeOf } from '../../train/causes.ts'
+import { NewerReadingsError } from '../../train/formats/readings-format.ts'
 import type { Row } from '../row.ts'
 import { type DatabaseSettings, SensorDatabase, isBroken, setAside } from './database.ts'
-import { NewerReadingsError } from './format.ts'
 import type { Written } from './messages.ts'
 
 /** SQLite's code when the disk is full. */

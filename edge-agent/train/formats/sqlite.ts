@@ -5,14 +5,13 @@ import { DatabaseSync } from 'node:sqlite'
 import { setImmediate } from 'node:timers/promises'
 import { pathToFileURL } from 'node:url'
 
-import { describeNewerFormat } from '#federation/format-version.ts'
-
 import { Mismatch } from '../table/header.ts'
 import type { Rows } from '../table/rows.ts'
 import { Unreadable } from '../table/unreadable.ts'
 import { quote } from '../table/wording.ts'
 import type { Limits } from '../table/together.ts'
 import type { TableSettings } from '../table/settings.ts'
+import { checkReadingsFormat } from './readings-format.ts'
 import { TypedRows } from './typed-rows.ts'
 
 /** What the header says of a database with a write-ahead log, and where. */
@@ -76,14 +75,9 @@ async function readAt(
   return await readFrom(database, settings, limits)
 }
 
-/** The marker of the collector's databases (collect/store/format.ts). Users' own databases may use it for anything. */
-function assertKnownFormat(database: DatabaseSync): void {
-  const version = Number(database.prepare('PRAGMA user_version').get()?.['user_version'])
-  if (version > 1) throw new Unreadable(describeNewerFormat(version))
-}
-
 async function readFrom(database: DatabaseSync, settings: TableSettings, limits: Limits): Promise<Rows> {
-  if (settings.collected) assertKnownFormat(database)
+  // Users' own databases may use user_version for anything.
+  if (settings.collected) checkReadingsFormat(database)
   const table = identifier(tableIn(database, settings.sqlite?.table))
   const names = database
     .prepare(`SELECT * FROM ${table}`)

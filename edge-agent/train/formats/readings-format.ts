@@ -3,10 +3,10 @@ import type { DatabaseSync } from 'node:sqlite'
 
 import { describeNewerFormat } from '#federation/format-version.ts'
 
+import { Unreadable } from '../table/unreadable.ts'
+
 /** The message has no file name and no reading, so it may leave the node. */
-export class NewerReadingsError extends Error {
-  override readonly name = 'NewerReadingsError'
-}
+export class NewerReadingsError extends Unreadable {}
 
 export function checkReadingsFormat(database: DatabaseSync): void {
   const version = Number(database.prepare('PRAGMA user_version').get()?.['user_version'])
