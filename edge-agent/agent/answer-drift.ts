@@ -2,11 +2,12 @@
 // and neither they nor their counts leave the node. A day is longer where fewer than 1,000 answers were given in it.
 import { z } from 'zod'
 
-import { readRecord, writeRecord } from '#federation/coordinator/store/files.ts'
+import { writeRecord } from '#federation/coordinator/store/files.ts'
 import { formatVersion } from '#federation/format-version.ts'
 
 import type { ModelVersionManifest } from '#federation/artefact/manifest.ts'
 
+import { type WarningLog, readExpendableRecord } from './expendable-record.ts'
 import type { Prediction } from './predictions.ts'
 import type { RememberedAnswer } from './remembered-answers.ts'
 import { type Answer, countedIn, groupOf, groupsOf, stabilityIndex } from './stability.ts'
@@ -63,9 +64,8 @@ export class AnswerDrift {
   }
 
   /** A damaged file is no reason to serve nothing: the first day begins anew. */
-  async load(): Promise<void> {
-    const known = await readRecord(this.#options.file, DriftRecord).catch(() => undefined)
-    this.#watches = new Map(known)
+  async load(log?: WarningLog): Promise<void> {
+    this.#watches = new Map(await readExpendableRecord(this.#options.file, DriftRecord, log))
   }
 
   /** @param models that the node has; what was counted of others is forgotten */

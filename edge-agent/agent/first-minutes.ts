@@ -7,10 +7,11 @@ import { join } from 'node:path'
 
 import { z } from 'zod'
 
-import { readRecord, writeRecord } from '#federation/coordinator/store/files.ts'
+import { writeRecord } from '#federation/coordinator/store/files.ts'
 import { formatVersion } from '#federation/format-version.ts'
 import { bootOfMachine } from '#federation/process/journal.ts'
 
+import { readExpendableRecord } from './expendable-record.ts'
 import type { ModelStore } from './model-store.ts'
 import type { InferenceObserver } from './model-thread.ts'
 import { ModelRefused } from './refusals.ts'
@@ -36,7 +37,7 @@ const Note = z.object({
 type Note = z.infer<typeof Note>
 
 export interface FirstMinutesOptions {
-  readonly store: Pick<ModelStore, 'folder'>
+  readonly store: Pick<ModelStore, 'folder' | 'log'>
   readonly circumstances: string
   /** Name of the file that has what is noted of a model. */
   readonly file?: string
@@ -119,7 +120,7 @@ export class FirstMinutes {
 
   /** What was noted under other circumstances counts no more. */
   async #read(model: ModelName): Promise<Note | undefined> {
-    const note = await readRecord(this.#file(model), Note).catch(() => undefined)
+    const note = await readExpendableRecord(this.#file(model), Note, this.#options.store.log)
     return note?.circumstances === this.#options.circumstances ? note : undefined
   }
 

@@ -15,6 +15,7 @@ import { isMissing } from '#federation/disk-errors.ts'
 import { sync, writeDurably } from '#federation/durable.ts'
 import { MAXIMUM_BLOB_BYTES } from '#federation/wire/names.ts'
 
+import type { WarningLog } from './expendable-record.ts'
 import { RemovedModels } from './removed-models.ts'
 import type { ModelName } from './verify.ts'
 
@@ -43,10 +44,13 @@ export interface StoredVersion extends StoredFolder {
 export class ModelStore {
   readonly #root: string
   readonly removed: RemovedModels
+  /** For records in the store that cannot be read. */
+  readonly log: WarningLog | undefined
 
-  constructor(root: string) {
+  constructor(root: string, log?: WarningLog) {
     this.#root = root
-    this.removed = new RemovedModels(join(root, '.removed.json'))
+    this.log = log
+    this.removed = new RemovedModels(join(root, '.removed.json'), log)
   }
 
   /** Every model that has a folder. */

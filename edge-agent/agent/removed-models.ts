@@ -2,9 +2,10 @@
 // take the node back to that.
 import { z } from 'zod'
 
-import { readRecord, writeRecord } from '#federation/coordinator/store/files.ts'
+import { writeRecord } from '#federation/coordinator/store/files.ts'
 import { formatVersion } from '#federation/format-version.ts'
 
+import { type WarningLog, readExpendableRecord } from './expendable-record.ts'
 import type { SignedVersion } from './succession.ts'
 import type { ModelName } from './verify.ts'
 
@@ -25,9 +26,11 @@ type Removed = z.infer<typeof Removed>
 
 export class RemovedModels {
   readonly #file: string
+  readonly #log: WarningLog | undefined
 
-  constructor(file: string) {
+  constructor(file: string, log?: WarningLog) {
     this.#file = file
+    this.#log = log
   }
 
   async lastOf(model: ModelName): Promise<SignedVersion | undefined> {
@@ -42,7 +45,7 @@ export class RemovedModels {
 
   /** A damaged file is no reason to install nothing any more. */
   async #read(): Promise<Removed[]> {
-    return (await readRecord(this.#file, z.array(Removed)).catch(() => undefined)) ?? []
+    return (await readExpendableRecord(this.#file, z.array(Removed), this.#log)) ?? []
   }
 }
 

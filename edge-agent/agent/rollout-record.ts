@@ -5,9 +5,10 @@ import { join } from 'node:path'
 import { z } from 'zod'
 
 import type { ModelVersionManifest } from '#federation/artefact/manifest.ts'
-import { readRecord, writeRecord } from '#federation/coordinator/store/files.ts'
+import { writeRecord } from '#federation/coordinator/store/files.ts'
 import { formatVersion } from '#federation/format-version.ts'
 
+import { readExpendableRecord } from './expendable-record.ts'
 import { type ModelStore, versionName } from './model-store.ts'
 
 const KEPT_VERSIONS = 8
@@ -45,7 +46,7 @@ export async function writeRolloutState(
 
 /** A damaged file must not stop the node from serving. The hub repeats what it needs. */
 async function readVersions(store: ModelStore, manifest: ModelVersionManifest) {
-  return (await readRecord(fileOf(store, manifest), RolloutRecord).catch(() => undefined))?.versions ?? []
+  return (await readExpendableRecord(fileOf(store, manifest), RolloutRecord, store.log))?.versions ?? []
 }
 
 /** A recreated EdgeModel can have the same number and bytes. */

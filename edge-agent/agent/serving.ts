@@ -80,7 +80,7 @@ export async function whileServing<Outcome>(
   // Only a crash for lack of memory counts against the model being loaded: a restart is no evidence.
   const journal = await Journal.open(join(stateFolder, 'journal'), Date.now, memoryKills)
   const drift = new AnswerDrift({ file: join(stateFolder, 'answer-drift.json') })
-  await drift.load()
+  await drift.load(log)
   await emptyProfileFolder(options)
   const context = loadingContext(options, journal, drift)
   const { catalogue, store, passes } = context
@@ -144,7 +144,7 @@ async function emptyProfileFolder(options: ServingOptions): Promise<void> {
 function loadingContext(options: ServingOptions, journal: Journal, drift: AnswerDrift): ProcessContext {
   const { stateFolder, keys, threadEntry: entry, softwareVersion, pod, log } = options
   const memoryBytes = memoryLimit()
-  const store = new ModelStore(join(stateFolder, 'models'))
+  const store = new ModelStore(join(stateFolder, 'models'), log)
   const catalogue = new Catalogue(drift)
   const circumstances = `${memoryBytes} ${softwareVersion} ${pod}`
   const onLoaded = (reason: string | undefined): void =>

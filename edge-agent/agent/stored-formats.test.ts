@@ -1,14 +1,16 @@
 // The agent's files accept a version marker, and are written without one.
 import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 
-import { afterEach, beforeEach, expect, it } from 'vitest'
+import { afterEach, beforeEach, expect, it, vi } from 'vitest'
 
 import { publish } from '../testing/published.ts'
 import { AnswerDrift } from './answer-drift.ts'
+import { FirstMinutes } from './first-minutes.ts'
 import { ModelStore } from './model-store.ts'
 import { giveOwnersWord, readOwnersWord } from './owners-word.ts'
+import { readRolloutState } from './rollout-record.ts'
 
 const { manifest } = publish()
 
@@ -45,4 +47,35 @@ it('owner.json is read with the marker 1, and rejected with a higher one', async
   expect(JSON.parse(await readFile(file, 'utf8'))).toEqual({ heldSinceUnixMs: 5, confirmed: 'a' })
   await writeFile(file, '{"formatVersion":2}')
   await expect(readOwnersWord(store, manifest)).rejects.toThrow('newer release')
+})
+
+const NEWER = '{"formatVersion":2}'
+
+it.each<{ file: string; content: string; read: (store: ModelStore) => Promise<unknown> }>([
+  { file: '.removed.json', content: `[${NEWER}]`, read: (store) => store.removed.lastOf(manifest) },
+  {
+    file: 'answer-drift.json',
+    content: NEWER,
+    read: ({ log }) => new AnswerDrift({ file: join(folder, 'answer-drift.json') }).load(log),
+  },
+  { file: 'city/traffic/rollout.json', content: NEWER, read: (store) => readRolloutState(store, manifest) },
+  {
+    file: 'city/traffic/first-minutes.json',
+    content: NEWER,
+    read: (store) => new FirstMinutes({ store, circumstances: '' }).admit(manifest, ''),
+  },
+])('$file is ignored with a warning if it is newer or damaged', async ({ file, content, read }) => {
+  const warn = vi.fn()
+  const store = new ModelStore(folder, { warn })
+  const path = join(folder, file)
+  await mkdir(dirname(path), { recursive: true })
+  await read(store)
+  for (const text of [content, '{']) {
+    await writeFile(path, text)
+    await read(store)
+  }
+  expect(warn.mock.calls.map(([details]: unknown[]) => details)).toEqual([
+    { file: path, error: expect.stringContaining('newer release') as string },
+    { file: path, error: expect.stringContaining('damaged') as string },
+  ])
 })
