@@ -6,6 +6,7 @@ import { gzipSync } from 'node:zlib'
 
 import { afterAll, beforeAll, expect, it } from 'vitest'
 
+import { int64Tensor } from '#training/model/graph.ts'
 import { modelBytes, node, x } from '#training/testdata/models.ts'
 
 import { publish } from '../testing/published.ts'
@@ -27,6 +28,12 @@ beforeAll(async () => {
     traffic: publish().model,
     digits: await readFile(new URL('../../examples/digits/model.onnx', import.meta.url)),
     sum: modelBytes({ nodes: [node('Add', ['x', 'z'], 'y')], inputs: [x('n'), { ...x('n'), name: 'z' }] }),
+    // Declares a batch of any size, and runs with 32 only.
+    fixed: modelBytes({
+      nodes: [node('Reshape', ['x', 's'], 'y')],
+      initializers: { s: int64Tensor([32]) },
+      inputs: [x('n')],
+    }),
   }
   for (const [name, model] of Object.entries(models)) {
     const { manifest } = publish({ name, model })
@@ -102,6 +109,12 @@ it.each<{ name: string; model?: string; init: RequestInit; status: number; text:
     ...{ status: 400, text: 'different batch sizes: 2, 3' },
   },
   {
+    name: 'another batch size than the one in the graph',
+    model: 'fixed',
+    init: { body: JSON.stringify({ inputs: [zeros('x', 1)] }) },
+    ...{ status: 400, text: '[32]' },
+  },
+  {
     name: 'a client that has left',
     init: { ...binary([1, 1, 1]), signal: AbortSignal.abort() },
     status: 400,
@@ -111,7 +124,7 @@ it.each<{ name: string; model?: string; init: RequestInit; status: number; text:
   const response = await app.request(`/v2/models/city.${model}/infer`, { method: 'POST', ...init })
   expect([response.status, await response.text()]).toEqual([status, expect.stringContaining(text)])
   expect(catalogue.all().map(({ manifest }) => catalogue.counts.of(manifest, 'errorRate').total)).toEqual([
-    0, 0, 0,
+    0, 0, 0, 0,
   ])
   expect(budget.reservedBytes).toBe(0)
 })

@@ -1,5 +1,8 @@
 import { expect, it } from 'vitest'
 
+import { int64Tensor } from '#training/model/graph.ts'
+import { modelBytes, node, x } from '#training/testdata/models.ts'
+
 import { scalingModel, slowModel } from '../testing/published.ts'
 import { DEFAULT_LIMITS, type InferenceError, ModelThread } from './model-thread.ts'
 
@@ -65,3 +68,17 @@ it.each([
     await thread.terminate()
   },
 )
+
+it('loads a model that declares a dynamic batch and runs with one size only, but not one that runs with none', async () => {
+  const load = async (...shape: number[]) => {
+    const initializers = { s: int64Tensor(shape) }
+    const model = modelBytes({ nodes: [node('Reshape', ['x', 's'], 'y')], initializers, inputs: [x('n', 2)] })
+    return await ModelThread.load(new URL('./thread.ts', import.meta.url), model)
+  }
+  const thread = await load(32, 2)
+  const data = Float32Array.from({ length: 64 }, (_, index) => index)
+  const [output] = await thread.run([{ name: 'x', type: 'float32', shape: [32, 2], data }], [])
+  await thread.terminate()
+  expect([thread.description.inputs[0]?.shape, output?.data]).toEqual([[32, 2], data])
+  await expect(load(3, 3)).rejects.toThrow('Reshape')
+})

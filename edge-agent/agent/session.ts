@@ -12,6 +12,9 @@ import {
 } from './model-jobs.ts'
 import { Profile } from './working-memory.ts'
 
+/** Bounds the memory that trying a fixed batch size takes. */
+const MAXIMUM_FIXED_BATCH = 4096
+
 export class Session {
   description: ModelDescription
   readonly #session: ort.InferenceSession
@@ -36,10 +39,9 @@ export class Session {
     try {
       const session = await Session.#create(bytes, gpu, profile)
       const run = async (batchSize: number) =>
-        await session.run(
-          session.description.inputs.map((input) => zeros(input, batchSize)),
-          [],
-        )
+        await session.#runOnZeros(session.description.inputs, batchSize).catch(async (error: unknown) => {
+          if (batchSize > 1 || !(await session.#fixBatchSize())) throw error
+        })
       if (!profile) await run(1)
       const endProfiling = () => session.#session.endProfiling()
       const bytesPerSample = await profile?.measureBytesPerSample({ run, endProfiling })
@@ -69,6 +71,33 @@ export class Session {
     const session = new Session(chosen.session, descriptionIn(bytes), chosen.whyNoGpu)
     release(bytes)
     return session
+  }
+
+  async #runOnZeros(inputs: readonly TensorDescription[], batchSize = 1): Promise<void> {
+    const tensors = inputs.map((input) => zeros(input, batchSize))
+    await this.run(tensors, [])
+  }
+
+  /**
+   * Some exports declare a dynamic batch, but have one size as a constant in their graph, which shows in the outputs. The inputs
+   * are then described with that size, so that a request with another one is the client's error and not the model's.
+   * @returns whether the model runs with such a size
+   */
+  async #fixBatchSize(): Promise<boolean> {
+    const { inputs: declared, outputs } = this.description
+    if (!declared.some(({ shape }) => shape[0] === -1)) return false
+    const size = outputs.map(({ shape }) => shape[0] ?? -1).find((first) => first > 1)
+    if (size === undefined || size > MAXIMUM_FIXED_BATCH) return false
+    const inputs = declared.map((input) =>
+      input.shape[0] === -1 ? { ...input, shape: input.shape.with(0, size) } : input,
+    )
+    try {
+      await this.#runOnZeros(inputs)
+    } catch {
+      return false
+    }
+    this.description = { ...this.description, inputs }
+    return true
   }
 
   /** @param outputs names of the outputs wanted; none means all */

@@ -51,7 +51,12 @@ export class Profile {
     await writeFile('/proc/self/clear_refs', '5').catch(() => undefined)
     await run(1)
     const fitsTwo = privateMemory() + 3 * (await peakAboveCurrent()) < memoryLimit()
-    const ranTwo = fitsTwo && (await run(2).then(Boolean, () => false))
+    const ranTwo =
+      fitsTwo &&
+      (await run(2).then(
+        () => true,
+        () => false,
+      ))
     endProfiling()
     if (!ranTwo) return undefined
     try {
