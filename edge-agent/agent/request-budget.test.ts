@@ -59,6 +59,15 @@ it('lets a model load before further large requests', async () => {
   expect(reserve(400)).toBe(200)
 })
 
+it('counts the memory of a replaced version as free once it is unloaded', async () => {
+  const { process, budget } = start()
+  await budget.whileLoading(0, async () => Promise.resolve((process.usedMib = 348)))
+  const assertPossible = () => budget.open().assertPossible(200 * MIB)
+  expect(assertPossible).toThrow('the limit is 100 MiB')
+  process.usedMib = 198
+  expect(assertPossible).not.toThrow()
+})
+
 it.each([
   { json: '{"a":[[1]]} rest', want: { end: 11, depth: 3, isClosed: true } },
   { json: '{"a":"[[\\"[{"}', want: { end: 14, depth: 1, isClosed: true } },

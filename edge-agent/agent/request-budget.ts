@@ -136,6 +136,8 @@ export class RequestBudget {
 
   #assertPossible(bytes: number, heapBytes: number): void {
     if (bytes <= SMALL_BYTES) return
+    // The last measurement may include a version that was unloaded since.
+    this.#measure()
     const most = Math.max(SMALL_BYTES, this.#usableBytes - this.#idleBytes)
     const { limitBytes } = this.#probe.heap()
     if (bytes <= most && heapBytes <= limitBytes) return
@@ -148,12 +150,16 @@ export class RequestBudget {
   }
 
   #fits(bytes: number, heapBytes: number): boolean {
-    const used = this.#probe.usedBytes()
-    this.#idleBytes = Math.min(this.#idleBytes, used)
-    if (used + this.#reserved + this.#loadingBytes + bytes > this.#usableBytes) return false
+    if (this.#measure() + this.#reserved + this.#loadingBytes + bytes > this.#usableBytes) return false
     if (heapBytes === 0) return true
     const heap = this.#probe.heap()
     return heap.usedBytes + heapBytes <= heap.limitBytes
+  }
+
+  #measure(): number {
+    const used = this.#probe.usedBytes()
+    this.#idleBytes = Math.min(this.#idleBytes, used)
+    return used
   }
 
   #collect(): void {
