@@ -52,7 +52,7 @@ export interface CarefulLoaderOptions {
 
 const TRIES = 2
 /** Loading takes about three times the file (docs/edge.md), and a trial a Node.js process on top. */
-const MEMORY_OF_FILE = 3
+export const MEMORY_OF_FILE = 3
 const PROCESS_BYTES = 128 * 1024 * 1024
 /** A trial is the first process that a node short of memory ends, whoever took it, and a busy node may let one run out of time. */
 const COUNTED_MS = 3_600_000

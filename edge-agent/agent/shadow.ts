@@ -9,6 +9,7 @@ import type { AnswerCounts } from './answer-counts.ts'
 import type { Serving } from './catalogue.ts'
 import { workingBytesOf } from './input-traits.ts'
 import type { TensorValue } from './model-jobs.ts'
+import { MEMORY_OF_FILE } from './model-loader.ts'
 import { InferenceError } from './model-thread.ts'
 import { differences, predictionsOf } from './predictions.ts'
 import type { RememberedAnswer } from './remembered-answers.ts'
@@ -52,9 +53,6 @@ export interface ShadowOptions {
   /** Bytes that this process may still use. */
   readonly memoryLeft?: () => number
 }
-
-/** Loading takes about three times the file (docs/edge.md). */
-const MEMORY_OF_FILE = 3
 
 export class Shadow {
   readonly #options: ShadowOptions & Required<Pick<ShadowOptions, 'random' | 'memoryLeft'>>
