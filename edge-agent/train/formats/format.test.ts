@@ -39,6 +39,18 @@ it.each(['{a}', '{', '{}', ' {a', '[{a', 'PAR1', 'PAR1_mean', 'BZh', 'BZh91AY&SY
   },
 )
 
+it.each(['a\0,b,y', 'a,b\0c,y', 'a\0\0,b\0\0,y', '\na,b\0,y', 'a,b\0\r,y', 'a,\0\0a,b,y'])(
+  'reads a CSV file with bytes of 0 in its header %j',
+  async (header) => {
+    const path = join(folder, 'zeros')
+    await writeFile(path, `${header}\n1,2,0\n3,4,1\n`)
+    expect(await readTable(path, ['y'], LIMITS)).toMatchObject({
+      features: Float32Array.of(1, 2, 3, 4),
+      labels: Float32Array.of(0, 1),
+    })
+  },
+)
+
 it('reads CSV files from Windows that were pasted side by side', async () => {
   const path = join(folder, 'pasted')
   await writeFile(path, 'a,b\r,y\r\n1,2\r,0\r\n3,4\r,1\r\n')

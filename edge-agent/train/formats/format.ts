@@ -41,10 +41,10 @@ async function startOf(path: string): Promise<string> {
 }
 
 async function readText(path: string, settings: TableSettings, limits: Limits): Promise<Rows> {
-  const read = async (prepare: (chunk: Buffer) => Buffer): Promise<Rows> => {
+  const read = async (prepare: (chunk: Buffer) => Buffer, breaksAtZeros = true): Promise<Rows> => {
     let reader: JsonLinesReader | TableReader | undefined
     for await (const { chunk, total } of contentOf(path, limits.maximumBytes, settings.csv?.encoding)) {
-      reader ??= textReader(chunk, settings, limits)
+      reader ??= textReader(chunk, settings, limits, breaksAtZeros)
       reader.read(prepare(chunk), total)
     }
     return await (reader ?? new TableReader(settings, limits.maximumRows)).end()
@@ -57,8 +57,12 @@ async function readText(path: string, settings: TableSettings, limits: Limits): 
     })
   } catch (error) {
     const isInvalid = error instanceof Unreadable || error instanceof Mismatch
-    if (!isInvalid || !hasReturnsInLines(start.text ?? '')) throw error
-    return await read(withReturnsAsSpaces).catch(() => Promise.reject(error))
+    const { text = '' } = start
+    const [hasReturns, hasZeros] = [hasReturnsInLines(text), hasZeroInFirstLine(text)]
+    if (!isInvalid || !(hasReturns || hasZeros)) throw error
+    // Release 0.1.0 ended lines at LF only, and read these files.
+    const prepare = hasReturns ? withReturnsAsSpaces : (chunk: Buffer) => chunk
+    return await read(prepare, !hasZeros).catch(() => Promise.reject(error))
   }
 }
 
@@ -67,14 +71,24 @@ function hasReturnsInLines(text: string): boolean {
   return text.includes('\n') && /\r[^\n]/.test(text)
 }
 
+/** A column name may contain a byte of 0, which otherwise marks a line that was cut off. */
+function hasZeroInFirstLine(text: string): boolean {
+  return text.trimStart().split('\n', 1).join().includes('\0')
+}
+
 function withReturnsAsSpaces(chunk: Buffer): Buffer {
   return Buffer.from(chunk.toString('latin1').replaceAll('\r', ' '), 'latin1')
 }
 
-function textReader(start: Buffer, settings: TableSettings, limits: Limits): JsonLinesReader | TableReader {
+function textReader(
+  start: Buffer,
+  settings: TableSettings,
+  limits: Limits,
+  breaksAtZeros: boolean,
+): JsonLinesReader | TableReader {
   if (binaryReader(start.toString('latin1', 0, START_BYTES))) throw new Unreadable(PACKED)
   if (!settings.csv && looksLikeJson(start)) return new JsonLinesReader(settings, limits)
-  return new TableReader(settings, limits.maximumRows)
+  return new TableReader(settings, limits.maximumRows, breaksAtZeros)
 }
 
 function binaryReader(start: string): Read | undefined {

@@ -17,6 +17,7 @@ export class TableReader {
   readonly #maximumRows: number
   readonly #search: HeaderSearch
   readonly #keys: RowKeyReader
+  readonly #breaksAtZeros: boolean
   #rows: RowReader | undefined
   #total: number | undefined
   readonly #skipped: ReadonlySet<number>
@@ -31,7 +32,9 @@ export class TableReader {
   #buffer: Buffer = Buffer.alloc(0)
   #rest = 0
 
-  constructor(model: TableSettings, maximumRows: number) {
+  /** @param breaksAtZeros false: a byte of 0 is a character like any other */
+  constructor(model: TableSettings, maximumRows: number, breaksAtZeros = true) {
+    this.#breaksAtZeros = breaksAtZeros
     this.#model = model
     this.#maximumRows = maximumRows
     this.#keys = new RowKeyReader(model)
@@ -48,7 +51,7 @@ export class TableReader {
     // An LF may follow a CR that is last.
     const ends = [
       bytes.lastIndexOf(LINE_FEED),
-      bytes.lastIndexOf(NUL),
+      this.#breaksAtZeros ? bytes.lastIndexOf(NUL) : -1,
       bytes.lastIndexOf(CARRIAGE_RETURN, -2),
     ]
     const end = Math.max(...ends) + 1
@@ -96,7 +99,7 @@ export class TableReader {
   /** Gives back where the next line begins. */
   #readLine(bytes: Buffer, start: number): number {
     let end = start
-    while (!isEnd(bytes[end])) end += 1
+    while (!isEnd(bytes[end], this.#breaksAtZeros)) end += 1
     checkLength(end - start)
     // The line broke off before these, perhaps in the middle of a number.
     if (bytes[end] === NUL) return this.#afterZeros(bytes, end)
@@ -146,8 +149,8 @@ export class TableReader {
   }
 }
 
-function isEnd(byte: number | undefined): boolean {
-  return byte === LINE_FEED || byte === CARRIAGE_RETURN || byte === NUL
+function isEnd(byte: number | undefined, breaksAtZeros: boolean): boolean {
+  return byte === LINE_FEED || byte === CARRIAGE_RETURN || (byte === NUL && breaksAtZeros)
 }
 
 function checkLength(bytes: number): void {
