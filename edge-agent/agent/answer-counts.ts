@@ -32,7 +32,7 @@ interface ModelCounts {
 /** The loaded version and those before it, one of which the hub may compare it with. */
 const KEPT_VERSIONS = 4
 const MAXIMUM_REPORTED = 8
-/** Fewer requests say too little. */
+/** Fewer requests are too small a sample. */
 const RECENT_REQUESTS = 20
 const NONE: Share = { bad: 0, total: 0 }
 

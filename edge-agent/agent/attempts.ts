@@ -1,4 +1,4 @@
-// Applies what the hub says about the rollout of a wanted version. A higher attempt clears everything that the node holds against the
+// Applies the hub's rollout rules to a wanted version. A higher attempt clears everything that the node holds against the
 // version. A version that is wanted outright, and not as a canary, overrides a local rollback.
 import type { ModelVersionManifest } from '#federation/artefact/manifest.ts'
 import type { SwitchRules } from '#federation/wire/generated/tributary.ts'

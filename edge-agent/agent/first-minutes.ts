@@ -1,7 +1,7 @@
 // Watches the first inferences of a new version. One that crashes the serving process three times before it has survived ten is
 // quarantined, so that the version before answers, with no hub in reach. A crash counts only while the version computes a request of
 // ordinary size: a restart at any other time, an oversized request, or a crash of a version that has proven to work is no evidence.
-// What a version does while it is loaded is the journal's affair.
+// The journal covers crashes during loading.
 import { rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 
@@ -100,7 +100,7 @@ export class FirstMinutes {
     else if ((await this.#read(model))?.digest === digest) update(file, undefined)
   }
 
-  /** Before the process ends in order: that is no version's doing. */
+  /** Call before a graceful shutdown, which must not count as a crash. */
   close(): void {
     for (const [file, note] of this.#watched)
       if (note.isAnswering) update(file, { ...note, isAnswering: false })
