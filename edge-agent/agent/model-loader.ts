@@ -117,7 +117,7 @@ export class CarefulLoader implements ModelLoader {
       if (!(error instanceof ChildEnded)) throw error
       const message = `loading the model failed: ${error.message}${REMEDIES[error.why]}`
       if (await isFromOutside(error, killsBefore))
-        throw new ModelRefused('LoadInterrupted', 'the process that tried the model was stopped from outside')
+        throw new ModelRefused('LoadInterrupted', 'the trial process was terminated by an external signal')
       const times = (before?.times ?? 0) + 1
       const refusal = new ModelRefused(isInDoubt(error, times) ? 'LoadInterrupted' : 'ModelUnusable', message)
       this.#failures.set(digest, { times, failedMs: now(), memoryBytes, refusal })
