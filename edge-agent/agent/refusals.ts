@@ -14,7 +14,7 @@ export const REFUSAL_REASONS = {
     'The model has repeatedly crashed the serving process, while loading or in its first inferences. This pod does not try it again.',
   ModelFailing:
     'The canary failed most requests while the node was cut off from the hub, and the node rolled it back.',
-  LoadInterrupted: 'Loading was stopped from outside, or the node was short of resources; it is tried again.',
+  LoadInterrupted: 'An external signal or a lack of resources interrupted loading. The agent retries.',
   DiskUnusable: "The agent's folder cannot be written: it is full, read-only or not permitted.",
   AgentSilent: 'The process that serves on the node does not answer; nothing counts as loaded there.',
   InternalError: 'Something that should not happen; the message has what is known.',
