@@ -20,17 +20,6 @@ export interface Prediction {
 
 const TIMEOUT_MS = 20_000
 
-/** The name that means the same model on every node, whatever other namespaces have. */
-export function qualifiedName({
-  namespace = 'default',
-  name,
-}: {
-  namespace?: string | undefined
-  name: string
-}): string {
-  return `${namespace}.${name}`
-}
-
 async function modelMetadata(agent: string, model: string): Promise<ModelMetadata> {
   return (await ask(`${agent}/v2/models/${model}`)) as ModelMetadata
 }

@@ -8,7 +8,8 @@ import type { CampaignFolder, Manifest } from '#local/folder/campaign-folder.ts'
 import { withoutRowNumbers } from '#edge-agent/train/table/row-numbers.ts'
 import { datasetOf } from '#local/folder/dataset.ts'
 import { readColumns } from '../arms.ts'
-import { indexOfLargest, predict, qualifiedName, servedModel } from './inference.ts'
+import { qualifiedName } from '#federation/model-name.ts'
+import { indexOfLargest, predict, servedModel } from './inference.ts'
 
 /** Rows that each agent is asked for at most, and at one time. */
 const MOST_ROWS = 5000

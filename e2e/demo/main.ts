@@ -3,7 +3,7 @@
 // Exit code 1 when any step falls short. The cluster stays up to look at; `make down` takes it away.
 import { dirname } from 'node:path'
 import { Command, Option } from 'commander'
-import { qualifiedName } from '#cli/run/inference.ts'
+import { qualifiedName } from '#federation/model-name.ts'
 import type { FederatedRoundStatus } from '#crds/federated-round.ts'
 import type { Cluster } from '#e2e/cluster/cluster.ts'
 import { progressTo } from '#e2e/cluster/progress.ts'

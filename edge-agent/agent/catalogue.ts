@@ -1,5 +1,6 @@
 // The models that this node serves, and why a wanted one is not served. Lookups see one version or the next, never a
 // state in between; the version that is replaced answers the requests that it has begun.
+import { qualifiedName } from '#federation/model-name.ts'
 import type { ServedDetails, ServedModel } from '#federation/wire/generated/tributary.ts'
 
 import type { ModelVersionManifest } from '#federation/artefact/manifest.ts'
@@ -157,10 +158,6 @@ export class Catalogue {
   #sorted(): Entry[] {
     return [...this.#entries.entries()].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, entry]) => entry)
   }
-}
-
-function qualifiedName({ namespace, name }: ModelName): string {
-  return `${namespace}.${name}`
 }
 
 function hintFor(path: string): string {
