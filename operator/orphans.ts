@@ -61,5 +61,5 @@ async function deletePods({ client, log }: OrphanContext, { namespace, uid }: Or
 /** The hub ignores a model that it has deleted, and logs the others. */
 async function reportModel({ client, hub }: OrphanContext, { namespace, name, uid }: Orphan): Promise<void> {
   const found = await client.get(edgeModels, { namespace, name })
-  if (found?.metadata.uid !== uid) await hub.orphanModel?.(uid)
+  if (found?.metadata.uid !== uid) await hub.orphanModel(uid)
 }

@@ -95,6 +95,7 @@ function clientOf(campaigns: Campaigns): HubClient {
   return {
     applyModel: noModels,
     deleteModel: noModels,
+    orphanModel: noModels,
     publishVersion: noModels,
     getModel: (uid) => Promise.resolve(ModelState.fromPartial({ uid, phase: Phase.READY })),
     applyCampaign: async (plan) => {
@@ -104,6 +105,7 @@ function clientOf(campaigns: Campaigns): HubClient {
       const campaign = campaigns.get(uid)
       return Promise.resolve(campaign ? campaignState(campaign, undefined) : unknownCampaign(uid))
     },
+    getCompletion: () => Promise.resolve(undefined),
     deleteCampaign: (uid) => campaigns.delete(uid),
     // Devices have files.
     readCollection: () => Promise.resolve(undefined),

@@ -67,7 +67,7 @@ async function readRecord(
   { hub, deletedCampaigns }: Sources,
   campaign: FederatedRound,
 ): Promise<Partial<Observation>> {
-  const answer = await ask(async () => hub.getCompletion?.(identifyCampaign(campaign)))
+  const answer = await ask(async () => hub.getCompletion(identifyCampaign(campaign)))
   if (answer.kind === 'unreachable') return { hub: answer }
   const text = answer.state
   if (text === undefined) return {}

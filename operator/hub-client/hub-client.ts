@@ -31,13 +31,13 @@ export interface HubClient {
   applyModel(plan: ModelPlan): Promise<void>
   getModel(uid: string): Promise<ModelState>
   deleteModel(uid: string): Promise<void>
-  /** Reports that the model's EdgeModel no longer exists. Absent where models cannot outlive their objects, as in a simulation. */
-  orphanModel?(uid: string): Promise<void>
+  /** Reports that the model's EdgeModel no longer exists. */
+  orphanModel(uid: string): Promise<void>
   /** Does nothing when the hub has this plan already. */
   applyCampaign(plan: CampaignPlan): Promise<void>
   getCampaign(uid: string): Promise<CampaignState>
   /** The text of the hub's record: empty if it has none, undefined if it keeps no records, as an older release or a simulation. */
-  getCompletion?(identity: CampaignIdentity): Promise<string | undefined>
+  getCompletion(identity: CampaignIdentity): Promise<string | undefined>
   /** @param options.orphaned its FederatedRound vanished without a deletion, so the hub keeps its record */
   deleteCampaign(uid: string, options: { orphaned: boolean }): Promise<void>
   publishVersion(request: PublishRequest): Promise<ModelVersion>

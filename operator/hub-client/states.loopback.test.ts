@@ -46,7 +46,7 @@ const identity = { namespace: 'city', name: 'digits', specDigest: digestOf(Buffe
 describe('the operator and its hub', () => {
   it('keep the record of a campaign through its orphaning and a restart, until it is deleted', async () => {
     const { test, client } = await startHub()
-    expect(await client.getCompletion?.(identity)).toBe('')
+    expect(await client.getCompletion(identity)).toBe('')
     await client.applyCampaign(CampaignPlan.fromPartial({ uid: CAMPAIGN, ...identity, completion: '{}' }))
     expect(await client.getCampaign(CAMPAIGN)).toMatchObject({ known: false })
     await client.applyCampaign(campaignPlan())
@@ -54,9 +54,9 @@ describe('the operator and its hub', () => {
     await test.restart()
     const next = clientOf(test.hub.port, test.authority)
     expect(await next.getCampaign(CAMPAIGN)).toMatchObject({ known: false })
-    expect(await next.getCompletion?.(identity)).toBe('{}')
+    expect(await next.getCompletion(identity)).toBe('{}')
     await next.deleteCampaign(CAMPAIGN, { orphaned: false })
-    expect(await next.getCompletion?.(identity)).toBe('')
+    expect(await next.getCompletion(identity)).toBe('')
   })
 
   it('exchange plans and states of a large fleet', async () => {
@@ -167,7 +167,7 @@ describe('a hub of an older release', () => {
     await client.applyCampaign(campaignPlan())
     expect(plans).toEqual([modelPlan(), campaignPlan()])
     expect(await client.readCollection({ profile: 'uid', namespace: 'city' })).toBeUndefined()
-    expect(await client.getCompletion?.(identity)).toBeUndefined()
-    await expect(client.orphanModel?.(MODEL)).resolves.toBeUndefined()
+    expect(await client.getCompletion(identity)).toBeUndefined()
+    await expect(client.orphanModel(MODEL)).resolves.toBeUndefined()
   })
 })
