@@ -1,7 +1,7 @@
 // Turns a rollout command into a merge patch of spec.rollout. Pure. Throws if the command does not fit the state of the rollout.
 import type { EdgeModelStatus } from '#crds/edge-model.ts'
 import type { Rollout } from '#crds/rollout.ts'
-import { RECOVERY_REASONS } from '#operator/edge-model/recovery.ts'
+import { RECOVERY_REASONS } from '#crds/recovery.ts'
 import type { EdgeModelResource } from '#operator/resources.ts'
 
 export type Action = 'abort' | 'reject' | 'retry' | 'promote' | 'undo'

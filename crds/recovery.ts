@@ -2,6 +2,9 @@
 import { z } from 'zod'
 import { matching, rule, validations } from './rules.ts'
 
+/** Of an EdgeModel that waits for a recovery, or for a person's decision about one. */
+export const RECOVERY_REASONS = ['HubDataLost', 'AdoptionRequired'] as const
+
 const uid = (): z.ZodString =>
   matching(/^[A-Za-z0-9-]{1,64}$/, 64, 'the UID that the condition Stalled names')
 

@@ -1,10 +1,11 @@
 // The conditions of an EdgeModel, and its phase: said of what the hub answers alone, but for agents that Kubernetes knows not to run. Pure.
 import { ModelState_Phase as Phase } from '#federation/wire/generated/tributary.ts'
+import { RECOVERY_REASONS } from '#crds/recovery.ts'
 import type { ConditionFacts, Verdict } from '#operator/conditions.ts'
 import { hubUnreachable, waitingFacts } from '#operator/conditions.ts'
 import type { Observation } from './decision.ts'
 import { publishedFact } from './published.ts'
-import { RECOVERY_REASONS, recoveryVerdict } from './recovery.ts'
+import { recoveryVerdict } from './recovery.ts'
 import type { Attention, Rollout } from './rollout.ts'
 import { gatesFact, isOutdated, stagedFact, stagedOf } from './staged.ts'
 

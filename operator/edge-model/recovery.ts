@@ -1,6 +1,7 @@
 // The status is the second copy of a model's history: the hub is compared with it and recovered from it. It must therefore never be
 // overwritten from a hub that may have lost data. Pure.
 import type { EdgeModelStatus } from '#crds/edge-model.ts'
+import { RECOVERY_REASONS } from '#crds/recovery.ts'
 import { digestOf } from '#federation/wire/digest.ts'
 import {
   type HistoryState,
@@ -12,8 +13,6 @@ import type { Verdict } from '#operator/conditions.ts'
 import type { EdgeModel } from '#operator/objects.ts'
 import { toSortedJson } from '#operator/sorted-json.ts'
 import type { Observation } from './decision.ts'
-
-export const RECOVERY_REASONS = ['HubDataLost', 'AdoptionRequired'] as const
 
 /** ModelPlan.history. */
 export function planHistory({ spec }: EdgeModel, status: EdgeModelStatus): string {

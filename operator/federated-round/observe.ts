@@ -1,5 +1,6 @@
 // Reads everything that a decision about a FederatedRound needs into one value: from the caches, and from the hub.
 // What is missing is undefined; a silent hub is a value, too.
+import { RECOVERY_REASONS } from '#crds/recovery.ts'
 import { ask } from '#operator/hub-client/from-hub.ts'
 import type { HubClient } from '#operator/hub-client/hub-client.ts'
 import type { ReadonlyCache } from '#operator/kube/cache.ts'
@@ -115,7 +116,7 @@ async function modelView(hub: HubClient, model: EdgeModelResource): Promise<Mode
 function describeRecovery({ status }: EdgeModelResource, { history }: ModelState): string | undefined {
   if (history?.reason) return `${history.reason}: ${history.message}`
   const stalled = status?.conditions?.find(
-    ({ type, reason }) => type === 'Admitted' && ['HubDataLost', 'AdoptionRequired'].includes(reason),
+    ({ type, reason }) => type === 'Admitted' && RECOVERY_REASONS.some((each) => each === reason),
   )
   if (stalled) return `${stalled.reason}: ${stalled.message}`
   return history?.awaitsPlan ? 'the hub has restarted and is checking its versions' : undefined
