@@ -62,12 +62,5 @@ function keepsUnknownVersion(model: Model, installed: Installed, wanted: number 
   if (wanted === undefined) return !model.latest
   if (version === 0 || hasVersion(known, version)) return false
   if (model.plan.rollout?.heldNodes.includes(node)) return true
-  return version > wanted && !isRolledBack(model, version)
-}
-
-/** Whether a pin or a rejection moves nodes off this version. */
-export function isRolledBack({ plan, rollout }: Model, version: number): boolean {
-  if (!plan.rollout) return false
-  const { version: pin } = JSON.parse(plan.rollout.rollout) as { version?: number }
-  return pin !== undefined || (rollout?.outcome?.refused.includes(version) ?? false)
+  return version > wanted && !model.rollout?.isPinnedOrRejected(version)
 }

@@ -13,7 +13,6 @@ import {
   replaceOutdatedAwaited,
   versionsOnNodes,
 } from './lost-versions.ts'
-import { isRolledBack } from './node-guard.ts'
 
 export interface VersionsContext extends ManifestsContext {
   readonly clock: Clock
@@ -63,7 +62,7 @@ export function findServedAhead(model: Model, onNodes: readonly StoredVersion[])
     onNodes.filter(({ currentOn }) => currentOn.size > 0),
   )
   const isAhead = lowest > (base?.version ?? 0) && known.record.recovered?.includes(lowest) === true
-  if (!isAhead || !rollout || isRolledBack(model, lowest)) return undefined
+  if (!isAhead || !rollout || rollout.isPinnedOrRejected(lowest)) return undefined
   return model.versions.find(({ version }) => version === lowest)
 }
 

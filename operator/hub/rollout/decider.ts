@@ -9,7 +9,7 @@ import { judge } from './gates.ts'
 import { goBack, type Retreat } from './going-back.ts'
 import type { Plan } from './plan.ts'
 import { planRollout } from './planner.ts'
-import { isRolledBack, waitingVersions, type Progress } from './progress.ts'
+import { isRefused, isRolledBack, waitingVersions, type Progress } from './progress.ts'
 import { applyRequests, markRequestsHandled } from './requests.ts'
 import type { RolloutFile } from './rollout-file.ts'
 import { rulesOf, type Rules } from './rules.ts'
@@ -88,6 +88,16 @@ export class Decider {
     const wanted = rollout && this.#rulesOf(rollout).wanted
     await this.#file.write({ progress: wanted ? markRequestsHandled(wanted, progress) : progress })
     this.#decided = undefined
+  }
+
+  isPinnedOrRejected(version: number): boolean {
+    const { rollout } = this.#model.plan
+    const { progress } = this.#file
+    if (!rollout) return false
+    return (
+      this.#rulesOf(rollout).wanted.pin !== undefined ||
+      (progress !== undefined && isRefused(progress, version))
+    )
   }
 
   wishFor(node: string): Wish | undefined {

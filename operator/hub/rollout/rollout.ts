@@ -94,6 +94,10 @@ export class Rollout implements RolloutOfModel {
     await this.#decider.restore(outcome)
   }
 
+  isPinnedOrRejected(version: number): boolean {
+    return this.#decider.isPinnedOrRejected(version)
+  }
+
   wishFor(node: string): Wish | undefined {
     return this.#decider.wishFor(node)
   }

@@ -40,6 +40,8 @@ export interface RolloutOfModel {
   readonly outcome: RolloutOutcome | undefined
   /** Replaces the persisted progress after the hub lost data. Newer versions pass the steps again. */
   restore(outcome: RolloutOutcome): Promise<void>
+  /** Whether a pin or a rejection moves nodes off a version, even one that the hub has lost. */
+  isPinnedOrRejected(version: number): boolean
   /** Undefined before the first version. */
   wishFor(node: string): Wish | undefined
   /** Something is new: the plan, a version, or what an agent says. */
