@@ -8,7 +8,7 @@ it.each([
     // As gRPC says it when something accepts the connection and closes it, such as a proxy without a hub behind it.
     details: (time: string) =>
       `No connection established. Last error: Failed to connect (${time}). Resolution note: `,
-    want: 'UNAVAILABLE: No connection established. Last error: Failed to connect. Resolution note: ',
+    want: 'UNAVAILABLE: No connection established. Last error: Failed to connect.',
   },
   {
     code: status.DEADLINE_EXCEEDED,

@@ -146,7 +146,7 @@ export class HubError extends Error {
     const details =
       error.code === Code.DEADLINE_EXCEEDED
         ? 'no answer in time'
-        : error.details.replaceAll(TIME_OF_ATTEMPT, '')
+        : error.details.replaceAll(TIME_OF_ATTEMPT, '').replace(/ Resolution note: $/, '')
     super(`${Code[error.code]}: ${details}${why === undefined ? '' : `; ${why}`}`)
     this.code = error.code
   }
