@@ -66,4 +66,11 @@ describe('of the pods of agents', () => {
     expect(cache.size).toBe(1)
     expect([...agentPodsOf(cache).serving.keys()]).toEqual(['b'])
   })
+
+  it('one that an upgrade replaces is not reported for its exit code', () => {
+    const pod = aPod('agent', 'a', 'Error')
+    const replaced = { ...pod, metadata: { ...pod.metadata, deletionTimestamp: '2026-01-01T00:00:00Z' } }
+    expect(tellingPod(pod)).toBeDefined()
+    expect(tellingPod(replaced)).toBeUndefined()
+  })
 })

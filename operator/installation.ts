@@ -17,9 +17,10 @@ const isHub = isOf('hub')
 const isServing = isOf('agent')
 const isFetching = isOf('agent-fetcher')
 
-/** Keeps the hub's pod and agents in trouble: a fleet's healthy agents would only take memory. */
+/** Keeps the hub's pod and agents in trouble: a fleet's healthy agents would only take memory. A pod that is being replaced is no trouble. */
 export function tellingPod(pod: Pod): Pod | undefined {
   if (isHub(pod)) return smallPod(pod)
+  if (pod.metadata.deletionTimestamp !== undefined) return undefined
   return (isServing(pod) || isFetching(pod)) && podView(pod).reason !== '' ? smallPod(pod) : undefined
 }
 
