@@ -15,7 +15,7 @@ export function rolloutCommand(): Command {
       .command(name)
       .description(description)
       .argument('<name>', 'of the EdgeModel')
-      .option('-n, --namespace <name>', "its namespace; the context's unless given")
+      .option('-n, --namespace <name>', "its namespace; the context's unless given", withoutEquals)
       .option('--context <name>', 'context of the kubeconfig')
       .option('--kubeconfig <file>', 'instead of KUBECONFIG and ~/.kube/config')
       .option('--as <user>', 'user or service account to impersonate')
@@ -56,6 +56,11 @@ export function rolloutCommand(): Command {
   return rollout
 }
 
+/** kubectl accepts `-n=plant` for `-n plant`. */
+function withoutEquals(text: string): string {
+  return text.replace(/^=/, '')
+}
+
 function collect(value: string, earlier: string[] = []): string[] {
   return [...earlier, value]
 }
@@ -65,12 +70,14 @@ function parseVersion(text: string): number {
   return Number(text.replace('v', ''))
 }
 
-function parseBoolean(text: string): boolean {
+function parseBoolean(argument: string): boolean {
+  const text = withoutEquals(argument)
   if (text !== 'true' && text !== 'false') throw new InvalidArgumentError('Expected true or false.')
   return text === 'true'
 }
 
-function parseDuration(text: string): number {
+function parseDuration(argument: string): number {
+  const text = withoutEquals(argument)
   if (text === '0') return 0
   const [, count, unit = ''] = /^(\d{1,6})([smh])$/.exec(text) ?? []
   const seconds = UNIT_SECONDS[unit]

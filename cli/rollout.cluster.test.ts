@@ -66,6 +66,7 @@ it('abort, retry, promote and undo move the fleet, and status reports the outcom
   expect(await run('status', '--timeout=1s')).toMatch(
     /^1 Soaking: .*\n {2}step 1\/3: \w \(Serving\)\n.*has not ended/,
   )
+  expect(await run('status', '-w=false', '-t=1m', '-n=default')).toMatch(/^0 Soaking: /)
 
   expect(await run('abort')).toContain('abort of version 2 requested')
   expect(await reconcile()).toBe('111')
