@@ -33,6 +33,8 @@ export interface AgentView {
   readonly isConnected: boolean
   /** The record predates the agent's current connection. */
   readonly isReportStale?: boolean
+  /** The record is from the disk, and the agent has not connected to this process. */
+  readonly isUnseen?: boolean
   /** Of one that is not connected; absent: it was never heard. */
   readonly silentSinceMs?: number | undefined
   /** Absent: it said nothing to this process yet, or is of an older release. */
@@ -53,6 +55,7 @@ export class AgentStates {
   readonly #connected = new Set<string>()
   /** Agents that have reported since they were last disconnected. */
   readonly #reported = new Set<string>()
+  readonly #unseen = new Set<string>()
   /** Since when agents that are not connected have not been heard by this process. */
   readonly #silentSince = new Map<string, number>()
   #isSaved = true
@@ -76,6 +79,7 @@ export class AgentStates {
       if (!servingNodes.has(record.node)) continue
       this.#records.set(record.node, record)
       this.#silentSince.set(record.node, nowMs)
+      this.#unseen.add(record.node)
     }
   }
 
@@ -89,6 +93,7 @@ export class AgentStates {
       record,
       isConnected: this.#connected.has(node),
       isReportStale: record !== undefined && !this.#reported.has(node),
+      isUnseen: this.#unseen.has(node),
       silentSinceMs: this.#silentSince.get(node),
       details,
     }
@@ -116,6 +121,7 @@ export class AgentStates {
   /** Returns whether that is new. */
   setConnected(node: string, connected: boolean, nowMs: number): boolean {
     if (this.#connected.has(node) === connected) return false
+    this.#unseen.delete(node)
     if (connected) this.#connected.add(node)
     else {
       this.#connected.delete(node)
@@ -129,6 +135,7 @@ export class AgentStates {
   forget(node: string): void {
     if (this.#records.delete(node)) this.#isSaved = false
     this.#details.delete(node)
+    this.#unseen.delete(node)
     this.#reported.delete(node)
     this.#connected.delete(node)
     this.#silentSince.delete(node)

@@ -69,6 +69,7 @@ export class FleetView {
         wasTold: told.has(name),
         isHeld: held.has(name) || (details?.heldSinceUnixMs ?? 0) > 0,
         isReportStale: view.isReportStale === true,
+        isUnseen: view.isUnseen === true,
         version: versionOf(record, digests),
         lastVersion: versionOf(record?.lastLoaded, digests),
         sinceMs: record?.sinceMs ?? lastReportMs,

@@ -108,3 +108,23 @@ it('a serving pod that is away for a moment, before it has seen the new version,
   expect(hub.rollout.state).toMatchObject({ candidate: 2, refused: [] })
   expect(hub.rollout.state?.message).toContain('waiting for a (AgentSilent)')
 })
+
+it('a restarted hub does not blame the version for a canary that has yet to reconnect', async () => {
+  await model.savePlan(IN_STEPS)
+  await publish(1)
+  const first = await begin()
+  await first.look()
+  await publish(2)
+  await first.look()
+  await first.rollout.stop()
+  await model.agents.save()
+
+  model = (await Model.load(directory, 0))!
+  const hub = await begin()
+  await hub.look()
+  expect(hub.rollout.state?.message).toContain('waits because a did not reconnect after the hub restarted')
+  for (const isConnected of [true, false]) model.agents.setConnected('a', isConnected, 0)
+  await hub.look()
+  expect(hub.rollout.state?.message).toContain('waits because a disconnected soon after receiving version 2')
+  await hub.rollout.stop()
+})

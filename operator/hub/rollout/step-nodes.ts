@@ -23,6 +23,8 @@ export interface FleetNode {
     { readonly version: number; readonly reason: string; readonly message: string } | undefined
   /** It has reconnected and not reported since. */
   readonly isReportStale?: boolean
+  /** It has not connected since the hub started, so `lastReportMs` may be too early. */
+  readonly isUnseen?: boolean
 }
 
 /** Failures that agents overcome by themselves. */

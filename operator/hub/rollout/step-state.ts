@@ -45,7 +45,9 @@ function waitForNodes(evidence: Evidence, count: string): Waiting | undefined {
   const vanished = findVanished(evidence)
   if (vanished.length > spare) {
     const reason = vanished.every(({ isExpected }) => isExpected) ? 'RollingOut' : 'CanariesLost'
-    const lost = `${listNodes(vanished)} disconnected soon after receiving version ${version}`
+    const lost = vanished.every(({ isUnseen }) => isUnseen)
+      ? `${listNodes(vanished)} did not reconnect after the hub restarted`
+      : `${listNodes(vanished)} disconnected soon after receiving version ${version}`
     return { reason, message: `${count}; the step waits because ${lost}` }
   }
   const lacking = connected.filter((node) => node.version !== version && !hasFailed(node, version))
