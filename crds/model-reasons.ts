@@ -38,7 +38,7 @@ export const MODEL_REASONS = {
     meaning:
       'The hub is of an older release that does not know `spec.rollout`, one of its fields, or `spec.publishTo`. Upgrade it. A hub that knows no `rollout` at all publishes no version until then.',
   },
-  RollingOut: { conditions: ['RolledOut'], meaning: 'Agents are loading the version.' },
+  RollingOut: { conditions: ['RolledOut'], meaning: 'Agents are loading or shadowing the version.' },
   NoMatchingNodes: {
     conditions: ['RolledOut'],
     meaning: 'The `nodeSelector` of the first step matches no serving node. Label one, or edit the step.',

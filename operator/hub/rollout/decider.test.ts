@@ -286,6 +286,17 @@ describe('no node is downgraded', () => {
 
 describe('the state', () => {
   it.each([
+    { shadowPercent: 10, preparedVersion: 2, isNamed: true },
+    { shadowPercent: 10, preparedVersion: 0, isNamed: false },
+    { shadowPercent: 0, preparedVersion: 2, isNamed: false },
+  ])('names a node that is shadowing: %j', async ({ shadowPercent, preparedVersion, isNamed }) => {
+    const { hub, canary } = await start({ steps: [{ nodes: 1, shadowPercent }] })
+    hub.report(canary, { version: 1, preparedVersion })
+    const { reason, message } = await hub.decide()
+    expect([reason, message.includes(`; shadowing on ${canary}:`)]).toEqual(['RollingOut', isNamed])
+  })
+
+  it.each([
     {
       selected: [],
       reason: 'NoMatchingNodes',

@@ -2,7 +2,7 @@
 import { RolloutState, type StepNode } from '#federation/wire/generated/tributary.ts'
 import { hasFailed } from './evidence.ts'
 import type { FleetView } from './fleet-view.ts'
-import type { Plan } from './plan.ts'
+import { listNodes, listSome, type Plan } from './plan.ts'
 import { isAhead, previousStable, waitingVersions } from './progress.ts'
 import type { Rules } from './rules.ts'
 import { installedOn, type FleetNode } from './step-nodes.ts'
@@ -83,7 +83,9 @@ function whyNow(outlook: Outlook): Why {
   const waiting = waitingNodes(outlook)
   if (waiting.length === 0) return { reason, message }
   if (rules.wanted.paused) return { reason: 'Paused', message: `spec.rollout.paused is true; ${message}` }
-  return forWindow(outlook) ?? forOwners(outlook, waiting) ?? { reason, message }
+  return (
+    forWindow(outlook) ?? forOwners(outlook, waiting) ?? forShadow(outlook, waiting) ?? { reason, message }
+  )
 }
 
 function waitingNodes({ plan: { chosen, progress }, nodes, behind }: Outlook): FleetNode[] {
@@ -108,11 +110,19 @@ function forOwners({ rules, plan, fleet }: Outlook, waiting: readonly FleetNode[
   const older = names.filter((name) => !fleet.canWait(name))
   const fetched = names.filter((name) => fleet.preparedOn(name) === (candidate?.version ?? stable))
   if (!rules.confirm || older.length + fetched.length < names.length) return undefined
-  const listed = (nodes: readonly string[]): string => nodes.slice(0, 5).join(', ')
   const parts = [
     plan.message,
-    ...(fetched.length > 0 ? [`to be confirmed on ${listed(fetched)}`] : []),
-    ...(older.length > 0 ? [`upgrade the agents of ${listed(older)}: theirs take no confirmation`] : []),
+    ...(fetched.length > 0 ? [`to be confirmed on ${listSome(fetched)}`] : []),
+    ...(older.length > 0 ? [`upgrade the agents of ${listSome(older)}: theirs take no confirmation`] : []),
   ]
   return { reason: 'AwaitingConfirmation', message: parts.join('; ') }
+}
+
+function forShadow({ rules, plan, fleet }: Outlook, waiting: readonly FleetNode[]): Why | undefined {
+  const { candidate } = plan.progress
+  if (!candidate || !rules.shadowPercents[candidate.step]) return undefined
+  const shadowing = waiting.filter(({ name }) => fleet.preparedOn(name) === candidate.version)
+  if (shadowing.length === 0) return undefined
+  const note = `shadowing on ${listNodes(shadowing)}: a node switches after 100 shadow requests, or after an hour`
+  return { reason: plan.reason, message: `${plan.message}; ${note}` }
 }

@@ -10,6 +10,7 @@ export interface TestReport {
   readonly version: number
   readonly failure?: { readonly reason: string; readonly version: number } | undefined
   readonly counts?: AnswerCount[]
+  readonly preparedVersion?: number
 }
 
 const digestOf = (version: number): string => (version > 0 ? `sha256:${version}` : '')
@@ -55,7 +56,7 @@ export class TestHub {
     return version
   }
 
-  report(node: string, { version, failure, counts = [] }: TestReport): void {
+  report(node: string, { version, failure, counts = [], preparedVersion = 0 }: TestReport): void {
     const loaded = { node, version, digest: digestOf(version), lastReportMs: this.nowMs }
     const failed = {
       failureReason: failure?.reason ?? '',
@@ -63,7 +64,7 @@ export class TestHub {
       failedVersion: failure?.version ?? 0,
     }
     this.agents.setConnected(node, true, this.nowMs)
-    const details = { counts, heldSinceUnixMs: 0, preparedVersion: 0, floorUnixMs: 0 }
+    const details = { counts, heldSinceUnixMs: 0, preparedVersion, floorUnixMs: 0 }
     this.agents.report({ ...loaded, ...failed }, details)
   }
 
