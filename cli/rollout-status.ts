@@ -19,7 +19,8 @@ export function describeRollout({ metadata, status }: EdgeModelResource): Rollou
     return { text: 'Waiting for the operator and the hub to observe the spec', outcome: 'running' }
   const stalled = find('Stalled')
   const shown = stalled?.status === 'True' ? stalled : rolledOut
-  const text = [`${shown.reason}: ${shown.message}`, ...describeDetails(status.rollout)].join('\n  ')
+  const details = [...describeDetails(status.rollout), ...describeRejection(status.rollout, shown.message)]
+  const text = [`${shown.reason}: ${shown.message}`, ...details].join('\n  ')
   if (shown === stalled || FAILED.includes(shown.reason)) return { text, outcome: 'failed' }
   return { text, outcome: rolledOut.status === 'True' ? 'succeeded' : 'running' }
 }
@@ -39,4 +40,9 @@ function describeDetails(rollout: EdgeModelStatus['rollout']): string[] {
     ),
     ...(waitingVersions ? [`waiting versions: ${waitingVersions.join(', ')}`] : []),
   ]
+}
+
+function describeRejection(rollout: EdgeModelStatus['rollout'], alreadyShown: string): string[] {
+  const cause = rollout?.lastRejection
+  return cause === undefined || alreadyShown.includes(cause) ? [] : [`last rejection: ${cause}`]
 }

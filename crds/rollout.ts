@@ -230,6 +230,11 @@ export const RolloutStatus = z
       .max(20)
       .optional()
       .describe('Rejected and aborted versions, the newest 20.'),
+    lastRejection: z
+      .string()
+      .max(1024)
+      .optional()
+      .describe('Why a version was last rejected or aborted. It stays while later versions roll out.'),
     gates: z
       .array(GateStatus)
       .max(METRICS.length)

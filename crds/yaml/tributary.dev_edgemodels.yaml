@@ -1087,6 +1087,10 @@ spec:
                       items:
                         type: integer
                         minimum: 1
+                    lastRejection:
+                      description: Why a version was last rejected or aborted. It stays while later versions roll out.
+                      type: string
+                      maxLength: 1024
                     gates:
                       description: What the gates say of the candidate.
                       maxItems: 4

@@ -285,3 +285,14 @@ describe('a request in spec.rollout', () => {
     expect(shown(seen).rolledOut).toBe('False Measuring: two gates have not decided; no such version')
   })
 })
+
+it('keeps the cause of a rejection when the next version has already started, and warns once', () => {
+  const lastRejection = 'version 3 failed accuracy on a'
+  const before = decide(sight(MEASURING)).status
+  const after = decide(sight({ ...MEASURING, refused: [3], lastRejection })).status!
+  expect(after.rollout).toMatchObject({ candidateVersion: 5, lastRejection })
+  expect(transitions(before, after)).toEqual([
+    { type: 'Warning', reason: 'VersionRejected', note: lastRejection },
+  ])
+  expect(transitions(after, after)).toEqual([])
+})

@@ -98,7 +98,8 @@ export function gatesFact(gates: readonly GateState[]): ConditionFacts[] {
 }
 
 export function rolloutStatus(staged: Staged, heldNodes: number): NonNullable<EdgeModelStatus['rollout']> {
-  const { stable, candidate, previous, refused, waiting, gates, warnings, isSpecPending } = staged
+  const { stable, candidate, previous, refused, waiting, gates, warnings, isSpecPending, lastRejection } =
+    staged
   return {
     ...(stable > 0 && { stableVersion: stable }),
     ...(candidate > 0 && { candidateVersion: candidate }),
@@ -106,6 +107,7 @@ export function rolloutStatus(staged: Staged, heldNodes: number): NonNullable<Ed
     ...stepStatus(staged),
     ...(waiting.length > 0 && { waitingVersions: waiting }),
     ...(refused.length > 0 && { refusedVersions: refused.toSorted((a, b) => a - b).slice(-20) }),
+    ...(lastRejection && { lastRejection: truncate(lastRejection, 1024) }),
     ...(warnings.length > 0 && { warnings: warnings.map((warning) => truncate(warning, 512)) }),
     ...(isSpecPending && { specPending: true }),
     ...(gates.length > 0 && { gates: gates.map(gateStatus) }),

@@ -76,6 +76,7 @@ export function transitions(before: EdgeModelStatus | undefined, after: EdgeMode
     ...recoveryEvents(before, after),
     ...retrainingEvents(before?.retraining, after.retraining),
     ...adoptionEvents(before, after),
+    ...rejectionEvents(before, after),
     // A recovery can end before all agents have reconnected.
     ...nodeEvents(
       before?.agents,
@@ -125,6 +126,14 @@ function adoptionEvents(before: EdgeModelStatus | undefined, after: EdgeModelSta
       note: `continues the versions that were signed for UID ${uid}`,
     },
   ]
+}
+
+/** If the next version starts at once, no condition reports the rejection. */
+function rejectionEvents(before: EdgeModelStatus | undefined, { rollout }: EdgeModelStatus): EventFact[] {
+  const { lastRejection, candidateVersion, refusedVersions = [] } = rollout ?? {}
+  const isNew = refusedVersions.some((version) => !before?.rollout?.refusedVersions?.includes(version))
+  if (!isNew || lastRejection === undefined || candidateVersion === undefined) return []
+  return [{ type: 'Warning', reason: 'VersionRejected', note: lastRejection }]
 }
 
 function recoveryEvents(before: EdgeModelStatus | undefined, { history }: EdgeModelStatus): EventFact[] {

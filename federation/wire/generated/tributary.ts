@@ -1132,6 +1132,8 @@ export interface RolloutState {
   ahead: number[];
   /** fields of the spec that have no effect */
   warnings: string[];
+  /** why the last of `refused` was rejected */
+  lastRejection?: string | undefined;
 }
 
 export interface StepNode {
@@ -9241,6 +9243,7 @@ function createBaseRolloutState(): RolloutState {
     waiting: [],
     ahead: [],
     warnings: [],
+    lastRejection: undefined,
   };
 }
 
@@ -9308,6 +9311,9 @@ export const RolloutState: MessageFns<RolloutState> = {
     }
     for (const v of message.warnings) {
       writer.uint32(138).string(v!);
+    }
+    if (message.lastRejection !== undefined) {
+      writer.uint32(146).string(message.lastRejection);
     }
     return writer;
   },
@@ -9491,6 +9497,14 @@ export const RolloutState: MessageFns<RolloutState> = {
             message.warnings.push(reader.string());
             continue;
           }
+          case 18: {
+            if (tag !== 146) {
+              break;
+            }
+
+            message.lastRejection = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -9525,6 +9539,7 @@ export const RolloutState: MessageFns<RolloutState> = {
     message.waiting = object.waiting?.map((e) => e) || [];
     message.ahead = object.ahead?.map((e) => e) || [];
     message.warnings = object.warnings?.map((e) => e) || [];
+    message.lastRejection = object.lastRejection ?? undefined;
     return message;
   },
 };

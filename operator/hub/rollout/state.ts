@@ -43,6 +43,7 @@ export function rolloutState(outlook: Outlook): RolloutState {
     ...whyNow(outlook),
     gates: plan.gates.map((gate) => ({ ...gate, total: Math.round(gate.total) })),
     refused: refused.map(({ version }) => version),
+    lastRejection: refused.at(-1)?.message,
     stepSinceUnixMs: candidate?.stepSinceMs ?? 0,
     specDigest: rules.specDigest,
     previous: previousStable(versions, plan.progress),
