@@ -18,3 +18,15 @@ it.each([
 ])('shows the last rejection once: $message', ({ message, want }) => {
   expect(linesOf(message, { lastRejection: CAUSE })).toEqual(want)
 })
+
+it.each([
+  { metric: 'accuracy', verdict: 'Undecided', value: 0.79, range: ' (the true value may be 0.75 to 0.82)' },
+  { metric: 'errorRate', verdict: 'Undecided', value: 0.21, range: ' (the true value may be 0.18 to 0.25)' },
+  { metric: 'accuracy', verdict: 'Passed', value: 0.79, range: '' },
+])('shows the range of $metric in its own unit only while it is open: $verdict', ({ range, ...gate }) => {
+  expect(
+    linesOf('', { gates: [{ ...gate, low: 0.18, high: 0.25, count: 1880, limit: 'the limit' }] }),
+  ).toEqual([
+    `gate ${gate.metric}: ${gate.verdict}; measured ${gate.value} over 1880 answers${range}, required the limit`,
+  ])
+})

@@ -2,6 +2,8 @@
 import type { EdgeModelStatus } from '#crds/edge-model.ts'
 import type { EdgeModelResource } from '#operator/resources.ts'
 
+type Gate = NonNullable<NonNullable<EdgeModelStatus['rollout']>['gates']>[number]
+
 interface RolloutReport {
   readonly text: string
   readonly outcome: 'succeeded' | 'failed' | 'running'
@@ -34,12 +36,17 @@ function describeDetails(rollout: EdgeModelStatus['rollout']): string[] {
   if (stepNodeCount > nodes.length) nodes.push(`${stepNodeCount - nodes.length} more`)
   return [
     ...(step ? [`step ${step}: ${nodes.join(', ') || 'no nodes'}`] : []),
-    ...gates.map(
-      ({ metric, verdict, value = 'nothing', count = 0, limit = 'unknown' }) =>
-        `gate ${metric}: ${verdict}; measured ${value} over ${count} answers, required ${limit}`,
-    ),
+    ...gates.map(describeGate),
     ...(waitingVersions ? [`waiting versions: ${waitingVersions.join(', ')}`] : []),
   ]
+}
+
+function describeGate({ metric, verdict, value, count = 0, limit = 'unknown', low, high }: Gate): string {
+  // `low` and `high` are shares of bad answers.
+  const range = metric === 'errorRate' ? [low, high] : [1 - high, 1 - low]
+  const [least, most] = range.map((share) => Number(share.toFixed(6)))
+  const doubt = verdict === 'Undecided' && count > 0 ? ` (the true value may be ${least} to ${most})` : ''
+  return `gate ${metric}: ${verdict}; measured ${value ?? 'nothing'} over ${count} answers${doubt}, required ${limit}`
 }
 
 function describeRejection(rollout: EdgeModelStatus['rollout'], alreadyShown: string): string[] {
