@@ -69,6 +69,7 @@ describe('a campaign on this machine', () => {
     const { ended } = start('--serve')
     await expect.poll(() => run?.output).toMatch(/\n {2}device-1: http:\S+\n$/)
     const address = /device-1: (http:\S+)/.exec(run?.output ?? '')?.[1] ?? ''
+    expect(run?.output).not.toContain('ROUND')
     const [agent = '', model = ''] = address.split('/v2/models/')
     expect(await predict(agent, model, [[0, 9, 0, 0]])).toEqual({ modelVersion: '1', rows: [[1]] })
     run?.kill('SIGINT')

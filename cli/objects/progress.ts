@@ -20,7 +20,7 @@ export class Progress {
     this.#print = print
     this.#widths = [Math.max(LEAST_WIDTH, ...names.map((name) => name.length + 2))]
     const empty = { apiVersion: '', kind: 'FederatedRound', metadata: { name: '' } }
-    print(this.#line(columnsOf(empty).map(({ column }) => column.toUpperCase())))
+    if (names.length > 0) print(this.#line(columnsOf(empty).map(({ column }) => column.toUpperCase())))
   }
 
   show(round: Round): void {
