@@ -122,6 +122,19 @@ it.each([
 })
 
 describe('requests', () => {
+  it.each([
+    { stable: 1, warnings: [expect.stringContaining('not repeated after the hub was restored')] },
+    { stable: 2, warnings: [] },
+  ])(
+    'a promote of version 2 after a restore to $stable warns only if it is unfulfilled',
+    async ({ stable, warnings }) => {
+      const { hub, edit } = await start()
+      edit({ promote: { version: 2 } })
+      await hub.decider.restore({ stable, refused: [] })
+      expect(await hub.decide()).toMatchObject({ stable, warnings })
+    },
+  )
+
   it('abort rolls the canary back, and does not hit the next version', async () => {
     const { hub, edit } = await start()
     await follow(hub)

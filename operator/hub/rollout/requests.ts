@@ -24,6 +24,7 @@ interface Outcome {
 }
 
 const MAXIMUM_HANDLED = 64
+const NOT_REPEATED = 'not repeated after the hub was restored; change its id to repeat it'
 
 export function applyRequests(input: Input, before: Progress): { progress: Progress; warnings: string[] } {
   const { abort, reject = [], retry, promote } = input.wanted
@@ -31,6 +32,8 @@ export function applyRequests(input: Input, before: Progress): { progress: Progr
   const warnings: string[] = []
   const take = (field: string, version: number, outcome: Outcome): void => {
     progress = outcome.progress
+    // The request has reached its goal, so there is nothing to repeat.
+    if (outcome.problem === NOT_REPEATED && version <= progress.stable) return
     if (outcome.problem) warnings.push(`spec.rollout.${field} names version ${version}: ${outcome.problem}`)
   }
   if (abort !== undefined) take('abort', abort, applyAbort(input, progress, abort))
@@ -51,12 +54,14 @@ export function applyRequests(input: Input, before: Progress): { progress: Progr
 
 /** After a restore, the hub cannot know whether it handled the requests in the spec. Repeating one could skip a soak. */
 export function markRequestsHandled(wanted: Wanted, progress: Progress): Progress {
-  const problem = 'not repeated after the hub was restored; change its id to repeat it'
   let marked = progress
   for (const field of ['retry', 'promote'] as const) {
     const request = wanted[field]
     if (request)
-      marked = applyOnce(marked, keyOf(field, request), () => ({ progress: marked, problem })).progress
+      marked = applyOnce(marked, keyOf(field, request), () => ({
+        progress: marked,
+        problem: NOT_REPEATED,
+      })).progress
   }
   return marked
 }
