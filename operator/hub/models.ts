@@ -281,7 +281,7 @@ export class Models {
     await Promise.all([stopModel(earlier), stopModel(later)])
     await removeTree(later.directory)
     const adopted = await moveToOwnDirectory(earlier.directory, later.plan, clock.now())
-    adopted.planSerial = later.planSerial
+    Object.assign(adopted, { planSerial: later.planSerial, confirmedRevision: earlier.confirmedRevision })
     await this.#register(adopted)
     this.recovery.electActiveModels()
     await restartSteps(adopted)

@@ -138,6 +138,27 @@ describe('a hub on an older backup', () => {
   })
 })
 
+describe('a backup from before an adoption follows the status', () => {
+  const progress = async () => (await fleet.state()).rollout
+
+  it('that recorded a rejection, whatever the hub decided before the operator connected', async () => {
+    fleet = await TestFleet.start({}, AT_ONCE)
+    const backup = await fleet.backUp()
+    fleet.recreateObject()
+    await fleet.applyUntilReady()
+    await fleet.serve(await fleet.train())
+    const { uid } = fleet
+    await fleet.restore(backup)
+    fleet.uid = MODEL
+    await expect.poll(progress).toMatchObject({ stable: 3 })
+    const revision = (await fleet.state()).history?.revision ?? 0
+    fleet.uid = uid
+    fleet.history = { ...fleet.history, revision, stable: 2, refused: [3] }
+    await fleet.applyUntilReady()
+    await expect.poll(progress).toMatchObject({ stable: 2, refused: [3] })
+  })
+})
+
 describe('an object with a new UID', () => {
   it('adopts the versions of the earlier one, and recovers them after a later loss', async () => {
     fleet = await TestFleet.start({}, AT_ONCE)
