@@ -120,7 +120,9 @@ async function adoptFromNodes(
       await model.replaceVersion({ ...record, manifest, renewed: undefined })
     })
   }
-  model.history.update({ uid, awaited, disputedUid: undefined })
+  // The count of revisions was lost with volume and status. The time is above the count of any backup that may be restored later.
+  const revision = Math.max(model.history.record.revision, Math.floor(context.clock.now() / 1000))
+  model.history.update({ uid, awaited, revision, disputedUid: undefined })
   context.logger.info({ ...model.identity, awaited }, 'adopting the versions on the nodes')
 }
 

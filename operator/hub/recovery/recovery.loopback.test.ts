@@ -157,6 +157,30 @@ describe('a backup from before an adoption follows the status', () => {
     await fleet.applyUntilReady()
     await expect.poll(progress).toMatchObject({ stable: 2, refused: [3] })
   })
+
+  it('that began again when the versions were adopted from the nodes', async () => {
+    fleet = await TestFleet.start({}, AT_ONCE)
+    for (let campaigns = 0; campaigns < 3; campaigns++) await fleet.serve(await fleet.train())
+    const backup = await fleet.backUp()
+    await fleet.restore()
+    fleet.recreateObject()
+    await fleet.apply()
+    await fleet.waitFor(/spec.recovery.adopt/)
+    fleet.history.adopt = MODEL
+    await fleet.applyUntilReady()
+    await fleet.serve(5)
+    await expect.poll(versions).toContain(4)
+    fleet.spec = rollout({ steps: [{ nodes: '100%', minReadySeconds: 0 }], version: 4 })
+    await fleet.apply()
+    await fleet.serve(4)
+    const before = structuredClone(served())
+    fleet.spec = AT_ONCE
+    await fleet.restore(backup)
+    fleet.history.refused = [5]
+    await fleet.applyUntilReady()
+    await expect.poll(progress).toMatchObject({ stable: 4, refused: [5] })
+    expect(served()).toEqual(before)
+  })
 })
 
 describe('an object with a new UID', () => {
