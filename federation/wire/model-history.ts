@@ -17,6 +17,7 @@ export const ModelHistory = z.object({
   parameterCount: z.int().min(0).default(0),
   /** From status.rollout. */
   stable: version.optional(),
+  previous: version.optional(),
   refused: z.array(version).max(100).default([]),
   /** Digest of spec.inputs and spec.outputs. */
   dataDigest: z.string().max(71).optional(),

@@ -12,6 +12,7 @@ import { aNode, T0 } from '#operator/testing/builders.ts'
 import { decide } from './decide.ts'
 import type { Observation } from './decision.ts'
 import { isNamesake } from './name-conflict.ts'
+import { planHistory } from './recovery.ts'
 import { transitions } from './status.ts'
 
 function aModel(namespace: string, site: string, status?: EdgeModelStatus): EdgeModel {
@@ -75,6 +76,12 @@ describe('the status of a model whose hub lost data', () => {
       revision: 6,
       versions: [{ version: 6 }],
     })
+  })
+
+  it('tells the hub the stable, the previous and the rejected versions', () => {
+    const rollout = { stableVersion: 6, previousVersion: 4, refusedVersions: [5], heldNodes: 0 }
+    const history: unknown = JSON.parse(planHistory(aModel('city', 'north'), { ...BEFORE, rollout }))
+    expect(history).toMatchObject({ stable: 6, previous: 4, refused: [5] })
   })
 
   it('does not change after an ordinary restart, before the hub has the plan', () => {

@@ -29,6 +29,7 @@ export function planHistory({ spec }: EdgeModel, status: EdgeModelStatus): strin
     })),
     parameterCount,
     stable: rollout?.stableVersion,
+    previous: rollout?.previousVersion,
     refused: rollout?.refusedVersions ?? [],
     dataDigest: digestOf(Buffer.from(toSortedJson([spec.inputs, spec.outputs]))),
     adopt,

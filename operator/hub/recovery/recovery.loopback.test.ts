@@ -106,6 +106,15 @@ describe('a hub on an older backup', () => {
     expect(served()).toEqual(onBoth(1, 2, 3, 4, 5, 6))
   })
 
+  it('rolls back to the previous version of the status, not to that of the backup', async () => {
+    fleet = await TestFleet.start({}, AT_ONCE)
+    const backup = await fleet.backUp()
+    for (let campaigns = 0; campaigns < 2; campaigns++) await fleet.serve(await fleet.train())
+    await fleet.restore(backup)
+    await fleet.applyUntilReady()
+    await expect.poll(async () => (await fleet.state()).rollout).toMatchObject({ stable: 4, previous: 3 })
+  })
+
   it('does not carry out a pin that only the backup has', async () => {
     fleet = await TestFleet.start({}, AT_ONCE)
     fleet.spec = rollout({ version: 1 })

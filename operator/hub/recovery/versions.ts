@@ -71,7 +71,9 @@ export async function setStable(model: Model, stable: number, refused: readonly 
   // No decision may start from the old progress while the new one is written. The caller's reconcile unfreezes.
   model.isFrozen = true
   model.restores += 1
-  await model.rollout?.restore({ stable, refused })
+  const { reported } = model.known
+  const previous = reported.stable === stable ? reported.previous : undefined
+  await model.rollout?.restore({ stable, refused, previous })
 }
 
 /** Without a status, nothing shows that the adopted record is current: a pin that it remembers may have ended long ago. */

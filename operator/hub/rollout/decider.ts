@@ -9,13 +9,13 @@ import { judge } from './gates.ts'
 import { goBack, type Retreat } from './going-back.ts'
 import type { Plan } from './plan.ts'
 import { planRollout } from './planner.ts'
-import { isRefused, isRolledBack, waitingVersions, type Progress } from './progress.ts'
+import { isRefused, isRolledBack, restorePrevious, waitingVersions, type Progress } from './progress.ts'
 import { applyRequests, markRequestsHandled } from './requests.ts'
 import type { RolloutFile } from './rollout-file.ts'
 import { rulesOf, type Rules } from './rules.ts'
 import { installedOn, type FleetNode } from './step-nodes.ts'
 import { nodesEverTold } from './told.ts'
-import type { RolloutOutcome, Wish } from './wish.ts'
+import type { RestoredOutcome, RolloutOutcome, Wish } from './wish.ts'
 
 interface DeciderContext {
   readonly clock: Pick<Clock, 'now'>
@@ -69,7 +69,7 @@ export class Decider {
     return progress && { stable: progress.stable, refused: progress.refused.map(({ version }) => version) }
   }
 
-  async restore({ stable, refused }: RolloutOutcome): Promise<void> {
+  async restore({ stable, refused, previous }: RestoredOutcome): Promise<void> {
     const known = this.#file.progress?.refused ?? []
     const atMs = this.#context.clock.now()
     const refusals = refused.map(
@@ -81,8 +81,9 @@ export class Decider {
           atMs,
         },
     )
-    const { previous, handled, attempt } = this.#file.progress ?? {}
-    const earlier = previous?.filter((version) => version < stable)
+    const { progress: outdated } = this.#file
+    const { handled, attempt } = outdated ?? {}
+    const earlier = restorePrevious(outdated, stable, previous)
     const progress = { stable, refused: refusals, previous: earlier, handled, attempt }
     const { rollout } = this.#model.plan
     const wanted = rollout && this.#rulesOf(rollout).wanted

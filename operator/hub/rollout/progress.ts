@@ -81,6 +81,20 @@ export function withStable(progress: Progress, stable: number): Progress {
   return { ...progress, stable, previous: previous.slice(-MAXIMUM_PREVIOUS) }
 }
 
+/**
+ * `Progress.previous` after a restore: the stable versions that a backup remembers, up to the one that the status names.
+ * @param named status.rollout.previousVersion
+ */
+export function restorePrevious(
+  backup: Progress | undefined,
+  stable: number,
+  named: number | undefined,
+): number[] {
+  const remembered = backup ? [...(backup.previous ?? []), backup.stable] : []
+  const earlier = remembered.filter((version) => version < (named ?? stable))
+  return [...earlier, ...(named === undefined ? [] : [named])].slice(-MAXIMUM_PREVIOUS)
+}
+
 export function withoutCandidate({ candidate: _candidate, ...progress }: Progress): Progress {
   return progress
 }

@@ -11,7 +11,7 @@ import { Decider } from './decider.ts'
 import type { Retreat } from './going-back.ts'
 import { RolloutFile } from './rollout-file.ts'
 import { NOT_LOOKED_YET } from './state.ts'
-import type { RolloutOfModel, RolloutOutcome, Wish } from './wish.ts'
+import type { RestoredOutcome, RolloutOfModel, RolloutOutcome, Wish } from './wish.ts'
 
 export interface RolloutContext {
   readonly clock: Clock
@@ -88,7 +88,7 @@ export class Rollout implements RolloutOfModel {
     return this.#decider.outcome
   }
 
-  async restore(outcome: RolloutOutcome): Promise<void> {
+  async restore(outcome: RestoredOutcome): Promise<void> {
     // A decision that is being written was made from the outdated progress.
     await this.#deciding
     await this.#decider.restore(outcome)

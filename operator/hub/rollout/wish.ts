@@ -31,6 +31,11 @@ export interface RolloutOutcome {
   readonly refused: readonly number[]
 }
 
+export interface RestoredOutcome extends RolloutOutcome {
+  /** The stable version before this one, if the status names it. */
+  readonly previous?: number | undefined
+}
+
 /** A model's versions in steps. */
 export interface RolloutOfModel {
   /** The version that campaigns begin from. */
@@ -39,7 +44,7 @@ export interface RolloutOfModel {
   /** As persisted; undefined without a rollout. */
   readonly outcome: RolloutOutcome | undefined
   /** Replaces the persisted progress after the hub lost data. Newer versions pass the steps again. */
-  restore(outcome: RolloutOutcome): Promise<void>
+  restore(outcome: RestoredOutcome): Promise<void>
   /** Whether a pin or a rejection moves nodes off a version, even one that the hub has lost. */
   isPinnedOrRejected(version: number): boolean
   /** Undefined before the first version. */

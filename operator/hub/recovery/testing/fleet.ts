@@ -199,7 +199,7 @@ export class TestFleet {
         digest,
         createdMs: createdUnixMs,
       })),
-      ...(rollout && { stable: rollout.stable, refused: rollout.refused }),
+      ...(rollout && { stable: rollout.stable, previous: rollout.previous, refused: rollout.refused }),
     }
     await this.apply()
   }
