@@ -73,7 +73,7 @@ export async function setStable(model: Model, stable: number, refused: readonly 
   model.restores += 1
   const { reported } = model.known
   const previous = reported.stable === stable ? reported.previous : undefined
-  await model.rollout?.restore({ stable, refused, previous })
+  await model.rollout?.restore({ stable, refused, previous, skipped: reported.skipVersions })
 }
 
 /** Without a status, nothing shows that the adopted record is current: a pin that it remembers may have ended long ago. */
@@ -183,7 +183,7 @@ export function describeLoss(
     const why =
       'no connected agent can upload it (that needs an agent newer than 0.2.0 and the same signing key)'
     const isSkipped = model.known.reported.skipVersions.includes(missing)
-    return `${finding}; ${isSkipped ? 'it is skipped, and the hub waits for an older version from the nodes, or for the source file' : `${why}: wait for one, ${remedy}`}`
+    return `${finding}; ${isSkipped ? 'it is skipped once an agent has connected and the hub has an older version or the source file' : `${why}: wait for one, ${remedy}`}`
   }
   const failure = lastFailure(stored)
   return `${finding}; ${failure === undefined ? 'an agent is uploading it' : `an upload failed (${failure}) and is retried; or ${remedy}`}`

@@ -122,6 +122,14 @@ it.each([
 })
 
 describe('requests', () => {
+  it('a skipped version is reported as lost, without advice to promote it again', async () => {
+    const { hub, edit } = await start()
+    edit({ promote: { version: 3 } })
+    await hub.decider.restore({ stable: 2, refused: [3], skipped: [3] })
+    const lastRejection = 'version 3 was lost, and skipped by spec.recovery.skipVersions'
+    expect(await hub.decide()).toMatchObject({ stable: 2, lastRejection, warnings: [] })
+  })
+
   it.each([
     { stable: 1, warnings: [expect.stringContaining('not repeated after the hub was restored')] },
     { stable: 2, warnings: [] },

@@ -69,7 +69,7 @@ export class Decider {
     return progress && { stable: progress.stable, refused: progress.refused.map(({ version }) => version) }
   }
 
-  async restore({ stable, refused, previous }: RestoredOutcome): Promise<void> {
+  async restore({ stable, refused, previous, skipped = [] }: RestoredOutcome): Promise<void> {
     const known = this.#file.progress?.refused ?? []
     const atMs = this.#context.clock.now()
     const refusals = refused.map(
@@ -77,7 +77,9 @@ export class Decider {
         known.find((refusal) => refusal.version === version) ?? {
           version,
           reason: 'Restored',
-          message: `version ${version} was rejected before the hub was restored`,
+          message: skipped.includes(version)
+            ? `version ${version} was lost, and skipped by spec.recovery.skipVersions`
+            : `version ${version} was rejected before the hub was restored`,
           atMs,
         },
     )

@@ -32,8 +32,8 @@ export function applyRequests(input: Input, before: Progress): { progress: Progr
   const warnings: string[] = []
   const take = (field: string, version: number, outcome: Outcome): void => {
     progress = outcome.progress
-    // The request has reached its goal, so there is nothing to repeat.
-    if (outcome.problem === NOT_REPEATED && version <= progress.stable) return
+    const canBeRepeated = version > progress.stable && input.versions.includes(version)
+    if (outcome.problem === NOT_REPEATED && !canBeRepeated) return
     if (outcome.problem) warnings.push(`spec.rollout.${field} names version ${version}: ${outcome.problem}`)
   }
   if (abort !== undefined) take('abort', abort, applyAbort(input, progress, abort))

@@ -34,6 +34,8 @@ export interface RolloutOutcome {
 export interface RestoredOutcome extends RolloutOutcome {
   /** The stable version before this one, if the status names it. */
   readonly previous?: number | undefined
+  /** spec.recovery.skipVersions. */
+  readonly skipped?: readonly number[]
 }
 
 /** A model's versions in steps. */
