@@ -263,6 +263,33 @@ describe('a volume and an object that are both from a backup', () => {
     expect(served()).toEqual(before)
   })
 
+  it('continue the last model of their name, not a deleted one that got further', async () => {
+    fleet = await TestFleet.start()
+    await fleet.serve(await fleet.train())
+    const withDeleted = await fleet.backUp()
+    await fleet.control('deleteModel')
+    changeSource()
+    fleet.recreateObject()
+    await fleet.applyUntilReady()
+    await fleet.serve(1)
+    await fleet.serve(await fleet.train())
+    const successor = fleet.uid
+    const markOrphaned = async (uid: string): Promise<void> => {
+      fleet.uid = uid
+      await fleet.control('orphanModel')
+      fleet.uid = successor
+    }
+    await fleet.restore(withDeleted)
+    await markOrphaned(MODEL)
+    await fleet.applyUntilReady()
+    await fleet.restore(await fleet.backUp())
+    for (const uid of [successor, MODEL]) await markOrphaned(uid)
+    fleet.recreateObject()
+    await fleet.applyUntilReady()
+    expect((await fleet.state()).history?.uid).toBe(successor)
+    expect(served().map((each) => each.slice(-2))).toEqual(onBoth(1, 2))
+  })
+
   it('let campaigns start from what the nodes serve, while that passes the steps again', async () => {
     fleet = await TestFleet.start({}, AT_ONCE)
     const backup = await fleet.backUp()

@@ -6,6 +6,7 @@ import type { Model, PendingRecovery } from '../model.ts'
 import { type AdoptionContext, advanceLineage } from './adoption.ts'
 import { Inventory, type StoredVersion } from './inventory.ts'
 import { isRecoverable } from './lost-versions.ts'
+import { byPrecedence, findEarlier } from './precedence.ts'
 import { UploadRequests } from './upload-requests.ts'
 import {
   addStoredVersion,
@@ -157,11 +158,7 @@ export class Recovery {
     for (;;) {
       const model = this.#active.get(key)
       if (!model?.isActive) return
-      const others = this.#context.registry.all().filter((each) => each.key === key && each !== model)
-      const earlier = others
-        .filter(({ latest }) => latest)
-        .sort(byPrecedence)
-        .at(-1)
+      const earlier = findEarlier(model, this.#context.registry.all())
       const decision = await advanceLineage(this.#context, model, {
         earlier,
         onNodes: this.inventory.ofModel(key),
@@ -282,14 +279,4 @@ export class Recovery {
         )
     }
   }
-}
-
-/** Ascending: a model with a later plan, else one whose object may exist, else the one that got further. */
-function byPrecedence(a: Model, b: Model): number {
-  const exists = ({ history }: Model): number => (history.record.orphanedAtMs === undefined ? 1 : 0)
-  return (
-    a.planSerial - b.planSerial ||
-    exists(a) - exists(b) ||
-    (a.latest?.version ?? 0) - (b.latest?.version ?? 0)
-  )
 }
