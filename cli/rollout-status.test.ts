@@ -30,3 +30,8 @@ it.each([
     `gate ${gate.metric}: ${gate.verdict}; measured ${gate.value} over 1880 answers${range}, required the limit`,
   ])
 })
+
+it('does not show the share of fast requests as if it were seconds', () => {
+  const gate = { metric: 'latencyP95Seconds', verdict: 'Failed', value: 0, low: 0.7, high: 1, count: 8 }
+  expect(linesOf('', { gates: [gate] })[0]).toContain('measured a share of 0 within the limit over 8 answers')
+})

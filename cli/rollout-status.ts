@@ -1,5 +1,6 @@
 // Describes the rollout of an EdgeModel, and whether it has ended. Pure.
 import type { EdgeModelStatus } from '#crds/edge-model.ts'
+import { describeGateValue } from '#operator/gate-value.ts'
 import type { EdgeModelResource } from '#operator/resources.ts'
 
 type Gate = NonNullable<NonNullable<EdgeModelStatus['rollout']>['gates']>[number]
@@ -46,7 +47,8 @@ function describeGate({ metric, verdict, value, count = 0, limit = 'unknown', lo
   const range = metric === 'errorRate' ? [low, high] : [1 - high, 1 - low]
   const [least, most] = range.map((share) => Number(share.toFixed(6)))
   const doubt = verdict === 'Undecided' && count > 0 ? ` (the true value may be ${least} to ${most})` : ''
-  return `gate ${metric}: ${verdict}; measured ${value ?? 'nothing'} over ${count} answers${doubt}, required ${limit}`
+  const measured = value === undefined ? 'nothing' : describeGateValue(metric, value)
+  return `gate ${metric}: ${verdict}; measured ${measured} over ${count} answers${doubt}, required ${limit}`
 }
 
 function describeRejection(rollout: EdgeModelStatus['rollout'], alreadyShown: string): string[] {

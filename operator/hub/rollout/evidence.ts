@@ -1,5 +1,6 @@
 // What counts against a candidate: failed gates, and nodes that tried it and failed. Nodes that vanished after they received it hold
 // the step, but reject nothing. Pure.
+import { describeGateValue } from '#operator/gate-value.ts'
 import { toGateRecord, type Judged } from './gate-figures.ts'
 import { listNodes, listSome, type Wanted } from './plan.ts'
 import type { Candidate, Refusal } from './progress.ts'
@@ -51,7 +52,7 @@ export function findRefusal(evidence: Evidence): Pick<Refusal, 'reason' | 'messa
     const { metric, value = 0, total, limit = '' } = toGateRecord(failed)
     const { failedNodes } = failed.judgement
     const nodes = failedNodes.length > 0 ? listSome(failedNodes.toSorted()) : listNodes(connected)
-    const figure = `measured ${value} over ${total} answers, required ${limit}`
+    const figure = `measured ${describeGateValue(metric, value)} over ${total} answers, required ${limit}`
     return { reason: 'GateFailed', message: `version ${version} failed ${metric} on ${nodes}: ${figure}` }
   }
   const failures = describeFailures(evidence)
