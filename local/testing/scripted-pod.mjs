@@ -1,5 +1,5 @@
 // Stands for the edge program in tests: ends as the first lines of its `steps` file say, one at each start, then stays until it is told to end.
-import { existsSync, readFileSync, writeFileSync } from 'node:fs'
+import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import process from 'node:process'
 
 const value = (flag) =>
@@ -12,6 +12,9 @@ if (step !== '') {
   writeFileSync(value('termination-log'), message)
   process.exit(Number(code))
 }
-writeFileSync(`${value('work-folder')}/running`, readFileSync(value('token-file')))
 process.on('SIGTERM', () => process.exit(143))
 process.on('disconnect', () => process.exit(1))
+// Tests wait for this file, so it appears last, and complete.
+const running = `${value('work-folder')}/running`
+writeFileSync(`${running}.partial`, readFileSync(value('token-file')))
+renameSync(`${running}.partial`, running)
