@@ -1,8 +1,8 @@
-/** The time, passed in so that decisions can be tested at any hour. */
+/** Injectable time source, so that tests control the time. */
 export interface Clock {
   /** Milliseconds since the epoch. */
   now(): number
-  /** Calls back once after the delay; the returned function cancels. The process's own timers unless it is given. */
+  /** Calls back once after the delay and returns a cancel function. Defaults to `setTimeout`. */
   after?(delayMs: number, callback: () => void): () => void
 }
 

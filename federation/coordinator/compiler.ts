@@ -1,9 +1,9 @@
-// What the hub needs of the training compiler. It is an interface, so that the work can run in a process of its own and
-// tests can do without it. Whatever is as large as a model is passed as a file: the hub never has it in memory.
+// The hub's interface to the training compiler, which runs in a separate process and is faked in tests. Model-sized
+// data is passed as files, so the hub never holds it in memory.
 import type { ColumnStatistics } from '#training/data/learnt-scales.ts'
 import type { Range } from '#training/compiler/personalization.ts'
 
-/** Bytes, or a file of them that belongs to whoever gets it: BlobStore.put() moves it into the store. */
+/** Bytes, or a file that the receiver now owns. BlobStore.put() moves the file into the store. */
 export type Made = Uint8Array | MadeFile
 
 export interface MadeFile {
@@ -15,23 +15,23 @@ export interface CompiledTraining {
   readonly manifest: Made
   readonly trainingStep: Made
   readonly evaluation: Made
-  /** With adapters: the weights that do not learn. */
+  /** The frozen weights, when training adapters. */
   readonly base?: Made
-  /** Unless the campaign trains on the CPU. */
+  /** Absent if the campaign trains on the CPU. */
   readonly gpuStep?: Made
   /** The model's own parameters: float32, little-endian, in the manifest's order. */
   readonly parameters: Made
-  /** Values at their beginning that training moves; the rest is running state. */
+  /** Number of trainable values, which come first. The rest is running state. */
   readonly trainableCount: number
-  /** The tensors that they are made of, in their order. */
+  /** The tensors that make up the parameters, in order. */
   readonly tensors: readonly { readonly shape: number[]; readonly trainable: boolean }[]
-  /** Where the parameters lie that stay on the nodes; none when absent. */
+  /** Ranges of parameters that never leave the nodes. */
   readonly localRanges?: readonly Range[]
-  /** The model that each node trains for itself, when it does. */
+  /** Each node's personal model, if the campaign trains one. */
   readonly personal?: { readonly manifest: Made; readonly trainingStep: Made; readonly gpuStep?: Made }
-  /** For the user: the model trains, but probably not as intended. */
+  /** Warnings for the user: the model trains, but probably not as intended. */
   readonly warnings?: readonly string[]
-  /** The model with the scales that the survey gave, if there was one. */
+  /** The model with the scales computed from the survey, if there was a survey. */
   readonly model?: Made
 }
 
@@ -40,68 +40,68 @@ export interface CompileSettings {
   readonly configuration: string
   /** JSON of a Personalization. */
   readonly personalization?: string | undefined
-  /** What the model's scales are made of, where they are learnt. */
+  /** Survey statistics from which the model's input scales are computed. */
   readonly survey?: { readonly data: string; readonly columns: readonly ColumnStatistics[] } | undefined
 }
 
 export interface Admitted {
   readonly parameterCount: number
-  /** The model that knows its data, where it was told of them. */
+  /** The model with its data description embedded, if a description was given. */
   readonly described?: Made
 }
 
-/** Models and parameters are given as paths of files that do not change. The signal ends the work, also while it waits for its turn. */
+/** Models and parameters are passed as paths of immutable files. The signal aborts running and queued jobs. */
 export interface ModelCompiler {
-  /** What a job may take now. */
+  /** Current memory limit of one job. */
   readonly memoryBytes: number
   /**
-   * Reads a model and checks that it can be served. Rejects with ModelRefused.
-   * @param data JSON, as of a model's plan; empty for none
+   * Reads a model and checks that it can be served. Rejects with ModelRejectedError.
+   * @param data JSON data description from the model plan; empty if there is none
    */
   admit(model: string, signal?: AbortSignal, data?: string): Promise<Admitted>
-  /** Compiles the graphs of a campaign. Rejects with ModelRefused. */
+  /** Compiles a campaign's graphs. Rejects with ModelRejectedError. */
   compile(model: string, settings: CompileSettings, signal?: AbortSignal): Promise<CompiledTraining>
   /** Puts new parameters into the model; the result is a self-contained .onnx file. */
   publish(parts: PublishParts, signal?: AbortSignal): Promise<Made>
-  /** What a node needs that has `base` and wants `next`: federation/tensors parameter-delta.ts. */
+  /** Computes the exact delta from `base` to `next`. */
   delta(parts: DeltaParts, signal?: AbortSignal): Promise<Made>
-  /** Parameters near to `next` that are few bytes from `base`: federation/tensors publication.ts. */
+  /** Approximates `next` with parameters whose quantized delta from `base` is small. */
   quantize(parts: QuantizeParts, signal?: AbortSignal): Promise<QuantizedParameters>
-  /** What a node needs that has one .onnx file and wants another: federation/artefact model-delta.ts. Undefined where that saves too little. */
+  /** Computes the delta between two .onnx files. Returns undefined if it would save too little. */
   modelDelta(parts: ModelDeltaParts, signal?: AbortSignal): Promise<Made | undefined>
   close(): Promise<void>
 }
 
 export interface DeltaParts {
-  /** Float32, little-endian, both of them. */
+  /** `base` and `next` are both little-endian float32 files. */
   readonly base: string
   readonly next: string
   readonly tensors: CompiledTraining['tensors']
 }
 
 export interface ModelDeltaParts {
-  /** Both .onnx files. */
+  /** `base` and `next` are both .onnx files. */
   readonly base: string
   readonly next: string
-  /** How the one became the other, where what lies between was rounded. */
+  /** The quantized deltas that lead from `base` to `next`, if the campaign quantized them. */
   readonly rounding?: {
-    /** Of the campaign's compilation. */
+    /** Graph descriptor of the campaign. */
     readonly manifest: string
-    /** As quantize() made them; the first leads from the base. */
+    /** Outputs of quantize(), in order; the first applies to `base`. */
     readonly deltas: readonly string[]
   }
 }
 
 export interface QuantizeParts extends DeltaParts {
   readonly type: 'Int8' | 'Int4'
-  /** File of what earlier roundings left out, as long as the parameters; nothing when absent. */
+  /** File with the accumulated quantization error, one value per parameter. Absent means zero. */
   readonly carry?: string
-  /** 32 bits, others for each round. */
+  /** 32-bit seed, different for each round. */
   readonly seed: number
 }
 
 export interface QuantizedParameters {
-  /** Float32, little-endian, as the carry is. */
+  /** Little-endian float32, like `carry`. */
   readonly parameters: Made
   readonly delta: Made
   readonly carry: Made
@@ -110,16 +110,16 @@ export interface QuantizedParameters {
 export interface PublishParts {
   /** The .onnx file that was compiled. */
   readonly model: string
-  /** The manifest of its compilation. */
+  /** Graph descriptor produced by compiling the model. */
   readonly manifest: string
   readonly parameters: string
 }
 
-/** The model, not the machine, is the reason: trying again will not help. */
+/** The model itself is at fault, not the machine, so a retry will not help. */
 export class ModelRefused extends Error {
   override name = 'ModelRefused'
   readonly reason: string
-  /** So much memory was too little; with more, another try makes sense. */
+  /** The memory limit that was too low. A retry with a higher limit may succeed. */
   readonly memoryBytes: number | undefined
 
   constructor(reason: string, message: string, memoryBytes?: number) {

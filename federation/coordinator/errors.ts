@@ -1,5 +1,5 @@
-// Errors that a caller is meant to see. Each has a kind, for which gRPC and HTTP both have a code. Any other error is
-// logged here, and the caller is told that something went wrong without the details.
+// Errors that are safe to return to clients. Each kind maps to a gRPC code and an HTTP status. Any other error is
+// logged, and the client gets a generic message.
 import { status } from '@grpc/grpc-js'
 import { isDiskFull } from '../disk-errors.ts'
 import { ModelRefused } from './compiler.ts'
@@ -24,9 +24,9 @@ export type ErrorKind = keyof typeof CODES
 export class RequestError extends Error {
   override name = 'RequestError'
   readonly kind: ErrorKind
-  /** CamelCase, for programs. */
+  /** Machine-readable, in CamelCase. */
   readonly reason: string
-  /** HTTP headers that belong to the answer. */
+  /** Extra HTTP response headers. */
   readonly headers: Readonly<Record<string, string>>
 
   constructor(kind: ErrorKind, reason: string, detail: string, headers: Record<string, string> = {}) {
@@ -48,8 +48,8 @@ export class RequestError extends Error {
 export const HUB = 'the hub'
 
 /**
- * What the caller is told about any error.
- * @param self who answers, such as "the edge controller of zone-a"
+ * Converts any error into the one returned to the client.
+ * @param self this server's name in messages, such as "the edge controller of zone-a"
  */
 export function toRequestError(error: unknown, self: string = HUB): RequestError {
   if (error instanceof RequestError) return error
@@ -57,5 +57,5 @@ export function toRequestError(error: unknown, self: string = HUB): RequestError
   if (isDiskFull(error)) {
     return new RequestError('diskFull', 'DiskFull', `the disk of ${self} is full`)
   }
-  return new RequestError('unavailable', 'InternalError', `${self} could not do this; its log says why`)
+  return new RequestError('unavailable', 'InternalError', `internal error in ${self}; see its log`)
 }

@@ -1,4 +1,4 @@
-// The rules of placement.ts as one table of cases, and what holds for every order in which updates arrive.
+// Table of cases for the rules in placement.ts, and properties that hold for any arrival order.
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { LateUpdates } from '#federation/wire/generated/tributary.ts'
@@ -17,25 +17,25 @@ import {
 
 const NODES = ['a', 'b', 'c', 'd']
 const CARRY: LateRule = { bufferSize: undefined, maxStaleness: 9, isDiscounted: false }
-/** Buffers of two, and nothing may be more than two merges old. */
+/** Buffer size 2; updates may be at most two merges old. */
 const FED_BUFF: LateRule = { bufferSize: 2, maxStaleness: 2, isDiscounted: false }
 
 interface Situation {
   /** Undefined: late updates are dropped. */
   readonly rule?: LateRule
-  /** The newest round; those before it are merged. */
+  /** The newest round. Earlier rounds are merged. */
   readonly current?: number
   readonly is?: 'collecting' | 'short' | 'committed'
   readonly lastRound?: number
-  /** Whose update counts in a round. */
+  /** By round, the nodes whose update counts there. */
   readonly counted?: Readonly<Record<number, readonly string[]>>
-  /** Who is asked in the newest round; all were before. */
+  /** Nodes selected in the newest round. Earlier rounds selected all nodes. */
   readonly asked?: readonly string[]
-  /** At an edge controller: up to where all is said, and whether the hub takes what is late. */
+  /** Set to simulate an edge controller. */
   readonly hub?: CampaignView['hubRules']
-  /** The zone of all nodes, and whether its edge controller is there. */
+  /** The zone of all nodes, and whether its edge controller is available. */
   readonly zone?: { readonly epoch: number; readonly isThere: boolean }
-  /** Rounds whose update each node keeps, and by which epoch of the zone's controller they were accepted. */
+  /** For each round whose update the nodes retain, the controller epoch that accepted it. */
   readonly kept?: Readonly<Record<number, number>>
 }
 
@@ -84,101 +84,139 @@ interface Case extends Situation {
   readonly name: string
   /** The round that the update was trained from. */
   readonly from: number
-  /** The round that it counts in, or why in none. */
+  /** The round in which the update counts, or the rejection message. */
   readonly want: number | string
 }
 
 const noPlace = (from: number, last: number, why: string): string =>
-  `the update of a to round ${from} has no place up to round ${last}, ${why}`
-const closed = (round: number): string => `round ${round} no longer takes updates`
+  `the update of a to round ${from} cannot count in any round up to ${last}, ${why}`
+const closed = (round: number): string => `round ${round} no longer accepts updates`
 
 const CASES: readonly Case[] = [
-  { name: 'while its round collects: there', from: 5, want: 5 },
-  { name: 'between two attempts at its round: there', is: 'short', from: 5, want: 5 },
-  { name: 'after its round, dropped: in none', from: 4, want: closed(4) },
-  { name: 'once its round is committed, dropped: in none', is: 'committed', from: 5, want: closed(5) },
+  { name: 'counts an update in its own round while that round is collecting', from: 5, want: 5 },
+  { name: 'counts an update in its own round between two attempts', is: 'short', from: 5, want: 5 },
+  { name: 'Drop: rejects an update to an earlier round', from: 4, want: closed(4) },
+  { name: 'Drop: rejects an update once its round is committed', is: 'committed', from: 5, want: closed(5) },
 
-  { name: 'late, carried over: in the round that collects', rule: CARRY, from: 4, want: 5 },
-  { name: 'however many count there', rule: CARRY, counted: { 5: ['b', 'c', 'd'] }, from: 4, want: 5 },
-  { name: 'as long as its round is kept', rule: CARRY, current: 15, lastRound: 19, from: 6, want: 15 },
-  { name: 'in the next round once that one is committed', rule: CARRY, is: 'committed', from: 4, want: 6 },
+  { name: 'Carry: counts a late update in the current round', rule: CARRY, from: 4, want: 5 },
   {
-    name: 'in the next round where its node has a part in this',
+    name: 'Carry: counts a late update however many updates the current round has',
+    rule: CARRY,
+    counted: { 5: ['b', 'c', 'd'] },
+    from: 4,
+    want: 5,
+  },
+  {
+    name: 'Carry: counts a late update as long as its round is retained',
+    rule: CARRY,
+    current: 15,
+    lastRound: 19,
+    from: 6,
+    want: 15,
+  },
+  {
+    name: 'Carry: uses the next round once the current round is committed',
+    rule: CARRY,
+    is: 'committed',
+    from: 4,
+    want: 6,
+  },
+  {
+    name: 'Carry: uses the next round if the node already counts in the current round',
     rule: CARRY,
     counted: { 5: ['a'] },
     from: 4,
     want: 6,
   },
   {
-    name: 'after an older one that counts in its own round',
+    name: 'Carry: defers an on-time update if an older update of the node counts in its round',
     rule: CARRY,
     counted: { 5: ['a'] },
     from: 5,
     want: 6,
   },
   {
-    ...{ name: 'in none when its round is not kept any more', rule: CARRY, current: 15, lastRound: 19 },
+    ...{ name: 'Carry: rejects an update to an expired round', rule: CARRY, current: 15, lastRound: 19 },
     ...{ from: 5, want: noPlace(5, 14, '9 rounds later') },
   },
   {
-    ...{ name: 'in none when the last round is committed', rule: CARRY, current: 9, is: 'committed' },
-    ...{ from: 8, want: noPlace(8, 9, 'the last') },
+    ...{ name: 'Carry: rejects an update after the last commit', rule: CARRY, current: 9, is: 'committed' },
+    ...{ from: 8, want: noPlace(8, 9, 'the last round') },
   },
   {
     ...{
-      name: 'in none when its node has a part in the last round',
+      name: 'Carry: rejects an update if the node already counts in the last round',
       rule: CARRY,
       current: 9,
       counted: { 9: ['a'] },
     },
-    ...{ from: 8, want: noPlace(8, 9, 'the last') },
+    ...{ from: 8, want: noPlace(8, 9, 'the last round') },
   },
 
-  { name: 'with FedBuff: in its own round', rule: FED_BUFF, from: 5, want: 5 },
-  { name: 'in the current round when it is as old as may be', rule: FED_BUFF, from: 3, want: 5 },
-  { name: 'with what others sent', rule: FED_BUFF, counted: { 5: ['b'] }, from: 5, want: 5 },
+  { name: 'FedBuff: counts an update in its own round', rule: FED_BUFF, from: 5, want: 5 },
   {
-    name: 'in the next round when the buffer is full',
+    name: 'FedBuff: counts an update of maximum staleness in the current round',
+    rule: FED_BUFF,
+    from: 3,
+    want: 5,
+  },
+  {
+    name: 'FedBuff: adds an update to a partly filled buffer',
+    rule: FED_BUFF,
+    counted: { 5: ['b'] },
+    from: 5,
+    want: 5,
+  },
+  {
+    name: 'FedBuff: uses the next round when the buffer is full',
     rule: FED_BUFF,
     counted: { 5: ['b', 'c'] },
     from: 5,
     want: 6,
   },
   {
-    name: 'in the next round when one of a is in the buffer',
+    name: 'FedBuff: uses the next round when the buffer already has an update of the node',
     rule: FED_BUFF,
     counted: { 5: ['a'] },
     from: 5,
     want: 6,
   },
   {
-    ...{ name: 'after every buffer that is full or has one of a', rule: FED_BUFF },
+    ...{ name: 'FedBuff: skips buffers that are full or already contain the node', rule: FED_BUFF },
     ...{ counted: { 5: ['b', 'c'], 6: ['a'] }, from: 5, want: 7 },
   },
-  { name: 'in the next round once this one is committed', rule: FED_BUFF, is: 'committed', from: 5, want: 6 },
-  { name: 'in the last round', rule: FED_BUFF, current: 8, is: 'committed', from: 8, want: 9 },
+  { name: 'FedBuff: uses the next round after a commit', rule: FED_BUFF, is: 'committed', from: 5, want: 6 },
+  { name: 'FedBuff: can use the last round', rule: FED_BUFF, current: 8, is: 'committed', from: 8, want: 9 },
   {
     ...{
-      name: 'in its own round only, when nothing stale is wanted',
+      name: 'FedBuff: counts an update in its own round when maxStaleness is 0',
       rule: { ...FED_BUFF, maxStaleness: 0 },
     },
     ...{ counted: { 5: ['b'] }, from: 5, want: 5 },
   },
   {
-    ...{ name: 'in none when too many merges have passed', rule: FED_BUFF },
-    ...{ from: 2, want: noPlace(2, 4, 'as maxStaleness is 2') },
+    ...{ name: 'FedBuff: rejects an update older than maxStaleness', rule: FED_BUFF },
+    ...{ from: 2, want: noPlace(2, 4, 'because maxStaleness is 2') },
   },
   {
-    ...{ name: 'in none when the commit makes it one too many', rule: FED_BUFF, is: 'committed' },
-    ...{ from: 3, want: noPlace(3, 5, 'as maxStaleness is 2') },
+    ...{
+      name: 'FedBuff: rejects an update that a commit has made too stale',
+      rule: FED_BUFF,
+      is: 'committed',
+    },
+    ...{ from: 3, want: noPlace(3, 5, 'because maxStaleness is 2') },
   },
   {
-    ...{ name: 'in none when the buffers that it may count in are full', rule: FED_BUFF },
-    ...{ counted: { 5: ['b', 'c'], 6: ['b', 'd'] }, from: 4, want: noPlace(4, 6, 'as maxStaleness is 2') },
+    ...{ name: 'FedBuff: rejects an update when all eligible buffers are full', rule: FED_BUFF },
+    ...{
+      counted: { 5: ['b', 'c'], 6: ['b', 'd'] },
+      from: 4,
+      want: noPlace(4, 6, 'because maxStaleness is 2'),
+    },
   },
 
   {
-    name: 'from a lost zone, two rounds late: in the round that collects',
+    name: 'lost controller: counts a late update in the current round',
     rule: CARRY,
     zone: { epoch: 2, isThere: true },
     asked: ['b'],
@@ -186,21 +224,21 @@ const CASES: readonly Case[] = [
     want: 5,
   },
   {
-    name: '… one later where its node takes part with its zone again',
+    name: 'lost controller: uses the next round if the node is training with its zone again',
     rule: CARRY,
     zone: { epoch: 2, isThere: true },
     from: 3,
     want: 6,
   },
   {
-    name: '… or waits for the next edge controller',
+    name: 'lost controller: uses the next round if the node is waiting for a new controller',
     rule: CARRY,
     zone: { epoch: 2, isThere: false },
     from: 3,
     want: 6,
   },
   {
-    name: '… and in its own round while that collects',
+    name: 'lost controller: counts an update in its own round while that round is collecting',
     rule: CARRY,
     zone: { epoch: 2, isThere: true },
     from: 5,
@@ -208,25 +246,25 @@ const CASES: readonly Case[] = [
   },
 
   {
-    name: 'late to an edge controller: in its round, for the hub to place',
+    name: 'edge controller: keeps a late update in its own round for the hub to place',
     hub: { settledRound: 3, takesLate: true },
     from: 4,
     want: 4,
   },
   {
-    name: '… but not when all is said of that round',
+    name: 'edge controller: rejects an update to a settled round',
     hub: { settledRound: 4, takesLate: true },
     from: 4,
     want: closed(4),
   },
   {
-    name: '… nor where the hub drops what is late',
+    name: 'edge controller: rejects a late update if the hub drops late updates',
     hub: { settledRound: 3, takesLate: false },
     from: 4,
     want: closed(4),
   },
   {
-    name: '… nor there after an attempt that ended short',
+    name: 'edge controller: rejects an update after a short attempt if the hub drops late updates',
     hub: { settledRound: 3, takesLate: false },
     is: 'short',
     from: 5,
@@ -234,7 +272,7 @@ const CASES: readonly Case[] = [
   },
 ]
 
-describe('an update that its node brings counts', () => {
+describe('placeDirectUpload', () => {
   it.each(CASES)('$name', ({ from, want, ...situation }) => {
     const campaign = campaignOf(situation)
     const placing = placeBrought(campaign, roundOf(campaign, from), 'a')
@@ -242,39 +280,53 @@ describe('an update that its node brings counts', () => {
   })
 })
 
-describe('the nodes of a sum', () => {
+describe('findExcludedMembers', () => {
   it.each([
-    { name: 'count together', counted: {}, want: { counted: [], apart: [] } },
+    { name: 'excludes no member when all fit in one round', counted: {}, want: { counted: [], apart: [] } },
     {
-      name: 'leave out who has a part in that round',
+      name: 'defers a member that already counts in the target round',
       counted: { 5: ['a'] },
       want: { counted: ['a'], apart: ['a'] },
     },
     {
-      ...{ name: 'leave out who has a part in every round', counted: { 5: ['a'], 6: ['a'] }, lastRound: 6 },
+      ...{
+        name: 'drops a member that already counts in every round',
+        counted: { 5: ['a'], 6: ['a'] },
+        lastRound: 6,
+      },
       want: { counted: ['a'], apart: [] },
     },
-    { name: 'have no place when none has', counted: { 5: NODES }, lastRound: 5, want: undefined },
+    {
+      name: 'returns undefined when no member can count',
+      counted: { 5: NODES },
+      lastRound: 5,
+      want: undefined,
+    },
   ])('$name', ({ want, ...situation }) => {
     const campaign = campaignOf({ rule: CARRY, ...situation })
     expect(leftOutOf(campaign, roundOf(campaign, 4), NODES)).toEqual(want)
   })
 })
 
-describe('updates that a node keeps are wanted from it', () => {
+describe('findLostUpdates', () => {
   const present = { epoch: 2, isThere: true }
   it.each([
     {
-      name: 'when an earlier edge controller was lost with them',
+      name: 'returns updates accepted by an earlier edge controller',
       zone: present,
       kept: { 3: 1, 4: 1 },
       want: [3, 4],
     },
-    { name: 'when none is there', zone: { epoch: 2, isThere: false }, kept: { 4: 2 }, want: [4] },
-    { name: 'not when the present one has them', zone: present, kept: { 4: 2 }, want: [] },
-    { name: 'not while whoever collects their round asks for them', zone: present, kept: { 5: 1 }, want: [] },
     {
-      name: 'when the present attempt does not ask their node',
+      name: 'returns updates when no edge controller is available',
+      zone: { epoch: 2, isThere: false },
+      kept: { 4: 2 },
+      want: [4],
+    },
+    { name: 'skips updates held by the current controller', zone: present, kept: { 4: 2 }, want: [] },
+    { name: 'skips updates that a collecting round will request', zone: present, kept: { 5: 1 }, want: [] },
+    {
+      name: 'returns the update of a node that is not in the current attempt',
       zone: present,
       kept: { 5: 1 },
       asked: ['b'],
@@ -285,13 +337,13 @@ describe('updates that a node keeps are wanted from it', () => {
   })
 })
 
-describe('for every order in which updates arrive', () => {
+describe('placeUpdate, for any arrival order', () => {
   const digest = `sha256:${'0'.repeat(64)}`
   const arrivals = fc.array(
     fc.record({ name: fc.constantFrom(...NODES, 'e'), from: fc.integer({ min: 3, max: 5 }) }),
   )
 
-  /** Places each update as it comes, and tells of each placing. */
+  /** Places the updates in order, and calls `inspect` before each one. */
   function arrive(
     sent: readonly { readonly name: string; readonly from: number }[],
     look: (campaign: CampaignView, counted: CountedUpdates) => void,
@@ -310,7 +362,7 @@ describe('for every order in which updates arrive', () => {
     return counted
   }
 
-  it('no buffer is overfull, nobody counts twice in one, and none is too old', () => {
+  it('never overfills a buffer, counts a node twice in a round, or exceeds maxStaleness', () => {
     fc.assert(
       fc.property(arrivals, (sent) => {
         const counted = arrive(sent, () => undefined)
@@ -319,7 +371,7 @@ describe('for every order in which updates arrive', () => {
     )
   })
 
-  it('what is late once stays late', () => {
+  it('keeps rejecting an update once it is too late', () => {
     fc.assert(
       fc.property(arrivals, (sent) => {
         let late = false
@@ -333,19 +385,24 @@ describe('for every order in which updates arrive', () => {
   })
 })
 
-describe('an update is late', () => {
+describe('isLate', () => {
   it.each([
-    { name: 'when its round is over and no other takes it', situation: {}, round: 4, want: true },
-    { name: 'not while its round collects', situation: {}, round: 5, want: false },
-    { name: 'not between two attempts', situation: { is: 'short' }, round: 5, want: false },
-    { name: 'not when it is carried over', situation: { rule: CARRY }, round: 4, want: false },
+    {
+      name: 'is true when the round is over and no later round accepts the update',
+      situation: {},
+      round: 4,
+      want: true,
+    },
+    { name: 'is false while the round is collecting', situation: {}, round: 5, want: false },
+    { name: 'is false between two attempts', situation: { is: 'short' }, round: 5, want: false },
+    { name: 'is false when the update is carried over', situation: { rule: CARRY }, round: 4, want: false },
   ] as const)('$name', ({ situation, round, want }) => {
     const campaign = campaignOf(situation)
     expect(isLate(campaign, roundOf(campaign, round), 'a')).toBe(want)
   })
 })
 
-describe('what a manifest says of late updates', () => {
+describe('toLateRule', () => {
   const fedBuff = { type: 'FedBuff', bufferSize: 4, maxStaleness: 7, serverLearningRate: 1 } as const
 
   it.each([
@@ -353,7 +410,7 @@ describe('what a manifest says of late updates', () => {
     { of: { type: 'FedAvg' } as const, late: LateUpdates.DROP, are: undefined },
     { of: { type: 'FedAvg' } as const, late: LateUpdates.CARRY, are: CARRY },
     { of: { type: 'FedAvg' } as const, late: LateUpdates.DISCOUNT, are: { ...CARRY, isDiscounted: true } },
-  ])('becomes $are with $of.type and $late', ({ of, late, are }) => {
+  ])('returns $are for $of.type with $late', ({ of, late, are }) => {
     expect(lateRuleOf(of, late)).toEqual(are)
   })
 })

@@ -1,36 +1,36 @@
-// In which round an update counts, and which updates are still worth waiting for. Every rule of late updates, further attempts, lost edge
-// controllers and buffers is in this file, as a function of what is on record; placement.test.ts has them as one table of cases.
+// Decides in which round an update counts and which updates are still awaited. All rules for late updates, retried
+// attempts, lost edge controllers and buffers are pure functions here; placement.test.ts has the table of cases.
 //
-//   an update comes                              and counts in
-//   while its round collects                     its round
-//   between two attempts at its round            its round: the next attempt would ask for the same again
-//   after its round, lateUpdates: Drop           none, and its node is told
-//   after its round, Carry or Discount           the first round from the present one on that has no update of its node
-//   with FedBuff                                 the same, where the buffer has room and the update is not too stale
-//   from a node whose zone was lost with it      the same; but not in the present round where the node takes part with its zone again
-//   within the sum of a zone                     the first round with room for all its nodes; those that count already are left out
-//   late to an edge controller                   its round: the controller hands it on, and the hub finds its place
+//   the update arrives                  it counts in
+//   while its round is collecting       its own round
+//   between two attempts at its round   its own round, because the next attempt would request the same update
+//   late, with lateUpdates: Drop        no round; the node gets an error
+//   late, with Carry or Discount        the first round from the current one on without an update from that node
+//   with FedBuff                        the same, if the buffer is not full and the update is not too stale
+//   after its edge controller was lost  the same, but skips the current round if the node trains with its zone again
+//   in a zone sum                       the first round that fits all members; members already counted are excluded
+//   late at an edge controller          its own round; the controller forwards it and the hub places it
 import type { StrategyConfiguration } from '#federation/aggregation/configuration.ts'
 import type { ControllerReference, KeptUpdate, LateUpdates } from '#federation/wire/generated/tributary.ts'
 
-/** Finished rounds that are kept at least, besides the current one. */
+/** Minimum number of finished rounds to retain, besides the current one. */
 export const HISTORY = 10
 
-/** Says that an update may count in a later round than the one that it was trained from. */
+/** Allows an update to count in a later round than the one it was trained from. */
 export interface LateRule {
-  /** So many updates close a round, whoever else trains; undefined: everybody who was asked is awaited. */
+  /** Number of updates that closes a round early. Undefined: wait for all selected participants. */
   readonly bufferSize: number | undefined
-  /** How many merges ago an update may have started. */
+  /** Maximum age of an update, in merges. */
   readonly maxStaleness: number
-  /** Whether an update counts less for each merge that it missed; a strategy may do so by itself. */
+  /** Whether an update's weight shrinks with each merge it missed. A strategy may also discount on its own. */
   readonly isDiscounted: boolean
 }
 
-/** What an edge controller knows from the hub of rounds that are over. */
+/** The hub's rules for closed rounds, as sent to an edge controller. */
 export interface HubRules {
-  /** Up to this round everything is said about updates. */
+  /** The outcome of every update up to this round is final. */
   readonly settledRound: number
-  /** The hub finds a place for updates to other closed rounds. */
+  /** Whether the hub accepts late updates to closed rounds after `settledRound`. */
   readonly takesLate: boolean
 }
 
@@ -41,7 +41,7 @@ export interface RoundView {
   /** By node. */
   readonly updates: ReadonlyMap<string, unknown>
   isCollecting(): boolean
-  /** In this attempt or one before it. */
+  /** Whether the node was selected in this attempt or an earlier one. */
   wasAsked(node: string): boolean
   isChosen(node: string): boolean
   failureOf(node: string): { readonly during: 'training' | 'evaluation' } | undefined
@@ -52,7 +52,7 @@ export interface PresenceView {
   trainsFrom(node: string): number
   whereabouts(node: string): { readonly to: 'here' | 'controller' | 'nobody' }
   zoneOf(node: string): { readonly name: string; readonly epoch: number } | undefined
-  /** The round that the node's edge controller collects, as it says. */
+  /** The round that the node's edge controller reports it is collecting. */
   collectedFor(node: string): number | undefined
   hasController(node: string): boolean
 }
@@ -63,9 +63,9 @@ export interface CampaignView<R extends RoundView = RoundView> {
   readonly current: R | undefined
   /** The nodes whose update counts in a round. */
   readonly counted: { of(round: number): Pick<ReadonlyMap<string, unknown>, 'size' | 'has'> }
-  /** Undefined when rounds merge only what was trained from their own parameters. */
+  /** Undefined if late updates are dropped. */
   readonly lateRule: LateRule | undefined
-  /** Set at an edge controller. */
+  /** Set only on an edge controller. */
   readonly hubRules: HubRules | undefined
   readonly presence: PresenceView
 }
@@ -77,17 +77,17 @@ export function lateRuleOf(strategy: StrategyConfiguration, late: LateUpdates): 
     const { bufferSize, maxStaleness } = strategy
     return { bufferSize, maxStaleness, isDiscounted: false }
   }
-  // As far back as rounds are kept anyway.
+  // The staleness limit matches the number of retained rounds.
   if (late === 'DROP') return undefined
   return { bufferSize: undefined, maxStaleness: HISTORY - 1, isDiscounted: late === 'DISCOUNT' }
 }
 
-/** Where an update of one node to this round would count, or the sum of several nodes. */
+/** Finds the round in which a node's update to `round`, or a sum of several nodes' updates, would count. */
 export function placeOf(campaign: CampaignView, round: RoundView, ...nodes: readonly string[]): Placing {
   return place(campaign, round, { nodes, keepsPresent: false })
 }
 
-/** The same of an update that its node brings here itself: its place in the present round is kept for what it trains with its zone. */
+/** Places an update uploaded directly. If the node is training with its zone, its current slot stays reserved. */
 export function placeBrought(campaign: CampaignView, round: RoundView, node: string): Placing {
   const { current, presence } = campaign
   const takesPart = current !== undefined && current.isChosen(node) && !current.failureOf(node)
@@ -97,7 +97,7 @@ export function placeBrought(campaign: CampaignView, round: RoundView, node: str
 
 interface Wanted {
   readonly nodes: readonly string[]
-  /** Whether the present round is not for this update. */
+  /** Whether to skip the current round. */
   readonly keepsPresent: boolean
 }
 
@@ -105,10 +105,10 @@ function place(campaign: CampaignView, round: RoundView, wanted: Wanted): Placin
   const { lateRule, current, plan, counted } = campaign
   if (lateRule && current) return placeLater({ lateRule, current, plan, counted }, round, wanted)
   if (round.isCollecting() || isOpenStill(campaign, round)) return { round: round.number }
-  return { refusal: `round ${round.number} no longer takes updates` }
+  return { refusal: `round ${round.number} no longer accepts updates` }
 }
 
-/** What a campaign has whose updates may count in a later round than their own. */
+/** View of a campaign that carries late updates over to later rounds. */
 type Carrying = Pick<CampaignView, 'plan' | 'counted'> & {
   readonly lateRule: LateRule
   readonly current: RoundView
@@ -124,53 +124,53 @@ function placeLater(
   const last = Math.min(lastRound, round.number + maxStaleness)
   for (let number = current.commit ? current.number + 1 : current.number; number <= last; number++) {
     const there = counted.of(number)
-    // All nodes of a sum have their place together: nobody counts twice in a round.
+    // All nodes of a sum go into the same round, and no node may count twice in a round.
     const isTaken = nodes.some((node) => there.has(node)) || (keepsPresent && number === current.number)
     if (there.size < bufferSize && !isTaken) return { round: number }
   }
-  const limit = last === lastRound ? 'the last' : limitOf(lateRule)
+  const limit = last === lastRound ? 'the last round' : limitOf(lateRule)
   const whose = nodes.length === 1 ? nodes[0] : `${nodes.length} nodes`
   return {
-    refusal: `the update of ${whose} to round ${round.number} has no place up to round ${last}, ${limit}`,
+    refusal: `the update of ${whose} to round ${round.number} cannot count in any round up to ${last}, ${limit}`,
   }
 }
 
 function limitOf({ bufferSize, maxStaleness }: LateRule): string {
-  return bufferSize === undefined ? `${maxStaleness} rounds later` : `as maxStaleness is ${maxStaleness}`
+  return bufferSize === undefined ? `${maxStaleness} rounds later` : `because maxStaleness is ${maxStaleness}`
 }
 
-/** Whether a round that does not collect has a place for its updates all the same. */
+/** Whether a round that has stopped collecting still accepts its updates. */
 function isOpenStill(campaign: CampaignView, round: RoundView): boolean {
   const { hubRules } = campaign
   if (!hubRules) return !isOver(campaign, round)
   return hubRules.takesLate && round.number > hubRules.settledRound
 }
 
-/** An attempt that ended short is followed by another, unless a later round has begun: an edge controller may be left behind. */
+/** An attempt that ended short is retried, unless a later round has begun (an edge controller can fall behind). */
 export function isOver({ current }: Pick<CampaignView, 'current'>, round: RoundView): boolean {
   return Boolean(round.commit) || round !== current
 }
 
-/** Whether an edge controller may be asked again for a round that it closed: until then its nodes keep their updates. */
+/** Whether the hub may ask this edge controller to reopen a closed round. Until then, nodes keep their updates. */
 export function mayReopen(campaign: CampaignView, round: RoundView): boolean {
   return campaign.hubRules !== undefined && !isOver(campaign, round) && !round.result
 }
 
-/** Whether an update that a node was asked for cannot count in any round any more. */
+/** Whether the update requested from a node can no longer count in any round. */
 export function isLate(campaign: CampaignView, round: RoundView, node: string): boolean {
   if (!isOver(campaign, round) || !round.wasAsked(node)) return false
   if (round.updates.has(node) || round.failureOf(node)) return false
   return 'refusal' in placeBrought(campaign, round, node)
 }
 
-/** Nodes of a sum that cannot count together with the others. */
+/** Members of a sum that cannot count in the same round as the others. */
 export interface LeftOut {
   readonly counted: string[]
-  /** Those of them that have a place in a later round, and are offered by themselves. */
+  /** The subset that can count in a later round and is offered separately. */
   readonly apart: string[]
 }
 
-/** Each node of a sum counts where its own update would, and those that can soonest count together. Undefined when none has a place. */
+/** Returns the members that cannot count in the earliest round open to any member. Undefined if none can count. */
 export function leftOutOf(
   campaign: CampaignView,
   round: RoundView,
@@ -185,12 +185,12 @@ export function leftOutOf(
   return { counted: others.map(({ node }) => node), apart: later.map(({ node }) => node) }
 }
 
-/** Whether a late update that counts in this round is its node's part in it; with FedBuff the node trains on for the next one. */
+/** Whether the node has contributed to this round. A carried-over update qualifies, except with FedBuff. */
 export function hasPart({ lateRule, counted }: CampaignView, round: RoundView, node: string): boolean {
   return round.updates.has(node) || (lateRule?.bufferSize === undefined && counted.of(round.number).has(node))
 }
 
-/** The round of this number if the node was asked to train in it, has not brought its update, and that could still count. */
+/** Returns the round if the node was asked to train in it and its missing update could still count. */
 export function awaited<R extends RoundView>(
   campaign: CampaignView<R>,
   node: string,
@@ -202,7 +202,7 @@ export function awaited<R extends RoundView>(
   return 'round' in placeOf(campaign, round, node) ? round : undefined
 }
 
-/** The round that this node trains for and goes on with, whatever else is opened. */
+/** The round that the node is still training for, even if later rounds have opened. */
 export function unfinishedTraining<R extends RoundView>(
   campaign: CampaignView<R>,
   node: string,
@@ -211,8 +211,8 @@ export function unfinishedTraining<R extends RoundView>(
 }
 
 /**
- * Rounds whose update this node should bring to the hub itself, ascending: an edge controller had accepted them, and was lost before it
- * handed them on. What the present controller has accepted will come from there.
+ * Rounds, ascending, whose update the node must re-upload to the hub because the edge controller that accepted it was
+ * lost before forwarding it. Excludes updates held by the current controller.
  */
 export function lostUpdates(campaign: CampaignView, node: string): number[] {
   if (campaign.hubRules) return []
@@ -223,15 +223,15 @@ export function lostUpdates(campaign: CampaignView, node: string): number[] {
 function isLost(campaign: CampaignView, node: string, { round: number, acceptedBy }: KeptUpdate): boolean {
   const round = awaited(campaign, node, number)
   if (!round || isWithController(campaign, node, acceptedBy)) return false
-  // Whoever collects a round asks for its updates, but not nodes that have changed zones or are not in the present attempt.
+  // A collecting round requests its own updates, except from nodes that changed zones or are not in this attempt.
   const isAsked = round.isCollecting() && round.isChosen(node)
   if (isAsked && !hasChangedZones(campaign, node, acceptedBy)) return false
   return 'round' in placeBrought(campaign, round, node)
 }
 
 /**
- * The round for which an edge controller asks a pod though it is over: the pod has finished an update to it, which an earlier controller
- * may have accepted, and this one's part of the round ended short of it.
+ * On an edge controller: a closed round for which the pod retains an update that this controller lacks. An earlier
+ * controller may have accepted that update.
  */
 export function keptUpdate<R extends RoundView>(campaign: CampaignView<R>, node: string): R | undefined {
   if (!campaign.hubRules?.takesLate) return undefined
@@ -240,8 +240,8 @@ export function keptUpdate<R extends RoundView>(campaign: CampaignView<R>, node:
 }
 
 /**
- * Whether this node waits a moment before it goes to its edge controller: it keeps an update to the round that collects, which that one
- * does not know yet. Should the round close before, the hub asks for the update, and nobody else would.
+ * Whether the node must wait before connecting to its edge controller: it retains an update to the current round, which
+ * the controller does not know yet. If the round closes first, only the hub would request that update.
  */
 export function isAheadOfController(campaign: CampaignView, node: string): boolean {
   const { current, lateRule, presence } = campaign
@@ -261,7 +261,7 @@ function hasChangedZones(
   return zone !== undefined && by !== undefined && zone.name !== by.tier
 }
 
-/** Whether the edge controller that accepted an update is still that of the node's zone, and is there. */
+/** Whether the edge controller that accepted an update still serves the node's zone and is available. */
 function isWithController(
   { presence }: CampaignView,
   node: string,
@@ -272,8 +272,8 @@ function isWithController(
 }
 
 /**
- * Up to which round everything is said about updates: nobody need keep one any longer. At the hub that is so once a round is merged, and
- * with it what may still count in later merges.
+ * The last round whose updates are final, so that nodes may delete them. On the hub this is the newest merged round
+ * minus `maxStaleness`.
  */
 export function settledRoundOf({ hubRules, rounds, lateRule }: CampaignView): number {
   if (hubRules) return hubRules.settledRound

@@ -1,20 +1,20 @@
 import { describe, expect, it } from 'vitest'
 import { orAborted } from './sleep.ts'
 
-describe('work that may be given up', () => {
-  it('gives its result', async () => {
+describe('raceAbort', () => {
+  it('returns the result of the work', async () => {
     expect(await orAborted(Promise.resolve(3), new AbortController().signal)).toBe(3)
   })
 
-  it('is waited for no longer than it is wanted', async () => {
+  it('rejects as soon as the signal aborts', async () => {
     const controller = new AbortController()
     const waiting = orAborted(new Promise(() => undefined), controller.signal)
     controller.abort()
-    await expect(waiting).rejects.toThrow('no longer wanted')
+    await expect(waiting).rejects.toThrow('the wait was aborted')
   })
 
-  // A rejection that nobody handles ends the process, and the test run.
-  it('may fail when nobody wants it any more', async () => {
+  // An unhandled rejection would crash the process and fail the test run.
+  it('ignores a failure of the work after the abort', async () => {
     const work = Promise.withResolvers<never>()
     await expect(orAborted(work.promise, AbortSignal.abort(new Error('stopped')))).rejects.toThrow('stopped')
     work.reject(new Error('the compiler is closed'))

@@ -1,6 +1,6 @@
-// Waits that end early when their reason is gone.
+// Abortable waits.
 
-/** Ends quietly when the signal aborts. */
+/** Resolves early, without an error, when the signal aborts. */
 export async function sleep(ms: number, signal: AbortSignal): Promise<void> {
   if (signal.aborted) return
   await new Promise<void>((resolve) => {
@@ -14,14 +14,14 @@ export async function sleep(ms: number, signal: AbortSignal): Promise<void> {
   })
 }
 
-/** Waits for work that cannot be interrupted only as long as anybody wants its result. */
+/** Awaits work that cannot be canceled, but rejects as soon as the signal aborts. */
 export async function orAborted<T>(work: Promise<T>, signal: AbortSignal): Promise<T> {
-  // Nobody may be left to hear how it ends.
+  // Prevents an unhandled rejection if the work fails after the abort.
   work.catch(() => undefined)
   signal.throwIfAborted()
   let stop = (): void => undefined
   const aborted = new Promise<never>((_resolve, reject) => {
-    stop = () => reject(new Error('no longer wanted'))
+    stop = () => reject(new Error('the wait was aborted'))
     signal.addEventListener('abort', stop)
   })
   try {

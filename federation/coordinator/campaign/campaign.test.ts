@@ -37,24 +37,24 @@ beforeEach(async () => {
 })
 afterEach(async () => rm(directory, { recursive: true, force: true }))
 
-describe('the deadline of a round', () => {
-  it('is that of its plan', () => {
+describe('round deadline', () => {
+  it('comes from the plan', () => {
     campaign.begin(500)
     expect(campaign.deadlineOf(round)).toBe(61_000)
   })
 
-  it('leaves time to come back after the hub was away', () => {
+  it('is extended after a hub restart so that nodes can reconnect', () => {
     campaign.begin(90_000)
     expect(campaign.deadlineOf(round)).toBe(90_000 + RECONNECT_GRACE_MS)
   })
 
-  it('does not change any more once the round is over', async () => {
+  it('is not extended once the round is committed', async () => {
     campaign.begin(90_000)
     await round.save('commit', { closedMs: 61_000, updates: [] })
     expect(campaign.deadlineOf(round)).toBe(61_000)
   })
 
-  it('stands still while the plan wants no round', async () => {
+  it('is paused while the plan has no round', async () => {
     await campaign.applyPlan(checkCampaignPlan(campaignPlan({ round: undefined })), 31_000)
     expect(factsOf(campaign, round).paused).toBe(true)
     await campaign.applyPlan(checkCampaignPlan(campaignPlan()), 131_000)
@@ -62,8 +62,8 @@ describe('the deadline of a round', () => {
   })
 })
 
-describe('a campaign', () => {
-  it('is the same after it is read again', async () => {
+describe('Campaign', () => {
+  it('has the same state after reloading from disk', async () => {
     const update = { digest: base.digest, size: 16, samples: 3, steps: 2, loss: 0.5, acceptedMs: 2_000 }
     await acceptUpdate(campaign, round, { participant: 'a', ...update })
     await round.addFailure({ participant: 'b', attempt: 1, during: 'training', reason: 'X', message: 'y' })
@@ -72,7 +72,7 @@ describe('a campaign', () => {
     expect(again?.current && factsOf(again, again.current)).toEqual(factsOf(campaign, round))
   })
 
-  it('takes no update once its set of updates is committed', async () => {
+  it('rejects an update to a committed round', async () => {
     await round.save('commit', { closedMs: 61_000, updates: [] })
     const update = {
       participant: 'a',
@@ -90,7 +90,7 @@ describe('a campaign', () => {
   it.each([
     { field: 'training', change: { training: { ...planned, training: huber } } },
     { field: 'modelUid', change: { modelUid: 'other' } },
-  ])('never changes its $field', async ({ field, change }) => {
+  ])('rejects a plan that changes $field', async ({ field, change }) => {
     const plan = checkCampaignPlan(campaignPlan(change))
     await expect(campaign.applyPlan(plan, 0)).rejects.toMatchObject({
       reason: 'PlanImmutable',
@@ -99,7 +99,7 @@ describe('a campaign', () => {
   })
 })
 
-describe('a node that its edge controller has given up', () => {
+describe('a node that its edge controller has abandoned', () => {
   const tier = tierNode('east', ['b'])
   const report = { round: 1, attempt: 1, participants: new Map(), problemReason: '', problemMessage: '' }
 
@@ -114,28 +114,43 @@ describe('a node that its edge controller has given up', () => {
   afterEach(() => campaign.presence.controllers.stop())
 
   it.each([
-    { name: 'is not awaited', changes: {}, want: ['b'] },
-    { name: 'is awaited in a further attempt', changes: { attempt: 2 }, want: [] },
-    { name: 'is awaited in another round', changes: { round: 2 }, want: [] },
+    { name: 'counts as failed', changes: {}, want: ['b'] },
+    { name: 'does not count as failed in a later attempt', changes: { attempt: 2 }, want: [] },
+    { name: 'does not count as failed in a later round', changes: { round: 2 }, want: [] },
   ])('$name', ({ changes: { round: number = 1, attempt = 1 }, want }) => {
-    // What is said was said of the first attempt at the first round.
+    // The report refers to round 1, attempt 1.
     campaign.presence.controllers.report('east', { ...report, givenUp: ['b'] })
     const current = { ...round.attempt, round: number, attempt }
     Object.assign(round, { attempt: current })
     expect([...factsOf(campaign, round).failed]).toEqual(want)
   })
 
-  it('is awaited when it trains for the hub, as it gets no answer from the controller', () => {
+  it('does not count as failed after it has fallen back to the hub', () => {
     campaign.presence.controllers.report('east', { ...report, givenUp: ['b'] })
     campaign.presence.controllers.wasSilentTo('b', campaign.plan.tiers[0]!, LOST_AFTER_MS)
     expect([...factsOf(campaign, round).failed]).toEqual([])
   })
 
   it.each([
-    { name: 'has this attempt’s work from the hub', toldMs: 7, startedMs: 0, want: [] },
-    { name: 'had only work of an earlier attempt from the hub', toldMs: 4, startedMs: 0, want: ['b'] },
-    { name: 'may have work from the hub as it was before a restart', toldMs: 4, startedMs: 8, want: [] },
-  ])('$name, wherever it belongs now', ({ toldMs, startedMs, want }) => {
+    {
+      name: 'does not count as failed if the hub assigned it this attempt',
+      toldMs: 7,
+      startedMs: 0,
+      want: [],
+    },
+    {
+      name: 'counts as failed if the hub assigned it only an earlier attempt',
+      toldMs: 4,
+      startedMs: 0,
+      want: ['b'],
+    },
+    {
+      name: 'does not count as failed if the hub restarted during the attempt',
+      toldMs: 4,
+      startedMs: 8,
+      want: [],
+    },
+  ])('$name, whatever its current route', ({ toldMs, startedMs, want }) => {
     Object.assign(round, { attempt: { ...round.attempt, openedMs: 5 } })
     campaign.begin(startedMs)
     campaign.presence.note('b', { toldToTrainMs: toldMs })
@@ -144,7 +159,7 @@ describe('a node that its edge controller has given up', () => {
   })
 })
 
-describe('the blobs of a campaign', () => {
+describe('referencedBlobs', () => {
   const blob = (name: string) => ({ digest: name, size: 16 })
   const over = { round: undefined, finished: true, finishedReason: 'Completed' }
   const merged = (number: number) => ({
@@ -161,7 +176,7 @@ describe('the blobs of a campaign', () => {
     campaign.add(await Round.create(campaign.roundDirectory(2), attempt))
   })
 
-  it('are the parameters of its rounds, and what the newest merge goes on from', async () => {
+  it('keeps the parameters of all rounds and the strategy state of the newest round', async () => {
     expect(campaign.referencedBlobs()).toEqual([
       ...[base.digest, 'parameters 1', 'delta 1', 'parameters 1', 'moment 1'],
     ])
@@ -170,7 +185,7 @@ describe('the blobs of a campaign', () => {
     expect(campaign.referencedBlobs()).toEqual([...parameters, 'moment 1', 'moment 2'])
   })
 
-  it('are what the last merge made once it is over, and all until a committed round is merged', async () => {
+  it('keeps only the final parameters of a finished campaign, unless a merge is pending', async () => {
     await campaign.applyPlan(checkCampaignPlan(campaignPlan(over)), 0)
     expect(campaign.referencedBlobs()).toEqual(['parameters 1'])
     await campaign.current?.save('commit', { closedMs: 0, updates: [] })
@@ -180,8 +195,8 @@ describe('the blobs of a campaign', () => {
   })
 })
 
-describe('a plan', () => {
-  it('that means the same is the same: defaults may be left out, and fields come in any order', () => {
+describe('validateCampaignPlan', () => {
+  it('normalizes omitted defaults and field order', () => {
     const written = {
       batchSize: 8,
       optimizer: { momentum: 0, type: 'SGD' },
@@ -195,7 +210,7 @@ describe('a plan', () => {
     { said: 'uid: is not a UID', change: { uid: 'a/b' } },
     { said: 'name: is not a Kubernetes name', change: { name: '..' } },
     {
-      said: 'participants: names a node twice',
+      said: 'participants: contains a duplicate node',
       change: {
         participants: [
           { node: 'a', pod: 'x' },
@@ -210,7 +225,7 @@ describe('a plan', () => {
       change: { training: { ...planned, strategy: '{"type":"Best"}' } },
     },
     {
-      said: 'round.minimumUpdates: is 2; a buffer of FedBuff holds bufferSize 1 updates',
+      said: 'round.minimumUpdates: is 2; must not exceed the FedBuff bufferSize of 1',
       change: { training: { ...planned, strategy: '{"type":"FedBuff","bufferSize":1}' } },
     },
     {
@@ -226,7 +241,7 @@ describe('a plan', () => {
       said: 'training.training.batchSize',
       change: { training: { ...planned, training: '{"loss":{"type":"Huber"},"optimizer":{"type":"SGD"}}' } },
     },
-  ])('is refused, saying $said', ({ said, change }) => {
+  ])('rejects a plan with the error $said', ({ said, change }) => {
     expect(() => checkCampaignPlan(campaignPlan(change))).toThrow(said)
   })
 })

@@ -1,5 +1,5 @@
-// One campaign: its plan, its rounds, and who takes part. Changes run alone (`locked`) or beside those of other nodes (`lockedFor`), and are on
-// the disk before they show. Whoever changed something calls `changed`, so that the runner and the streams look again.
+// State of one campaign: plan, rounds and participants. Changes run exclusively (`locked`) or per node (`lockedFor`)
+// and are persisted before they become visible. Call `changed` afterwards to wake the runner and the streams.
 import { join } from 'node:path'
 import { strategyOf } from '#federation/aggregation/strategies.ts'
 import type { Strategy } from '#federation/aggregation/strategy.ts'
@@ -26,28 +26,28 @@ import { referencedBlobs } from './referenced-blobs.ts'
 import { Round } from './round.ts'
 import type { Survey } from './survey.ts'
 
-/** How long the hub waits for a participant that lost its connection; after a restart of the hub, for all of them. */
+/** How long to wait for a participant to reconnect, including after a hub restart. */
 export const RECONNECT_GRACE_MS = 30_000
 
 const IDENTITY = ['namespace', 'name', 'modelUid', 'training', 'lateUpdates'] as const
 
-/** Where services find the campaign that a caller names. */
+/** Looks up the campaign named in a request. */
 export interface CampaignsByUid {
   get(uid: string): Campaign | undefined
 }
 
 export class Campaign {
   readonly directory: string
-  /** How updates are merged; it never changes. */
+  /** How updates are merged. Immutable. */
   readonly strategy: Strategy
-  /** What nodes fetch of merged parameters; it never changes. */
+  /** The form in which nodes download merged parameters. Immutable. */
   readonly download: DownloadType
-  /** Set when an update may count in a later round than the one it was trained from; it never changes. */
+  /** Set if an update may count in a later round than the one it was trained from. Immutable. */
   readonly lateRule: LateRule | undefined
-  /** The accepted updates by the round that they count in. */
+  /** Accepted updates, indexed by the round in which they count. */
   readonly counted = new CountedUpdates()
   readonly presence: Presence
-  /** An update that fills a buffer leaves no room for those of others. */
+  /** With FedBuff all nodes compete for one buffer, so per-node changes must run exclusively. */
   readonly #sharesBuffer: boolean
   readonly hindrances = new Hindrances(() => this.changed())
   readonly #rounds = new Map<number, Round>()
@@ -103,7 +103,7 @@ export class Campaign {
     return this.plan.uid
   }
 
-  /** What the campaign works with; undefined before its graphs are compiled. */
+  /** Graphs and initial parameters. Undefined until the graphs are compiled. */
   get start(): StartRecord | undefined {
     return this.#start
   }
@@ -112,12 +112,12 @@ export class Campaign {
     return this.#failure
   }
 
-  /** Set once nodes are asked what their data look like, which is before the campaign has a start. */
+  /** Set once the data survey begins, which is before `start` is set. */
   get survey(): Survey | undefined {
     return this.#survey
   }
 
-  /** Set at an edge controller. */
+  /** Set only on an edge controller. */
   get hubRules(): HubRules | undefined {
     return this.#hubRules
   }
@@ -149,19 +149,19 @@ export class Campaign {
   }
 
   /**
-   * Calls back whenever something may have changed. The returned function ends that.
-   * @param name of a node or zone, if nothing else is followed
+   * Calls back whenever the campaign may have changed. Returns an unsubscribe function.
+   * @param name a node or zone key, to skip changes that affect only others
    */
   observe(observer: () => void, name?: string): () => void {
     return this.#observers.add(observer, name)
   }
 
-  /** Has the observers look again soon, once for many changes in a moment. */
+  /** Schedules a notification of all observers. Bursts of changes are coalesced. */
   changed(): void {
     this.#observers.changed()
   }
 
-  /** The same where only these nodes, and their zones, can be told something else than before. */
+  /** Like `changed`, for a change that affects only these nodes and their zones. */
   changedFor(...nodes: readonly string[]): void {
     const zones = nodes.flatMap((node) => this.presence.zoneOf(node)?.name ?? [])
     this.#observers.changed(this.#sharesBuffer ? undefined : [...nodes, ...zones.map(zoneKey)])
@@ -172,15 +172,15 @@ export class Campaign {
   }
 
   /**
-   * Tells all who follow it that it is over, before it is stopped for good: pods and edge controllers then clear away what they keep
-   * of it on their nodes. Nothing of this is written down, as what is goes next.
+   * Announces the end of a campaign that is being deleted, so that pods and edge controllers clean up their nodes. Not
+   * persisted, because the campaign's files are removed next.
    */
   end(reason: string): void {
     this.#plan = { ...this.#plan, finished: true, finishedReason: reason, controllersStay: false }
     this.#observers.notify()
   }
 
-  /** Ends everything that goes on for this campaign in this process. */
+  /** Stops all of this process's work on the campaign. */
   async stop(): Promise<void> {
     this.#abort.abort()
     this.presence.controllers.stop()
@@ -199,11 +199,11 @@ export class Campaign {
         this.#plan = plan
         this.#podByNode = podByNode(plan)
       }
-      // Again of a known plan: a full disk may have kept it from being written.
+      // Also runs for an unchanged plan, because a full disk may have failed the previous write.
       await this.#pauseOrResume(nowMs)
       return isNew
     })
-    // The operator applies a plan whenever it is told of a change: telling it of none keeps the two from going in circles.
+    // The operator reapplies the plan on every notification, so notifying without a change would loop.
     if (isNew) this.changed()
   }
 
@@ -211,7 +211,7 @@ export class Campaign {
     this.#hubRules = rules
   }
 
-  /** Has the nodes say what their data look like. */
+  /** Starts the data survey. */
   ask(survey: Survey): Survey {
     this.#survey = survey
     return survey
@@ -231,20 +231,20 @@ export class Campaign {
     return join(this.directory, 'rounds', String(number))
   }
 
-  /** Opens a round, or a further attempt at the current one. */
+  /** Opens a round, or a new attempt at the current one. */
   async open(attempt: AttemptRecord): Promise<void> {
     const { current } = this
     if (current?.number === attempt.round) await current.saveAttempt(attempt)
     else this.add(await Round.create(this.roundDirectory(attempt.round), attempt))
   }
 
-  /** Takes note of a round that is on the disk. */
+  /** Registers a round that is already persisted. */
   add(round: Round): void {
     this.#rounds.set(round.number, round)
     for (const update of round.updates.values()) this.counted.add(round.number, update)
   }
 
-  /** Removes rounds to which no update can come any more and which the status does not show. */
+  /** Removes rounds that can no longer receive updates and are not shown in the status. */
   async forgetOldRounds(): Promise<void> {
     const kept = Math.max(HISTORY, (this.lateRule?.maxStaleness ?? 0) + 1)
     const newest = this.current?.number ?? 0
@@ -255,7 +255,7 @@ export class Campaign {
     }
   }
 
-  /** How updates are encoded. There is none before the campaign's graphs are compiled. */
+  /** The codec of updates. Throws until the campaign's graphs are compiled. */
   get codec(): UpdateCodec {
     if (!this.#start) throw new Error(`campaign ${this.uid} has not started`)
     const { codec } = transferOf(this.#plan.training).upload
@@ -263,24 +263,24 @@ export class Campaign {
     return this.#codec
   }
 
-  /** Which pod may speak for a node in this campaign. */
+  /** The pod that may act for a node in this campaign. */
   podOf(node: string): string | undefined {
     return this.#podByNode.get(node)
   }
 
-  /** The digests that must not be swept while this campaign exists. */
+  /** Digests of the blobs that must not be garbage-collected. */
   referencedBlobs(): string[] {
     return referencedBlobs(this)
   }
 
-  /** After the hub was away, nodes get a moment to reach it before a deadline counts. */
+  /** After a hub restart, extends the deadline so that nodes have time to reconnect. */
   deadlineOf(round: Round): number {
     const { openedMs, deadlineMs } = round.attempt
     if (!round.isCollecting() || this.startedMs <= openedMs) return deadlineMs
     return Math.max(deadlineMs, this.startedMs + RECONNECT_GRACE_MS)
   }
 
-  /** The clock of a round stops while the plan has no round, and then goes on. */
+  /** Pauses the round's deadline while the plan has no round, and resumes it afterwards. */
   async #pauseOrResume(nowMs: number): Promise<void> {
     const round = this.current
     if (!round?.isCollecting()) return

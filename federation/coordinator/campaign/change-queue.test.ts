@@ -2,7 +2,7 @@ import { setImmediate as turn } from 'node:timers/promises'
 import { expect, it } from 'vitest'
 import { ChangeQueue } from './change-queue.ts'
 
-/** Changes that end when they are told to, and what has begun and ended. */
+/** Creates changes that finish on demand, and logs when each begins and ends. */
 function changes(queue: ChangeQueue) {
   const seen: string[] = []
   const ends = new Map<string, () => void>()
@@ -23,7 +23,7 @@ function changes(queue: ChangeQueue) {
   }
 }
 
-it('runs changes of different nodes side by side, and those of one node one after another', async () => {
+it('runs changes of different nodes concurrently and changes of one node in order', async () => {
   const { seen, ofNode, end } = changes(new ChangeQueue(new AbortController().signal))
   const all = [ofNode('a', 'a1'), ofNode('a', 'a2'), ofNode('b')]
   await turn()
@@ -34,7 +34,7 @@ it('runs changes of different nodes side by side, and those of one node one afte
   expect(await Promise.all(all)).toEqual(['a1', 'a2', 'b'])
 })
 
-it('runs any other change alone, ahead of the nodes that wait', async () => {
+it('runs an exclusive change ahead of queued node changes', async () => {
   const { seen, alone, ofNode, end } = changes(new ChangeQueue(new AbortController().signal))
   const all = [ofNode('a'), alone('plan'), ofNode('b')]
   await turn()
@@ -47,7 +47,7 @@ it('runs any other change alone, ahead of the nodes that wait', async () => {
   await Promise.all(all)
 })
 
-it('goes on after changes that fail', async () => {
+it('continues after a change fails', async () => {
   const queue = new ChangeQueue(new AbortController().signal)
   const fails = (): Promise<never> => Promise.reject(new Error('the disk is full'))
   await expect(queue.run(fails)).rejects.toThrow('the disk is full')
@@ -56,7 +56,7 @@ it('goes on after changes that fail', async () => {
   expect(await queue.run(() => Promise.resolve('done'))).toBe('done')
 })
 
-it('keeps a plan waiting for a bounded number of changes only', async () => {
+it('delays an exclusive change by at most 32 node changes', async () => {
   const { seen, alone, ofNode, end } = changes(new ChangeQueue(new AbortController().signal))
   const nodes = Array.from({ length: 100 }, (_, i) => `node-${i}`)
   const all = nodes.map((node) => ofNode(node))
@@ -71,7 +71,7 @@ it('keeps a plan waiting for a bounded number of changes only', async () => {
   expect(await Promise.all(all)).toHaveLength(101)
 })
 
-it('begins no change once the campaign is over, and says when the last has ended', async () => {
+it('starts no change after the abort, and drains once the last change has finished', async () => {
   const over = new AbortController()
   const queue = new ChangeQueue(over.signal)
   const { seen, ofNode, end } = changes(queue)

@@ -1,7 +1,7 @@
-// In which order a campaign changes. A change of one node, such as its accepted update, runs beside those of other nodes, so that the disk
-// writes many at a time. All other changes run alone, and ahead of the nodes' that wait: a plan is not held up by a thousand updates.
+// Orders changes to a campaign. Per-node changes, such as accepting an update, run concurrently so that disk writes
+// overlap. All other changes run exclusively and take priority, so a plan never waits behind a thousand updates.
 
-/** More would hold up the next change that runs alone. */
+/** A higher limit would delay the next exclusive change. */
 const MOST_SIDE_BY_SIDE = 32
 
 interface Waiting {
@@ -16,12 +16,12 @@ export class ChangeQueue {
   readonly #busyNodes = new Set<string>()
   readonly #ofNodes: Waiting[] = []
 
-  /** @param signal once it is aborted no change begins: each rejects with the signal's reason */
+  /** @param signal after it aborts, changes that have not started reject with its reason */
   constructor(signal: AbortSignal) {
     this.#signal = signal
   }
 
-  /** Runs a change while no other runs. */
+  /** Runs a change exclusively. */
   async run<Result>(change: () => Promise<Result>): Promise<Result> {
     await new Promise<void>((resolve) => {
       this.#alone.push(resolve)
@@ -36,7 +36,7 @@ export class ChangeQueue {
     }
   }
 
-  /** Runs a change that neither reads nor writes what those of other nodes write. Those of one node keep their order. */
+  /** Runs a change that is independent of other nodes' changes. Changes of one node run in order. */
   async runForNode<Result>(node: string, change: () => Promise<Result>): Promise<Result> {
     await new Promise<void>((resolve) => {
       this.#ofNodes.push({ node, start: resolve })
@@ -51,7 +51,7 @@ export class ChangeQueue {
     }
   }
 
-  /** Resolves once the signal is aborted and no change runs any more. */
+  /** Resolves when all running changes have finished. Call it after aborting the signal. */
   async ended(): Promise<void> {
     await this.run(() => Promise.resolve()).catch((error: unknown) => {
       if (!this.#signal.aborted) throw error

@@ -1,5 +1,5 @@
-// How a campaign's updates are encoded: how large one may be, whether one that has arrived can be read, and how merging
-// reads it. The layout comes from the hub's own compilation, never from a node.
+// Validates the size and encoding of a campaign's updates and opens them for merging. The layout comes from the hub's
+// own compilation, never from a node.
 import { float32File } from '#federation/aggregation/float32-file.ts'
 import type { Kernels } from '#kernels/kernels.ts'
 import type { OpenReader } from '#federation/aggregation/reader.ts'
@@ -17,7 +17,7 @@ export class UpdateCodec {
   readonly #codec: UploadCodec
   readonly #layout: Layout
 
-  /** @param sections how many vectors of the trained values the strategy adds */
+  /** @param sections number of extra vectors, each of `trainableCount` values, that the strategy appends */
   constructor(
     codec: UploadCodec,
     { tensors, trainableCount }: Pick<StartRecord, 'tensors' | 'trainableCount'>,
@@ -28,7 +28,7 @@ export class UpdateCodec {
     this.#layout = updateLayout(tensors, new Array<number>(sections).fill(trainableCount))
   }
 
-  /** Why an update of so many bytes cannot be one; undefined when it can. */
+  /** Returns an error message if an update cannot have this size. */
   sizeProblem(bytes: number): string | undefined {
     const bound = updateSizeBound(this.#layout, this.#codec)
     if (bytes === bound || (bytes < bound && this.type !== 'Float32')) return undefined
@@ -36,12 +36,12 @@ export class UpdateCodec {
     return `the update has ${bytes} bytes; ${this.#layout.length} values take ${most}${bound} as ${this.type}`
   }
 
-  /** Bytes of a sum of updates: whatever carried them, a sum is float32. */
+  /** Size of a zone sum, which is always float32 whatever the upload codec. */
   get sumBytes(): number {
     return this.#layout.length * Float32Array.BYTES_PER_ELEMENT
   }
 
-  /** Why a spooled update cannot be merged: reads it once as merging will. Float32 is looked at while it arrives. */
+  /** Decodes a spooled update and returns an error message on failure. Float32 is checked during upload instead. */
   async problemWith(path: string, kernels: Kernels): Promise<string | undefined> {
     if (this.type === 'Float32') return undefined
     try {
@@ -61,7 +61,7 @@ export class UpdateCodec {
     }
   }
 
-  /** For the merging engine. */
+  /** Opens an update for the merging engine. */
   open(path: string, kernels: Kernels): OpenReader {
     if (this.type === 'Float32') return float32File(path)
     return async () => openUpdate(await openFile(path), this.#layout, this.#codec, kernels)

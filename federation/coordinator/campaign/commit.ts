@@ -1,8 +1,8 @@
-// The set of updates that a round merges, as it is written down. It is sorted by node and holds only what merging
-// needs, so that the same set always gives the same text.
+// Builds the record of the updates that a round merges. It is sorted by node and holds only what merging needs, so the
+// same set always serializes identically.
 import type { CommitRecord, UpdateRecord } from '../store/records.ts'
 
-/** @param updates with the round that each was trained from, where that may be another one */
+/** @param updates each with `trainedFrom` if it may have been trained from an earlier round */
 export function commitOf(
   updates: Iterable<UpdateRecord & { readonly trainedFrom?: number }>,
   closedMs: number,

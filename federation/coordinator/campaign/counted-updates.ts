@@ -1,4 +1,4 @@
-// The accepted updates by the round that they count in: an index of their records.
+// In-memory index of accepted updates by the round in which they count.
 import type { UpdateRecord } from '../store/records.ts'
 
 export interface CountedUpdate extends UpdateRecord {
@@ -16,7 +16,7 @@ export class CountedUpdates {
     this.#byRound.set(number, round)
   }
 
-  /** By node: each counts once in a round. */
+  /** Keyed by node, because a node counts once per round. */
   of(round: number): ReadonlyMap<string, CountedUpdate> {
     return this.#byRound.get(round) ?? new Map<string, CountedUpdate>()
   }

@@ -25,7 +25,7 @@ function aRound(changes: Partial<RoundFacts> = {}): RoundFacts {
 const set = (...names: string[]): Set<string> => new Set(names)
 const before = DEADLINE - 1
 
-describe('collecting', () => {
+describe('decideRound while collecting', () => {
   it.each([
     {
       name: 'waits for the deadline while updates are missing',
@@ -34,7 +34,7 @@ describe('collecting', () => {
       want: { act: 'wait', wakeAtMs: DEADLINE },
     },
     {
-      name: 'commits at once when every participant has sent its update',
+      name: 'commits as soon as every participant has sent its update',
       given: aRound({ accepted: set('a', 'b', 'c') }),
       now: before,
       want: { act: 'commit' },
@@ -46,13 +46,13 @@ describe('collecting', () => {
       want: { act: 'commit' },
     },
     {
-      name: 'ends short when the strategy cannot merge what came, once nobody is awaited any more',
+      name: 'ends short when all updates are in and the strategy cannot merge them',
       given: aRound({ accepted: set('a', 'b', 'c'), unmergeable: true }),
       now: before,
       want: { act: 'endShort', reason: 'UpdatesNotMergeable' },
     },
     {
-      name: 'waits for more updates while the strategy could not merge those that came',
+      name: 'waits for more updates while the strategy cannot merge those received',
       given: aRound({ accepted: set('a', 'b'), unmergeable: true }),
       now: before,
       want: { act: 'wait', wakeAtMs: DEADLINE },
@@ -70,7 +70,7 @@ describe('collecting', () => {
       want: { act: 'commit' },
     },
     {
-      name: 'goes on while the quorum can still be met in spite of a failure',
+      name: 'keeps waiting after a failure while the quorum is still reachable',
       given: aRound({ accepted: set('a'), failed: set('c') }),
       now: before,
       want: { act: 'wait', wakeAtMs: DEADLINE },
@@ -88,25 +88,25 @@ describe('collecting', () => {
       want: { act: 'commit' },
     },
     {
-      name: 'commits as soon as a buffer is full, whoever else still trains',
+      name: 'commits as soon as the buffer is full, even if other nodes are still training',
       given: aRound({ bufferSize: 2, accepted: set('a', 'x') }),
       now: 0,
       want: { act: 'commit' },
     },
     {
-      name: 'waits for a buffer that is not full, although the quorum is met',
+      name: 'waits for the buffer to fill even when the quorum is met',
       given: aRound({ bufferSize: 3, accepted: set('a', 'x') }),
       now: before,
       want: { act: 'wait', wakeAtMs: DEADLINE },
     },
     {
-      name: 'commits a buffer that is not full once nobody trains for it any more',
+      name: 'commits a partial buffer once no node is still training',
       given: aRound({ bufferSize: 9, accepted: set('a', 'b'), failed: set('c') }),
       now: before,
       want: { act: 'commit' },
     },
     {
-      name: 'commits a buffer that is not full at the deadline',
+      name: 'commits a partial buffer at the deadline',
       given: aRound({ bufferSize: 3, accepted: set('a', 'x') }),
       now: DEADLINE,
       want: { act: 'commit' },
@@ -118,7 +118,7 @@ describe('collecting', () => {
       want: { act: 'wait', wakeAtMs: DEADLINE },
     },
     {
-      name: 'decides nothing while paused, not even at the deadline',
+      name: 'waits while paused, even after the deadline',
       given: aRound({ accepted: set('a', 'b', 'c'), paused: true }),
       now: DEADLINE + 1,
       want: { act: 'wait' },
@@ -128,23 +128,23 @@ describe('collecting', () => {
   })
 })
 
-describe('after collecting', () => {
+describe('decideRound after collecting', () => {
   const merged = { committed: true, merged: true }
   it.each([
     {
-      name: 'a short round waits for a further attempt, whatever the time',
+      name: 'waits indefinitely for a new attempt at a short round',
       given: aRound({ short: true, accepted: set('a') }),
       now: DEADLINE * 9,
       want: { phase: 'Short', act: 'wait' },
     },
     {
-      name: 'a committed round is merged, even when the attempt was once short',
+      name: 'merges a committed round even if an attempt ended short',
       given: aRound({ committed: true, short: true }),
       now: 0,
       want: { phase: 'Merging', act: 'merge' },
     },
     {
-      name: 'evaluation waits for connected participants until its deadline',
+      name: 'waits for connected evaluators until the evaluation deadline',
       given: aRound({
         ...merged,
         evaluation: { deadlineMs: 5_000, awaitedUntilMs: [Number.POSITIVE_INFINITY] },
@@ -153,25 +153,25 @@ describe('after collecting', () => {
       want: { phase: 'Evaluating', act: 'wait', wakeAtMs: 5_000 },
     },
     {
-      name: 'evaluation wakes when the last absent participant is no longer awaited',
+      name: 'wakes when the grace period of the last disconnected evaluator expires',
       given: aRound({ ...merged, evaluation: { deadlineMs: 5_000, awaitedUntilMs: [20, 30] } }),
       now: 25,
       want: { phase: 'Evaluating', act: 'wait', wakeAtMs: 30 },
     },
     {
-      name: 'evaluation ends when nobody is awaited any more',
+      name: 'closes the round once all grace periods have expired',
       given: aRound({ ...merged, evaluation: { deadlineMs: 5_000, awaitedUntilMs: [20, 30] } }),
       now: 30,
       want: { phase: 'Evaluating', act: 'close' },
     },
     {
-      name: 'evaluation ends when all have answered',
+      name: 'closes the round when all evaluators have reported',
       given: aRound(merged),
       now: 0,
       want: { phase: 'Evaluating', act: 'close' },
     },
     {
-      name: 'evaluation ends at its deadline',
+      name: 'closes the round at the evaluation deadline',
       given: aRound({
         ...merged,
         evaluation: { deadlineMs: 5_000, awaitedUntilMs: [Number.POSITIVE_INFINITY] },
@@ -180,7 +180,7 @@ describe('after collecting', () => {
       want: { phase: 'Evaluating', act: 'close' },
     },
     {
-      name: 'a closed round is done for good',
+      name: 'does nothing for a closed round',
       given: aRound({ ...merged, closed: true }),
       now: 9_999,
       want: { phase: 'Done', act: 'wait' },
@@ -190,14 +190,14 @@ describe('after collecting', () => {
   })
 })
 
-describe('for every set of facts', () => {
+describe('decideRound, for any input', () => {
   const names = ['a', 'b', 'c', 'd']
   const subset = fc.subarray(names).map((chosen) => new Set(chosen))
   const anyRound = fc
     .record({ minimumUpdates: fc.integer({ min: 1, max: 4 }), accepted: subset, failed: subset })
     .map((changes) => aRound({ participants: names, ...changes }))
 
-  it('a collecting round never outlives its deadline and never commits below quorum', () => {
+  it('stops collecting at the deadline and never commits below quorum', () => {
     fc.assert(
       fc.property(anyRound, (facts) => {
         const { act } = decideRound(facts, DEADLINE)
@@ -206,7 +206,7 @@ describe('for every set of facts', () => {
     )
   })
 
-  it('a wait always has an end in the future', () => {
+  it('always schedules a future wake-up when it waits', () => {
     fc.assert(
       fc.property(anyRound, fc.integer({ min: 0, max: 2 * DEADLINE }), (facts, now) => {
         const decision = decideRound(facts, now)
@@ -215,7 +215,7 @@ describe('for every set of facts', () => {
     )
   })
 
-  it('the phase follows from the evidence', () => {
+  it('derives the phase from the records', () => {
     expect(phaseOf(aRound())).toBe('Collecting')
     expect(phaseOf(aRound({ short: true }))).toBe('Short')
     expect(phaseOf(aRound({ short: true, committed: true }))).toBe('Merging')

@@ -1,28 +1,28 @@
-// When a round goes on to its next phase: a pure function of what is durably known and the time.
+// Decides when a round enters its next phase, as a pure function of the persisted records and the time.
 //
-//   Collecting ──(all wanted updates in, or deadline with quorum)──▶ commit ─▶ Merging ─▶ Evaluating ─▶ Done
-//       │  ▲      (or the buffer full, whoever else trains: FedBuff)               (all awaited answered,
-//       ▼  │ (further attempt)                                                       or evaluation deadline)
-//      Short  (deadline below quorum, quorum out of reach, or so many updates cannot be merged)
+//   Collecting ──(all updates in, or deadline with quorum,──▶ commit ─▶ Merging ─▶ Evaluating ─▶ Done
+//       │  ▲      or FedBuff buffer full)                                  (all evaluations in,
+//       ▼  │ (new attempt)                                                  or evaluation deadline)
+//      Short  (deadline below quorum, quorum unreachable, or the strategy cannot merge that many updates)
 //
-// The phase is always derived from the evidence, never stored, so a crash between two steps cannot contradict it.
+// The phase is always derived from the records, never stored, so a crash cannot leave the two inconsistent.
 
 export interface RoundFacts {
-  /** Who may send an update in the current attempt. */
+  /** Nodes that may send an update in the current attempt. */
   readonly participants: readonly string[]
   readonly minimumUpdates: number
-  /** So many updates end the round, whoever else trains; absent: everybody is awaited. */
+  /** Number of updates that closes the round early. Absent: wait for all participants. */
   readonly bufferSize?: number | undefined
   readonly deadlineMs: number
-  /** The plan wants no round now: the clock decides nothing, and accepted updates are kept. */
+  /** The plan currently has no round. The deadline is suspended and accepted updates are kept. */
   readonly paused: boolean
-  /** Participants whose accepted update counts in this round, whenever it came. */
+  /** Participants with an accepted update that counts in this round, including late ones. */
   readonly accepted: ReadonlySet<string>
-  /** Participants that cannot train in this attempt, as they or their edge controller said. */
+  /** Participants that cannot train in this attempt, as reported by them or their edge controller. */
   readonly failed: ReadonlySet<string>
-  /** The strategy cannot merge as many updates as are accepted. */
+  /** The strategy cannot merge this number of updates. */
   readonly unmergeable: boolean
-  /** This attempt was ended without a merge. */
+  /** This attempt ended without a merge. */
   readonly short: boolean
   readonly committed: boolean
   readonly merged: boolean
@@ -32,7 +32,7 @@ export interface RoundFacts {
 
 export interface EvaluationFacts {
   readonly deadlineMs: number
-  /** Until when each missing evaluation is awaited (Infinity while the participant is connected). */
+  /** How long to wait for each missing evaluation (Infinity while the participant is connected). */
   readonly awaitedUntilMs: readonly number[]
 }
 

@@ -1,4 +1,4 @@
-// What holds up a campaign at the moment. Whatever failed is tried again, so each of these ends by itself.
+// Transient problems that currently block a campaign. Failed work is retried, so each one clears on its own.
 import { giveBackAll } from '../store/full-disk.ts'
 
 export interface Hindrance {
@@ -6,9 +6,9 @@ export interface Hindrance {
   readonly message: string
 }
 
-/** Updates are refused, as the disk is full. */
+/** Updates are being rejected because the disk is full. */
 export interface Shortage {
-  /** Bytes that must be free for it to end. */
+  /** Free bytes required to clear the shortage. */
   readonly needed: number
   readonly free: () => Promise<number>
   readonly message: string
@@ -16,10 +16,10 @@ export interface Shortage {
 
 export class Hindrances {
   readonly #onChange: () => void
-  /** Why the last pass could not be finished. */
+  /** Why the last runner pass failed. */
   #failedPass: Hindrance | undefined
   #shortage: Shortage | undefined
-  /** Why the newest round's parameters did not become a version. */
+  /** Why publishing the newest round's parameters failed. */
   #unpublished: Hindrance | undefined
 
   constructor(onChange: () => void) {
@@ -37,7 +37,7 @@ export class Hindrances {
     this.#onChange()
   }
 
-  /** The operator, which asked for the version, is told by the answer. */
+  /** Does not notify observers, because the operator gets the error in the response to its publish call. */
   notPublished(why: Hindrance | undefined): void {
     this.#unpublished = why
   }
@@ -48,7 +48,7 @@ export class Hindrances {
     this.#onChange()
   }
 
-  /** Whether updates are still refused; looks at the disk. */
+  /** Rechecks free space and returns whether updates are still being rejected. */
   async isShort(): Promise<boolean> {
     if (!this.#shortage) return false
     const { needed, free } = this.#shortage

@@ -1,14 +1,14 @@
-// The members of a zone's sum: the nodes whose updates it holds. The list has one spelling, and so one digest. Each
-// member counts like an update that came by itself. Pure.
+// Pure helpers for the members of a zone sum: the nodes whose updates it contains. The member list has a canonical form
+// and therefore one digest. Each member counts like an update uploaded directly.
 import { digestOf } from '../../wire/digest.ts'
 import type { SumRecord, MemberRecord, UpdateRecord } from '../store/records.ts'
 
-/** Names an zone's sum within the round whose parameters it was trained from; also its folder's name. */
+/** Identifies a zone sum within the round it was trained from. Also the name of its directory. */
 export function sumKey(zone: string, offer: string): string {
   return `${zone}/${offer.slice('sha256:'.length)}`
 }
 
-/** Digest of a member list, whatever else was in the message that brought it. */
+/** Digest of a member list, ignoring any other fields of the message. */
 export function offerDigest(members: readonly MemberRecord[]): string {
   const list = members.map(({ node, digest, samples, steps, loss }) => [node, digest, samples, steps, loss])
   return digestOf(Buffer.from(JSON.stringify(list)))

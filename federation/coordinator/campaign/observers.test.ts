@@ -12,8 +12,8 @@ beforeEach(() => {
 })
 afterEach(() => vi.useRealTimers())
 
-describe('an observer', () => {
-  it('looks soon, and once for the changes of a moment', () => {
+describe('Observers', () => {
+  it('notifies asynchronously and coalesces a burst of changes', () => {
     observers.changed()
     expect(looks).toBe(0)
     vi.advanceTimersByTime(0)
@@ -28,7 +28,7 @@ describe('an observer', () => {
     expect(looks).toBe(2)
   })
 
-  it('that asks for another look when it looks gets it, after a moment', () => {
+  it('notifies again after the cooldown when an observer reports a change', () => {
     stop()
     observers.add(() => {
       looks += 1
@@ -41,14 +41,14 @@ describe('an observer', () => {
     expect(looks).toBe(2)
   })
 
-  it('looks no more once it has stopped', () => {
+  it('does not notify an observer that has unsubscribed', () => {
     stop()
     observers.changed()
     vi.advanceTimersByTime(100)
     expect(looks).toBe(0)
   })
 
-  it('that follows one node looks at changes there, and at those that concern all', () => {
+  it('notifies a node observer only of changes to that node and campaign-wide changes', () => {
     const looked: string[] = []
     for (const node of ['a', 'b']) observers.add(() => looked.push(node), node)
     observers.changed(['a'])
@@ -64,7 +64,7 @@ describe('an observer', () => {
     expect([looked, looks]).toEqual([['a', 'b', 'a', 'b'], 3])
   })
 
-  it('that takes long is left alone for nine times as long', () => {
+  it('cools down for nine times the duration of a slow notification', () => {
     observers.add(() => vi.advanceTimersByTime(10))
     observers.changed()
     vi.advanceTimersByTime(0)
@@ -75,7 +75,7 @@ describe('an observer', () => {
     expect(looks).toBe(2)
   })
 
-  it('looks again within two seconds, though the machine slept for an hour while it looked', () => {
+  it('caps the cooldown at two seconds after a one-hour machine suspend', () => {
     const end = observers.add(() => vi.advanceTimersByTime(3_600_000))
     observers.changed()
     vi.advanceTimersByTime(0)

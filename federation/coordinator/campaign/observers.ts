@@ -1,31 +1,31 @@
-// Tells those who follow a campaign to look again: at once when it was quiet, else after a moment, so that many changes are told as one.
-// Who follows one node or zone is told of changes there and of those that concern all. Telling takes about a tenth of the time at most.
+// Throttled change notifications: immediate after a quiet period, otherwise coalesced. An observer of one node or zone
+// gets that key's changes and campaign-wide ones. Notifying takes at most about 10% of the time.
 
 const COLLECT_MS = 5
-/** How many times as long as telling took nobody is told again. */
+/** The cooldown lasts this many times as long as the last notification took. */
 const REST = 9
-/** Telling seems to take very long when the machine was asleep meanwhile. */
+/** Caps the cooldown, because a machine suspend makes a notification appear to take very long. */
 const MOST_REST_MS = 2_000
 
 export class Observers {
-  /** With the name that each follows; undefined: everything. */
+  /** Maps each observer to the key it watches; undefined watches everything. */
   readonly #observers = new Map<() => void, string | undefined>()
-  /** What has changed since all were told. */
+  /** Keys changed since the last notification. */
   #changed: 'nothing' | 'all' | Set<string> = 'nothing'
   #scheduled: NodeJS.Immediate | undefined
-  /** Runs while it is too soon to look again. */
+  /** Set during the cooldown. */
   #resting: NodeJS.Timeout | undefined
 
   /**
-   * Calls back whenever something may have changed. The returned function ends that.
-   * @param name of a node or zone, if nothing else is followed
+   * Calls back whenever something may have changed. Returns an unsubscribe function.
+   * @param name a node or zone key, to skip changes that affect only others
    */
   add(observer: () => void, name?: string): () => void {
     this.#observers.set(observer, name)
     return () => this.#observers.delete(observer)
   }
 
-  /** Observers look soon, never within this call. @param names of nodes and zones, if it concerns no others */
+  /** Schedules an asynchronous notification. @param names the affected node and zone keys; default all */
   changed(names?: readonly string[]): void {
     if (!names) this.#changed = 'all'
     else if (this.#changed === 'nothing') this.#changed = new Set(names)
@@ -33,7 +33,7 @@ export class Observers {
     if (!this.#resting) this.#scheduled ??= setImmediate(() => this.#notify())
   }
 
-  /** All observers look now. */
+  /** Notifies all observers synchronously. */
   notify(): void {
     this.#changed = 'all'
     this.#notify()
@@ -45,7 +45,7 @@ export class Observers {
     this.#scheduled = undefined
     const changed = this.#changed
     this.#changed = 'nothing'
-    // Until it is known how long telling takes: an observer may report a change.
+    // Start a provisional cooldown first, because an observer may itself report a change.
     this.#rest(COLLECT_MS)
     const beganMs = performance.now()
     for (const [observer, name] of [...this.#observers]) {
@@ -64,7 +64,7 @@ export class Observers {
   }
 }
 
-/** The name of a zone among those of nodes, none of which has a slash. */
+/** Observer key of a zone. It cannot collide with a node name, which has no slash. */
 export function zoneKey(zone: string): string {
   return `zone/${zone}`
 }

@@ -1,6 +1,5 @@
-// Which blobs a campaign needs. The parameters of earlier rounds are for nodes that are behind, and for what they still
-// bring. The strategy's own vectors are large, and only those of the newest round are kept. Of a campaign that is over,
-// the last merged parameters are left. Pure.
+// Lists the blobs that a campaign still needs (pure). Earlier rounds' parameters serve lagging nodes and late updates.
+// Strategy state is large, so only the newest round's is kept. A finished campaign keeps only its final parameters.
 import type { CampaignFailureRecord, StartRecord } from '../store/records.ts'
 import type { Round } from './round.ts'
 
@@ -13,7 +12,7 @@ interface Facts {
 }
 type Blob = { readonly digest: string } | undefined
 
-/** Digests of what must not be swept. */
+/** Digests of the blobs that must not be garbage-collected. */
 export function referencedBlobs(campaign: Facts): string[] {
   const { start, current } = campaign
   const rounds = [...campaign.rounds.values()]
@@ -26,7 +25,7 @@ export function referencedBlobs(campaign: Facts): string[] {
   return [...always, ...all].flatMap((blob) => blob?.digest ?? [])
 }
 
-/** Committed updates are still merged after the campaign has ended. That needs all parameters. */
+/** A committed round is still merged after the campaign has finished, which needs all parameters. */
 function isOver({ plan, failure, current }: Facts): boolean {
   const isMerging = current?.commit !== undefined && current.result === undefined && failure === undefined
   return plan.finished && !isMerging

@@ -16,13 +16,13 @@ beforeEach(async () => {
 })
 afterEach(async () => rm(directory, { recursive: true, force: true }))
 
-it('lasts while what is free was promised to another update', async () => {
+it('reports DiskFull while the free space is reserved for another update', async () => {
   const campaign = await Campaign.create(join(directory, 'campaign'), checkCampaignPlan(campaignPlan()))
   let now = 0
   const room = new Room({ clock: { now: () => now }, dropPartials: () => Promise.resolve() })
   const begun = join(directory, 'a.part')
   await writeFile(begun, 'x')
-  // Others write to this disk, too.
+  // Leave a margin, because other processes also write to this disk.
   const most = Math.floor((await freeBytes(directory)) * 0.6)
   const wanted = (path: string) => ({ path, length: most, offset: 0 })
   await withRoom(room, campaign, wanted(begun), () => Promise.resolve())

@@ -1,12 +1,12 @@
-// How much of the disk updates may take: records and merging must still have room when it is full.
+// Limits the disk space that updates may use, so that records and merges still fit.
 import { toRequestError } from '../errors.ts'
 import { transferOf } from '../plan/plans.ts'
 import { freeBytes, RECORDS_RESERVE_BYTES, sayBytes, type Room, type WantedRoom } from '../store/room.ts'
 import type { Campaign } from './campaign.ts'
 
 /**
- * What updates may not take: room for records, for what the next merge writes, and for the model that is made of it. An edge
- * controller writes a sum, and fetches the merged parameters before that may go.
+ * Bytes reserved for records, the next merge's output and the resulting model. An edge controller needs space for its
+ * sum plus the merged parameters, which it fetches before deleting the sum.
  */
 export function reserveOf({ current, strategy, plan, hubRules }: Campaign): number {
   const merged = hubRules ? 2 : 2 + strategy.serverState.length
@@ -15,10 +15,10 @@ export function reserveOf({ current, strategy, plan, hubRules }: Campaign): numb
   return RECORDS_RESERVE_BYTES + (merged + offered) * (current?.attempt.base.size ?? 0)
 }
 
-/** What the hub writes beside the merged parameters, in multiples of their size: a difference, rounded parameters, and what rounding left out. */
+/** Extra files per merge, in multiples of the parameter size: delta, quantized parameters, quantization error. */
 const OFFERED = { Full: 0, Delta: 1, Int8: 3, Int4: 3 } as const
 
-/** Runs work that receives an update or a part of it. Rejects when the whole update has no room; the campaign then says so until it has. */
+/** Runs an upload request. If the whole update does not fit, rejects and reports DiskFull until space is free. */
 export async function withRoom<T>(
   room: Room,
   campaign: Campaign,
@@ -37,14 +37,14 @@ export async function withRoom<T>(
   }
 }
 
-/** Says, until there is room, that bytes which the nodes of a zone need could not be written. */
+/** Reports DiskFull until there is space for a blob that the zone's nodes need. */
 export function noteUnfetched(campaign: Campaign, missing: number): void {
-  const message = `the disk has no room for ${sayBytes(missing)} of parameters, graphs or models that are asked for`
+  const message = `not enough disk space for ${sayBytes(missing)} of requested parameters, graphs or models`
   campaign.hindrances.shortOf({ needed: missing, free: async () => freeBytes(campaign.directory), message })
 }
 
-/** The message about a disk on which not even the reserve is left. */
+/** Error message for a disk that has less free space than the reserve. */
 export async function fullDisk(campaign: Campaign): Promise<string> {
   const free = sayBytes(await freeBytes(campaign.directory))
-  return `the disk has ${free} free; records and merging take ${sayBytes(reserveOf(campaign))}`
+  return `the disk has ${free} free; records and merging need ${sayBytes(reserveOf(campaign))}`
 }

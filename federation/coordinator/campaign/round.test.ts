@@ -29,14 +29,14 @@ beforeEach(async () => {
 })
 afterEach(async () => rm(directory, { recursive: true, force: true }))
 
-it('updates that are dropped leave their records, and spare files only of what was accepted', async () => {
+it('keeps records when dropping update files, and recycles only accepted files', async () => {
   await round.dropUpdateBytes(spares)
   expect(await readdir(round.uploadDirectory('a'))).toEqual(['update.json'])
   expect(await readdir(round.uploadDirectory('b'))).toEqual([])
   expect(await readdir(join(directory, 'spares'))).toHaveLength(1)
 })
 
-it('what arrived in part gives way where nobody sends it, and never what was accepted', async () => {
+it('deletes idle partial uploads but never an accepted update', async () => {
   const left = async (): Promise<string[][]> =>
     Promise.all(['a', 'b'].map(async (node) => readdir(round.uploadDirectory(node))))
   const [a, b] = await left()

@@ -1,5 +1,5 @@
-// One round, on the disk and in memory. Every change is written to the disk first, so whatever memory says is durable.
-// Callers make one change of a campaign after another.
+// State of one round. Every change is persisted first, so the in-memory state is always durable. Callers must hold the
+// campaign's lock.
 import { rmSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
 import { join, relative } from 'node:path'
@@ -40,19 +40,19 @@ export class Round {
   attempt: AttemptRecord
   #chosen: ReadonlySet<string>
   #askedBefore: ReadonlySet<string>
-  /** Looked up for each node whenever it may be told something else. */
+  /** Cached set of `result.evaluators`, which is queried for every node on every change. */
   #evaluators: { readonly of: ResultRecord | undefined; readonly nodes: ReadonlySet<string> }
   short: ShortRecord | undefined
   commit: CommitRecord | undefined
   result: ResultRecord | undefined
   closed: ClosedRecord | undefined
-  /** By node; those that came within a zone's sum, too. */
+  /** By node. Includes the members of zone sums. */
   readonly updates = new Map<string, UpdateRecord>()
-  /** Accepted sums of zones by their key. */
+  /** Accepted zone sums, by `sumKey`. */
   readonly sums = new Map<string, SumRecord>()
-  /** Whose update to this round came when it could not count any more. */
+  /** Nodes whose update to this round arrived too late to count. */
   readonly dropped = new Map<string, DroppedRecord>()
-  /** Who sent other bytes after those that were accepted. */
+  /** Nodes that sent a different update after one was accepted. */
   readonly conflicts = new Map<string, ConflictRecord>()
   readonly failures = new Map<string, FailureRecord>()
   readonly evaluations = new Map<string, EvaluationRecord>()
@@ -71,7 +71,7 @@ export class Round {
     return new Round(directory, attempt)
   }
 
-  /** Reads a round after a restart; undefined when the process ended before it had written the plan. */
+  /** Loads a round after a restart. Returns undefined if the process crashed before writing its plan. */
   static async load(directory: string): Promise<Round | undefined> {
     const attempt = await readRecord(join(directory, 'plan.json'), AttemptRecord)
     if (!attempt) return undefined
@@ -96,8 +96,8 @@ export class Round {
   }
 
   /**
-   * A further attempt takes updates again. At the hub a commit leaves none; an edge controller may have committed its part and be
-   * asked for the rest.
+   * Persists the attempt. A new attempt reopens the round for updates. Only an edge controller can reopen a committed
+   * round, when the hub asks for its remaining nodes.
    */
   async saveAttempt(next: AttemptRecord): Promise<void> {
     const isFurther = next.attempt > this.attempt.attempt
@@ -113,12 +113,12 @@ export class Round {
     this.#askedBefore = new Set(attempt.askedBefore)
   }
 
-  /** Whether this participant takes part in the current attempt. */
+  /** Whether the participant is in the current attempt. */
   isChosen(participant: string): boolean {
     return this.#chosen.has(participant)
   }
 
-  /** Whether this attempt or one before it has asked this participant: all start from the same parameters. */
+  /** Whether the participant was in this or an earlier attempt. All attempts start from the same parameters. */
   wasAsked(participant: string): boolean {
     return this.isChosen(participant) || this.#askedBefore.has(participant)
   }
@@ -133,7 +133,7 @@ export class Round {
     this.updates.set(record.participant, record)
   }
 
-  /** One record: from here on the updates of all members count. */
+  /** A single write makes the updates of all members count atomically. */
   async addSum(record: SumRecord): Promise<void> {
     const directory = this.offerDirectory(sumKey(record.tier, record.offer))
     await writeRecord(join(directory, 'intermediate.json'), record)
@@ -174,29 +174,29 @@ export class Round {
     return uploadPath(this.directory, participant, digest)
   }
 
-  /** Where a zone's sum is spooled, beside the offer that says whose updates it holds. */
+  /** Directory for a zone's spooled sum and the offer that lists its members. */
   offerDirectory(key: string): string {
     return join(this.directory, 'tiers', key)
   }
 
-  /** Frees the bytes of all updates, also of those that are arriving. The records of accepted updates stay. */
+  /** Deletes all update files, including partial uploads. Keeps the records of accepted updates. */
   async dropUpdateBytes(spares: SpareFiles): Promise<void> {
     for (const { directory, accepted } of await this.#spools()) {
       await dropBytes(directory, accepted()?.digest, spares)
     }
   }
 
-  /** Frees what has arrived in part and nobody is sending at present. */
+  /** Deletes partial uploads that are idle. */
   async dropPartials(isIdle: (directory: string) => boolean): Promise<void> {
     for (const { directory, accepted } of await this.#spools()) {
       const names = await listDirectory(directory)
-      // Without awaiting from here on: no request can begin to write to what goes, or have it accepted.
+      // No await after this check, so no request can write to or accept a file that is being deleted.
       if (!isIdle(directory)) continue
       for (const path of unaccepted(directory, names, accepted()?.digest)) rmSync(path, { force: true })
     }
   }
 
-  /** Where updates arrive, and which one was accepted there. */
+  /** Lists the upload directories, each with its accepted update. */
   async #spools(): Promise<Spool[]> {
     const nodes = await listDirectory(join(this.directory, 'updates'))
     const offers = await this.#offerDirectories()
@@ -227,7 +227,7 @@ export class Round {
     await removeTree(this.directory)
   }
 
-  /** A participant's failure, if it still counts: in evaluation, or in training in the current attempt. */
+  /** The participant's failure, unless it is a training failure superseded by a new attempt or an update. */
   failureOf(participant: string): FailureRecord | undefined {
     const failure = this.failures.get(participant)
     if (failure?.during !== 'training') return failure
@@ -240,7 +240,7 @@ export class Round {
     return new Set(failed)
   }
 
-  /** Participants asked to evaluate the merged parameters that have not answered yet. */
+  /** Evaluators that have not reported yet. */
   missingEvaluations(): string[] {
     return (this.result?.evaluators ?? []).filter((name) => !this.#hasAnswered(name))
   }

@@ -1,6 +1,6 @@
-// Runs one campaign: starts it, opens the planned round, and does what decideRound says. `Stages` has what differs
-// between the hub and an edge controller. Each pass looks at the records anew, so it does not matter where an earlier
-// pass, or process, stopped.
+// Runs one campaign: starts it, opens the planned round and executes the decisions of `decideRound`. `Stages` holds the
+// differences between hub and edge controller. Each pass starts from the records, so it can resume after a failure or
+// crash at any point.
 import type { Logger } from 'pino'
 import { toRequestError } from '../errors.ts'
 import type { HubMetrics } from '../server/metrics.ts'
@@ -19,7 +19,7 @@ export interface RunnerContext {
   readonly clock: Clock
   readonly logger: Logger
   readonly metrics: HubMetrics
-  /** Who runs the campaign; the hub unless given. */
+  /** This server's name in messages. Defaults to the hub. */
   readonly self?: string
   /** Called when blobs may have become unreferenced. */
   readonly sweep: () => void
@@ -46,7 +46,7 @@ export class CampaignRunner {
     this.poke()
   }
 
-  /** Looks again soon; many pokes make one pass. */
+  /** Schedules a pass. Repeated calls are coalesced. */
   poke(): void {
     this.#again = true
     this.#running ??= this.#runPasses().finally(() => {
@@ -54,7 +54,7 @@ export class CampaignRunner {
     })
   }
 
-  /** Looks now; resolves when everything that is due is done. */
+  /** Runs a pass and resolves when all due work is done. */
   async settle(): Promise<void> {
     this.poke()
     while (this.#running) await this.#running
@@ -69,7 +69,7 @@ export class CampaignRunner {
   }
 
   async #runPasses(): Promise<void> {
-    // Starts in a later turn, so that `poke` never runs a pass inside the change that caused it.
+    // Yield first, so that `wake` never runs a pass inside the change that triggered it.
     await Promise.resolve()
     while (this.#again && !this.#campaign.signal.aborted) {
       this.#again = false
@@ -90,7 +90,7 @@ export class CampaignRunner {
       return isFull ? Math.min(sleepMs ?? RETRY_MS, RETRY_MS) : sleepMs
     } catch (error) {
       if (this.#campaign.signal.aborted) return undefined
-      this.#log.error({ err: error }, 'campaign pass failed, trying again')
+      this.#log.error({ err: error }, 'campaign pass failed; retrying')
       const { reason, message } = toRequestError(error, this.#context.self)
       const said = reason === 'DiskFull' ? await fullDisk(this.#campaign) : message
       this.#campaign.hindrances.passFailed({ reason, message: said })
@@ -98,7 +98,7 @@ export class CampaignRunner {
     }
   }
 
-  /** Does everything that is due. Returns after how many milliseconds there is more to do, if nothing else happens. */
+  /** Does all due work. Returns the delay in milliseconds until the next timed step, if any. */
   async #pass(): Promise<number | undefined> {
     await this.#context.stages.prepare(this.#campaign)
     if (await this.#openPlannedRound()) this.#campaign.changed()
@@ -117,7 +117,7 @@ export class CampaignRunner {
     }
   }
 
-  /** Opens the round or attempt that the plan asks for, if it follows from what is there. */
+  /** Opens the planned round or attempt, if it is the next one. */
   async #openPlannedRound(): Promise<boolean> {
     const campaign = this.#campaign
     const wanted = (): AttemptRecord | undefined =>
@@ -131,8 +131,8 @@ export class CampaignRunner {
   }
 
   /**
-   * Decides and writes that down in one locked step, so that no update comes in between. Most looks end with waiting, which holds up no
-   * update.
+   * Decides and persists under one lock, so that no update arrives in between. The common decision, to wait, takes no
+   * lock.
    */
   async #decideAndRecord(round: Round): Promise<RoundDecision> {
     const decide = (): RoundDecision => decideRound(factsOf(this.#campaign, round), this.#context.clock.now())

@@ -1,21 +1,21 @@
-// What differs between the hub and an edge controller in running a campaign: how it starts, what a round opens from,
-// and what follows a commit. The hub compiles, opens what the operator planned, and merges. An edge controller gets all
-// three from the hub.
+// The steps of a campaign that differ between hub and edge controller: starting, opening a round and handling a commit.
+// The hub compiles, opens the operator's planned round and merges. An edge controller receives all three results from
+// the hub.
 import type { AttemptRecord } from '../store/records.ts'
 import type { Campaign } from './campaign.ts'
 import type { Round } from './round.ts'
 
 export interface Stages {
   /**
-   * Saves what is due before the round is looked at: what the campaign works with, or why it never can. Called before every pass;
-   * the runner tries again when it rejects.
+   * Called before every pass. Persists the campaign's start record, or its failure, when due. The runner retries if
+   * this rejects.
    */
   prepare(campaign: Campaign): Promise<void>
-  /** The attempt that is to be opened now; undefined when there is none. Asked again once the campaign is locked. */
+  /** The attempt to open now, if any. Called again under the campaign's lock. */
   attemptToOpen(campaign: Campaign, nowMs: number): AttemptRecord | undefined
   /**
-   * Carries a committed round on. It has a result, or the campaign a failure, when this returns true; false: somebody else brings
-   * the result and calls `changed`.
+   * Processes a committed round. Returns true once the round has a result or the campaign has failed. Returns false if
+   * other code will supply the result and call `changed`.
    */
   afterCommit(campaign: Campaign, round: Round): Promise<boolean>
 }

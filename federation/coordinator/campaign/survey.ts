@@ -1,12 +1,12 @@
-// What the nodes say of their data before the first round. It is in memory only, so after a restart the hub asks the
-// nodes again. The result is written down with what the campaign starts from.
+// Collects the nodes' data summaries before the first round. Held in memory only, so the hub repeats the survey after a
+// restart. The result is persisted in the campaign's start record.
 import { Total, type Statistics } from '../../survey/total.ts'
 import type { DataSummary, SurveyPlan } from '../../wire/generated/tributary.ts'
 import type { BlobReference } from '../store/blobs.ts'
 import type { Round } from './round.ts'
 
 export class Survey {
-  /** The version that is to get its scales. */
+  /** The model version whose input scales the survey will set. */
   readonly model: BlobReference
   readonly plan: SurveyPlan
   readonly #total: Total
@@ -26,7 +26,7 @@ export class Survey {
     return this.#told.has(node)
   }
 
-  /** Says what is wrong with it; undefined when it counts. What a node said first stays. */
+  /** Adds a summary, or returns an error message if it is invalid. Only a node's first summary counts. */
   take(node: string, summary: DataSummary): string | undefined {
     if (this.#told.has(node)) return undefined
     const problem = this.#total.problemOf(summary)
@@ -36,7 +36,7 @@ export class Survey {
     return undefined
   }
 
-  /** Whether training can begin: everybody has answered, or time is up and the quorum has. */
+  /** Whether training can begin: a quorum has responded, and either no node is pending or the deadline has passed. */
   isOver(round: Round, deadlineMs: number, nowMs: number): boolean {
     const { participants, minimumUpdates } = round.attempt
     if (participants.filter((node) => this.#told.has(node)).length < minimumUpdates) return false

@@ -1,4 +1,4 @@
-// All campaigns of the hub: read from the disk at the start, one runner each.
+// Registry of the hub's campaigns. Loads them from disk at startup and starts one runner for each.
 import { join } from 'node:path'
 import { SerialQueue } from '../../serial-queue.ts'
 import { RequestError } from '../errors.ts'
@@ -69,7 +69,7 @@ export class Campaigns {
     return campaign
   }
 
-  /** Resolves once nothing of the campaign is left. A second call waits for the same. */
+  /** Resolves once the campaign is fully removed. Concurrent calls share one deletion. */
   async delete(uid: string): Promise<void> {
     const entry = this.#entries.get(uid)
     if (!entry) return this.#deletions.get(uid)
@@ -87,14 +87,14 @@ export class Campaigns {
     this.#context.sweep()
   }
 
-  /** Lets campaigns that wait for this model's first version go on. */
+  /** Wakes campaigns that may be waiting for this model's first version. */
   modelChanged(modelUid: string): void {
     for (const { campaign, runner } of this.#entries.values()) {
       if (campaign.plan.modelUid === modelUid) runner.poke()
     }
   }
 
-  /** Looks at a campaign now; resolves when everything that is due is done. */
+  /** Runs a pass of the campaign and resolves when all due work is done. */
   async settle(uid: string): Promise<void> {
     await this.#entries.get(uid)?.runner.settle()
   }
@@ -110,7 +110,7 @@ export class Campaigns {
   }
 }
 
-/** Refuses a plan for a round that is not the next one: it would wait for ever. */
+/** Rejects a plan that skips a round, because that round would never open. */
 function refuseUnreachableRound(campaign: Campaign, plan: CheckedCampaignPlan): void {
   const wanted = plan.round?.round
   const current = campaign.current

@@ -35,7 +35,7 @@ it.each([
   expect((await open()).find({ ...plan('a'), ...asked })).toBe(found)
 })
 
-it('forgets a record only for the UID that wrote it last', async () => {
+it('deletes a record only for the UID that wrote it last', async () => {
   const completions = await open()
   await completions.save(plan('a'))
   await completions.save({ ...plan('a'), uid: 'restored' })
@@ -45,14 +45,14 @@ it('forgets a record only for the UID that wrote it last', async () => {
   expect([completions.find(plan('a')), (await open()).find(plan('a'))]).toEqual(['', ''])
 })
 
-it('drops and reports the record that was written longest ago, across restarts', async () => {
+it('evicts and reports the least recently written record, across restarts', async () => {
   for (const name of ['a', 'b', 'a', 'c']) await (await open()).save(plan(name))
   const completions = await open()
   expect(['a', 'b', 'c'].map((name) => completions.find(plan(name)))).toEqual(['a', '', 'c'])
   expect(dropped).toEqual(['b'])
 })
 
-it('rejects a record of a newer release', async () => {
+it('rejects a record written by a newer release', async () => {
   await (await open()).save(plan('a'))
   const [file = ''] = await readdir(join(root, 'completions'))
   const path = join(root, 'completions', file)
@@ -63,6 +63,6 @@ it('rejects a record of a newer release', async () => {
 it.each([
   { field: 'specDigest', value: undefined },
   { field: 'completion', value: 'x'.repeat(32 * 1024 + 1) },
-])('rejects a plan with a wrong $field', ({ field, value }) => {
+])('rejects a plan with an invalid $field', ({ field, value }) => {
   expect(() => checkCompletionPlan(CampaignPlan.fromPartial({ ...plan('a'), [field]: value }))).toThrow(field)
 })

@@ -1,5 +1,5 @@
-// Remembers how far the last campaign of each namespace and name got, so that a FederatedRound that is restored with a new UID does not
-// train again. A record outlives its campaign's data. The operator writes and interprets its text (operator/federated-round/record.ts).
+// Persists the progress of the last campaign of each namespace and name, so that a FederatedRound restored with a new
+// UID does not train again. A record outlives its campaign's data. Its text is opaque here; the operator owns it.
 import { hash } from 'node:crypto'
 import { join } from 'node:path'
 import { z } from 'zod'

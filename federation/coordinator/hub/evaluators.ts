@@ -1,6 +1,6 @@
-// Who evaluates the merged parameters: everybody who was asked to train, and could. Nodes that still train for another
-// round go on with that: with FedBuff those whose update is not merged yet, else those that were too slow for this
-// round.
+// Selects the nodes that evaluate the merged parameters: all participants that did not fail in training. Nodes that are
+// still training are skipped: with FedBuff those whose update is not merged yet, otherwise those that were too slow for
+// this round.
 import type { Campaign } from '../campaign/campaign.ts'
 import type { Round } from '../campaign/round.ts'
 import { unfinishedTraining } from '../placement.ts'
@@ -17,6 +17,6 @@ function candidates(campaign: Campaign, { number, attempt, commit }: Round): rea
     return attempt.participants.filter((node) => unfinishedTraining(campaign, node) === undefined)
   }
   const merged = commit?.updates.map(({ participant }) => participant) ?? []
-  // After the last round there is no update to train for.
+  // After the last round no more training is needed, so all participants evaluate.
   return isLastRound(plan, number) ? [...new Set([...attempt.participants, ...merged])].sort() : merged
 }

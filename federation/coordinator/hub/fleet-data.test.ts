@@ -28,7 +28,7 @@ it('sums the newest report of each node', () => {
   })
 })
 
-it('does not grow with the fleet', () => {
+it('bounds the result size for a large fleet', () => {
   const nodes = Array.from({ length: 80 }, (_, index) => `node-${index + 10}`)
   const reports = nodes.map(
     (node) => [node, { skipped: { brokenLine: 9 }, notes: [node] }] as [string, Partial<DataReport>],
@@ -38,6 +38,6 @@ it('does not grow with the fleet', () => {
   expect(sum?.notes.at(-1)?.message).toMatch(/^71 more notes/)
 })
 
-it('is absent while only older pods have evaluated', () => {
+it('returns undefined when only older pods, which send no report, have evaluated', () => {
   expect(sumFleetData([round(1, { a: undefined })])).toBeUndefined()
 })

@@ -1,4 +1,4 @@
-// Sums what the nodes reported last of their data sets. The result does not grow with the fleet. Pure.
+// Aggregates each node's latest data set report. The result's size is independent of the fleet's. Pure.
 import { type DataReport, MAX_NOTES, describeLoss, sumCounts } from '#federation/wire/data-report.ts'
 import type { DataNote, FleetData } from '#federation/wire/generated/tributary.ts'
 import type { Round } from '../campaign/round.ts'
@@ -14,7 +14,7 @@ export function sumFleetData(rounds: Iterable<Pick<Round, 'number' | 'evaluation
     for (const { participant, data } of evaluations.values()) if (data) newest.set(participant, data)
   if (newest.size === 0) return undefined
   const reports = [...newest.values()]
-  // Usually few, so that a large fleet is not sorted.
+  // Filter before sorting: usually few nodes have anything to report.
   const notable = [...newest]
     .filter(([, { notes, skipped }]) => notes.length + Object.keys(skipped).length > 0)
     .sort(([a], [b]) => (a < b ? -1 : 1))

@@ -23,7 +23,7 @@ beforeEach(async () => {
 })
 afterEach(async () => rm(directory, { recursive: true, force: true }))
 
-/** The hub's stages with a compiler that fails. */
+/** Creates hub stages whose compiler fails with `error`. */
 function failingWith(error: Error): HubStages {
   const compiler = { compile: async () => Promise.reject(error) } as Partial<ModelCompiler> as ModelCompiler
   return new HubStages({
@@ -39,12 +39,12 @@ function failingWith(error: Error): HubStages {
   })
 }
 
-it('a campaign whose model cannot be compiled fails', async () => {
+it('fails a campaign whose model cannot be compiled', async () => {
   await failingWith(new ModelRefused('TrainingNotPossible', 'no gradient')).prepare(campaign)
   expect(campaign.failure).toEqual({ reason: 'TrainingNotPossible', message: 'no gradient' })
 })
 
-it.each(['ENOSPC', 'EAGAIN'])('a campaign is not failed by the trouble of a machine: %s', async (code) => {
+it.each(['ENOSPC', 'EAGAIN'])('does not fail a campaign on the transient system error %s', async (code) => {
   const trouble = Object.assign(new Error(code), { code })
   await expect(failingWith(trouble).prepare(campaign)).rejects.toBe(trouble)
   expect(campaign.failure).toBeUndefined()

@@ -1,5 +1,5 @@
-// What the hub does in a campaign: it compiles the graphs, opens the planned rounds, and merges their updates into the
-// parameters of the next.
+// The hub's campaign steps: compile the graphs, open the planned rounds, and merge each round's updates into the next
+// round's parameters.
 import type { Logger } from 'pino'
 import type { Kernels } from '#kernels/kernels.ts'
 import type { Statistics } from '#federation/survey/total.ts'
@@ -37,7 +37,7 @@ export interface HubStagesContext {
   readonly metrics: HubMetrics
   /** The newest version of a model once it is admitted. */
   readonly baseVersion: (modelUid: string) => BaseVersion | undefined
-  /** The newest version that came of a campaign. */
+  /** The newest version published by a campaign. */
   readonly published: (campaign: Campaign) => Published
 }
 
@@ -96,8 +96,8 @@ export class HubStages implements Stages {
       })
     } catch (error) {
       if (!(error instanceof RangeError)) throw error
-      // The same updates would give the same numbers again.
-      logger.warn({ err: error, campaign: campaign.uid, round: round.number }, 'the merge diverged')
+      // Merging is deterministic, so a retry would diverge too.
+      logger.warn({ err: error, campaign: campaign.uid, round: round.number }, 'merge diverged')
       await campaign.locked(() => campaign.saveFailure({ reason: 'MergeDiverged', message: error.message }))
       return true
     }
@@ -106,7 +106,7 @@ export class HubStages implements Stages {
     return true
   }
 
-  /** Undefined when the model or the plan is the reason that it fails: another try would fail, too. */
+  /** Returns undefined and fails the campaign if the model or plan is at fault, because a retry would fail too. */
   async #compile(
     campaign: Campaign,
     { digest, unlearnt: data }: BaseVersion,
@@ -126,7 +126,7 @@ export class HubStages implements Stages {
     } catch (error) {
       campaign.signal.throwIfAborted()
       if (isOfMachine(error)) throw error
-      this.#context.logger.warn({ err: error, campaign: campaign.uid }, 'training does not compile')
+      this.#context.logger.warn({ err: error, campaign: campaign.uid }, 'failed to compile training graphs')
       const message = error instanceof Error ? error.message : String(error)
       const reason = error instanceof ModelRefused ? error.reason : 'CompilerFailed'
       await campaign.locked(() => campaign.saveFailure({ reason, message }))
@@ -134,7 +134,7 @@ export class HubStages implements Stages {
     }
   }
 
-  /** The merged parameters as nodes get them. When no difference can be made the round goes on without. */
+  /** Adds download deltas to the merged parameters. If that fails, the round continues without them. */
   async #offered(campaign: Campaign, merged: Merged, round: Round): Promise<Offered> {
     const { uid, start, signal, download } = campaign
     const origin = originOf(campaign, round, this.#context.published(campaign))
@@ -144,13 +144,16 @@ export class HubStages implements Stages {
     } catch (error) {
       signal.throwIfAborted()
       const where = { err: error, campaign: uid, round: round.number }
-      this.#context.logger.warn(where, 'no delta of the parameters is offered')
+      this.#context.logger.warn(
+        where,
+        'failed to compute parameter delta; nodes will download full parameters',
+      )
       return withoutDeltas(merged, origin)
     }
   }
 }
 
-/** A full disk or too many processes: that passes, and another try succeeds. */
+/** Whether this is a transient OS error, such as a full disk or too many processes. */
 function isOfMachine(error: unknown): boolean {
   return error instanceof Error && 'code' in error && /^E[A-Z0-9]+$/.test(String(error.code))
 }

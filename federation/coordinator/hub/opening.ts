@@ -1,5 +1,5 @@
-// What is written down when a round or a further attempt opens. The plan may change afterwards, the round does not. A
-// further attempt keeps the parameters and settings of the round.
+// Builds the record that opens a round or a new attempt. Later plan changes do not affect an open round. A new attempt
+// keeps the round's parameters and settings.
 import { learningRateAt } from '#training/runtime/schedule.ts'
 import { scheduleOf } from '../plan/plans.ts'
 import type { AttemptRecord } from '../store/records.ts'
@@ -7,7 +7,7 @@ import type { Campaign } from '../campaign/campaign.ts'
 
 type Basis = Pick<AttemptRecord, 'base' | 'state' | 'learningRate' | 'population' | 'surveys'>
 
-/** Undefined when nothing new is planned, or when it does not follow from what is there. */
+/** Returns undefined unless the plan asks for the next round or a newer attempt. */
 export function attemptToOpen(campaign: Campaign, openedMs: number): AttemptRecord | undefined {
   const { plan, start, survey, current } = campaign
   const wanted = plan.round

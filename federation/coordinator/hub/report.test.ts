@@ -20,7 +20,7 @@ beforeEach(async () => {
 })
 afterEach(async () => rm(directory, { recursive: true, force: true }))
 
-/** Names in an order that is not theirs, as long as those of a cloud's machines. */
+/** Unsorted node names of a length typical for cloud machines. */
 const nodes = Array.from({ length: NODES }, (_, i) => {
   return `ip-${String((i * 7_919) % NODES).padStart(5, '0')}.eu-central-1.compute.internal`
 })
@@ -52,8 +52,8 @@ async function failingCampaign(): Promise<Campaign> {
   return campaign
 }
 
-describe('the state of a campaign whose whole fleet fails', () => {
-  it('fits well into a message, and explains the first fifty failures', async () => {
+describe('campaign state when the whole fleet fails', () => {
+  it('stays below 3 MiB and includes only the first 50 failure messages', async () => {
     const state = campaignState(await failingCampaign(), undefined)
     expect(CampaignState.encode(state).finish().byteLength).toBeLessThan(3 * MIB)
     expect(state.participants.map(({ node }) => node)).toEqual(nodes)
@@ -64,8 +64,8 @@ describe('the state of a campaign whose whole fleet fails', () => {
   })
 })
 
-describe('a node that rounds do not draw', () => {
-  it('is told with the number of rounds since the last one that asked it', async () => {
+describe('idleRounds', () => {
+  it('counts the rounds since a node was last selected', async () => {
     const participants = ['always', 'first', 'second', 'never'].map((node) => ({ node, pod: node }))
     const campaign = await Campaign.create(directory, checkCampaignPlan(campaignPlan({ participants })))
     const idle = () => campaignState(campaign, undefined).participants.map(({ idleRounds }) => idleRounds)

@@ -1,4 +1,4 @@
-// What the operator is told of a campaign, made from the records each time it asks.
+// Builds the campaign state reported to the operator, from the records on every request.
 import {
   RoundState_Phase,
   type CampaignState,
@@ -26,7 +26,7 @@ const PHASES: Record<Phase, RoundState_Phase> = {
   Short: RoundState_Phase.SHORT,
 }
 
-/** The newest version that came of a campaign. */
+/** The newest version published by a campaign. */
 interface Published {
   readonly round: number
   readonly version: number
@@ -61,7 +61,7 @@ export function campaignState(campaign: Campaign, published: Published | undefin
   }
 }
 
-/** Edge controllers know only their own part of the rounds: the hub alone can say it. */
+/** Only the hub can count idle rounds, because an edge controller sees only its own part of each round. */
 function withIdleRounds({ rounds }: Campaign, states: readonly ParticipantState[]): ParticipantState[] {
   const newestFirst = [...rounds.values()].toSorted((a, b) => b.number - a.number)
   return states.map((state) => {
@@ -70,7 +70,7 @@ function withIdleRounds({ rounds }: Campaign, states: readonly ParticipantState[
   })
 }
 
-/** Told at most; a node that goes on sending other bytes adds nothing. */
+/** Maximum number of conflicts reported. Each node has at most one per round. */
 const MAXIMUM_CONFLICTS = 10
 
 function conflictsOf({ rounds }: Campaign): Conflict[] {
@@ -108,7 +108,7 @@ export function unknownCampaign(uid: string): CampaignState {
   }
 }
 
-/** Without the participants' names: those of ten rounds with thousands of nodes do not fit into a message. */
+/** Omits participant names: ten rounds with thousands of nodes would not fit in one message. */
 function roundState(campaign: Campaign, round: Round): RoundState {
   return {
     round: round.number,
@@ -130,7 +130,7 @@ function roundState(campaign: Campaign, round: Round): RoundState {
   }
 }
 
-/** A round that waits for what nodes say of their data counts those who did. */
+/** During the survey, `received` counts the nodes that have responded. */
 function surveyState({ survey }: Campaign, round: Round): Partial<RoundState> {
   const { surveys, participants } = round.attempt
   if (!surveys || !round.isCollecting()) return {}
@@ -139,7 +139,7 @@ function surveyState({ survey }: Campaign, round: Round): Partial<RoundState> {
 
 function lateCounts({ counted }: Campaign, { number, dropped, updates }: Round): LateCounts {
   const late = [...counted.of(number).values()].filter(({ trainedFrom }) => trainedFrom < number)
-  // What an edge controller refused may have come by another way since.
+  // An update rejected by an edge controller may since have arrived by another route.
   const lost = [...dropped.keys()].filter((node) => !updates.has(node))
   return { dropped: lost.length, counted: late.length }
 }
@@ -172,8 +172,8 @@ function closedMs(round: Round): number {
 }
 
 /**
- * Mean of each metric over the held-out samples of those who reported it, in the order of the participants' names.
- * A mean that is not finite is left out.
+ * Sample-weighted mean of each metric over the nodes that reported it, summed in node name order. Omits means that are
+ * not finite.
  */
 export function meanMetrics(evaluations: readonly EvaluationRecord[]): Record<string, number> {
   const sums = new Map<string, { weighted: number; samples: number }>()

@@ -1,4 +1,4 @@
-// Where a campaign stands, as text to compare: the operator acts at once when it changes.
+// A comparable key for a campaign's progress. The operator reacts immediately when it changes.
 import type { Campaign } from '../campaign/campaign.ts'
 
 export function stageOf({ current, failure }: Campaign): string {

@@ -46,7 +46,7 @@ afterEach(async () => {
   await rm(directory, { recursive: true, force: true })
 })
 
-/** The hub's campaigns, with a compiler that notes what it is asked for. */
+/** Opens the hub's campaigns with a fake compiler that records its calls. */
 async function open() {
   const [blobs, spares] = [new BlobStore(directory), new SpareFiles(directory)]
   await blobs.open()
@@ -84,14 +84,14 @@ function campaign() {
 const asked = (node: string) => assignmentFor(campaign(), node).kind?.$case
 const state = () => campaignState(campaign(), undefined)
 
-describe('a campaign that learns its scales', () => {
-  it('asks the nodes first, and trains with what they said', async () => {
+describe('survey phase', () => {
+  it('surveys the nodes first and compiles with their statistics', async () => {
     expect([asked('a'), asked('b')]).toEqual(['survey', 'survey'])
     await recordSummary(campaign(), 'a', told(2))
     await hub.settle()
     expect([asked('a'), asked('b')]).toEqual(['idle', 'survey'])
     expect(state().current).toMatchObject({ phase: 'SURVEYING', received: 1, wanted: 2 })
-    // What a node said first stays.
+    // A node's second summary is ignored.
     await recordSummary(campaign(), 'a', told(50))
     now = 31_000
     await recordSummary(campaign(), 'b', told(4, 30))
@@ -102,11 +102,11 @@ describe('a campaign that learns its scales', () => {
       { data: DATA, columns: survey?.columns },
     ])
     expect([asked('a'), asked('b')]).toEqual(['train', 'train'])
-    // The round has all its time from here on.
+    // The deadline restarts when training begins.
     expect(state().current).toMatchObject({ phase: 'COLLECTING', deadlineUnixMs: 91_000 })
   })
 
-  it('goes on with a quorum when time is up, and without one in a further attempt', async () => {
+  it('ends short without a quorum, and starts training at the deadline once an attempt has one', async () => {
     await recordSummary(campaign(), 'a', told(2))
     now = 61_000
     await hub.settle()
@@ -114,7 +114,7 @@ describe('a campaign that learns its scales', () => {
     const round = { ...plan.round!, attempt: 2, minimumUpdates: 1 }
     await hub.campaigns.apply({ ...plan, round })
     await hub.settle()
-    // The quorum is there, and the other node has time yet.
+    // The quorum is met, but the other node still has time.
     expect(asked('b')).toBe('survey')
     now = 121_000
     await hub.settle()
@@ -129,7 +129,7 @@ describe('a campaign that learns its scales', () => {
     expect(state().participants[1]).toMatchObject({ node: 'b', failureReason: 'DatasetUnreadable' })
   })
 
-  it('asks nodes of a zone itself, and sends them to their edge controller when there is something to train', async () => {
+  it('surveys zone nodes directly and redirects them to their edge controller for training', async () => {
     await hub.campaigns.apply(checkCampaignPlan({ ...planned, training, tiers: [tierNode('north', ['a'])] }))
     await hub.settle()
     expect([asked('a'), asked('b')]).toEqual(['survey', 'survey'])
@@ -139,7 +139,7 @@ describe('a campaign that learns its scales', () => {
     expect(asked('b')).toBe('train')
   })
 
-  it('asks anew after a restart of the hub', async () => {
+  it('repeats the survey after a hub restart', async () => {
     await recordSummary(campaign(), 'a', told(2))
     await hub.campaigns.stop()
     hub = await open()
@@ -147,7 +147,7 @@ describe('a campaign that learns its scales', () => {
     expect([asked('a'), asked('b')]).toEqual(['survey', 'survey'])
   })
 
-  it('refuses numbers that cannot be, and fails where nobody has enough samples', async () => {
+  it('rejects invalid statistics and fails when no node has enough samples', async () => {
     await recordSummary(campaign(), 'a', told(NaN))
     expect(state().participants[0]).toMatchObject({ failureReason: 'SummaryRefused' })
     await hub.campaigns.delete(plan.uid)
@@ -159,12 +159,12 @@ describe('a campaign that learns its scales', () => {
     expect(state().failureMessage).toContain('spec.survey.minSamples')
   })
 
-  it('lets every class count the same, where that is wanted', async () => {
+  it('computes balanced class weights when classWeights is Balanced', async () => {
     await hub.campaigns.delete(plan.uid)
     const settings = { loss: { type: 'SoftmaxCrossEntropy' }, optimizer: { type: 'SGD' }, batchSize: 8 }
     const balanced = JSON.stringify({ ...settings, classWeights: 'Balanced' })
     const survey = { minimumSamples: 5, columns: 1, classes: 2 }
-    // An earlier campaign has set the scales: nobody is asked for the columns again.
+    // An earlier campaign set the scales, so column statistics are not requested again.
     unlearnt = undefined
     await hub.campaigns.apply(
       checkCampaignPlan({ ...planned, training: { ...training, training: balanced, survey } }),
@@ -176,7 +176,7 @@ describe('a campaign that learns its scales', () => {
     expect(JSON.parse(compilations[0]?.configuration ?? '')).toMatchObject({ classWeights: [20 / 36, 5] })
   })
 
-  it('fails where a column has too few values on every node', async () => {
+  it('fails when a column has too few values on every node', async () => {
     const empty = { ...told(0), columns: [{ count: 0, mean: 0, squares: 0, missing: 0 }] }
     for (const node of ['a', 'b']) await recordSummary(campaign(), node, empty)
     await hub.settle()

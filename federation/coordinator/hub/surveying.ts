@@ -1,5 +1,5 @@
-// The time before training, in which nodes say what their data look like: when that is needed, when it is over, and how
-// the round goes on.
+// The survey phase before training, in which nodes report data statistics: when it is needed, when it ends, and how the
+// first round then continues.
 import type { Statistics } from '../../survey/total.ts'
 import { balancedWeights } from '#training/compiler/class-weights.ts'
 import { learntColumns } from '#training/data/learnt-scales.ts'
@@ -12,11 +12,11 @@ import { Survey } from '../campaign/survey.ts'
 
 export interface BaseVersion extends BlobReference {
   readonly version: number
-  /** What the EdgeModel says of its data, where a survey must still set the scales; else absent. */
+  /** The EdgeModel's data description. Present only while a survey still has to set the scales. */
   readonly unlearnt?: string | undefined
 }
 
-/** Whether the campaign must still wait for what nodes say of their data. */
+/** Whether the campaign must still wait for survey responses. Starts the survey if necessary. */
 export function awaitsSurvey(
   campaign: Campaign,
   { unlearnt, digest, size }: BaseVersion,
@@ -24,7 +24,7 @@ export function awaitsSurvey(
 ): boolean {
   const { plan, current } = campaign
   if (!plan.training.survey || (unlearnt === undefined && !isBalanced(campaign))) return false
-  // Where the scales are set, nodes are not asked for numbers of their columns.
+  // If the scales are already set, do not request column statistics.
   const columns = unlearnt === undefined ? 0 : plan.training.survey.columns
   const survey =
     campaign.survey ?? campaign.ask(new Survey({ ...plan.training.survey, columns }, { digest, size }))
@@ -32,12 +32,12 @@ export function awaitsSurvey(
   return !survey.isOver(current, campaign.deadlineOf(current), clock.now())
 }
 
-/** Whether classes are to count the same, however many samples each has. */
+/** Whether class weights are to be balanced from the survey's class counts. */
 function isBalanced({ plan }: Campaign): boolean {
   return trainingOf(plan.training).classWeights === 'Balanced'
 }
 
-/** The training that is compiled: with the numbers that the survey gave. */
+/** Returns the training configuration with class weights computed from the survey. */
 export function configurationWith({ plan }: Campaign, survey: Statistics | undefined): string {
   const { training } = plan.training
   const configuration = trainingOf(plan.training)
@@ -45,7 +45,7 @@ export function configurationWith({ plan }: Campaign, survey: Statistics | undef
   return JSON.stringify({ ...configuration, classWeights: balancedWeights(survey.classes) })
 }
 
-/** Why nothing can be learnt from what nodes said; undefined when something can. */
+/** Returns a campaign failure if the survey result is unusable. */
 export function surveyProblem(
   campaign: Campaign,
   { samples, columns, classes }: Statistics,
@@ -61,12 +61,12 @@ export function surveyProblem(
   const minimum = campaign.plan.training.survey?.minimumSamples ?? 0
   const what = samples > 0 && empty ? `values of column ${JSON.stringify(empty.name)}` : 'samples'
   const message =
-    `no node has ${minimum} ${what} to tell their mean and spread: ` +
-    "lower the FederatedRound's spec.survey.minSamples, or declare fixed scales in the EdgeModel's spec.inputs"
+    `no node has ${minimum} ${what}, the minimum for reporting mean and standard deviation: lower the ` +
+    `FederatedRound's spec.survey.minSamples, or declare fixed scales in the EdgeModel's spec.inputs`
   return { reason: 'TooFewSamples', message }
 }
 
-/** The first round begins to collect updates, and its time begins anew. A repeat changes nothing. */
+/** Switches the first round from surveying to collecting and restarts its deadline. Idempotent. */
 export async function beginTraining(campaign: Campaign, clock: Clock): Promise<void> {
   if (!campaign.current?.attempt.surveys) return
   await campaign.locked(async () => {

@@ -13,20 +13,20 @@ function round(number: number, nodes: readonly string[], device?: DeviceUse) {
   return { number, evaluations: new Map(evaluations) }
 }
 
-it('a node counts once, with what it said last', () => {
+it('counts each node once, by its latest report', () => {
   expect(trainedOn([round(2, ['b'], GPU), round(1, ['c', 'b', 'a'], CPU)])?.groups).toEqual([
     { ...CPU, count: 2, nodes: ['a', 'c'] },
     { ...GPU, count: 1, nodes: ['b'] },
   ])
 })
 
-it('all nodes are counted, and 50 are named', () => {
+it('counts all nodes but names only 50', () => {
   const nodes = Array.from({ length: 1000 }, (_, index) => `node-${index}`)
   expect(trainedOn([round(1, nodes, GPU)])?.groups).toEqual([
     { ...GPU, count: 1000, nodes: nodes.toSorted().slice(0, 50) },
   ])
 })
 
-it('a campaign on the CPU says nothing', () => {
+it('returns undefined for a CPU-only campaign', () => {
   expect(trainedOn([round(1, ['a'])])).toBeUndefined()
 })

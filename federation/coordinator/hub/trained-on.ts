@@ -1,11 +1,11 @@
-// Which nodes train on what, by what each said last. The answer does not grow with the fleet. Pure.
+// Groups nodes by the accelerator they last reported. The result's size is independent of the fleet's. Pure.
 import type { DeviceUse } from '#federation/wire/devices.ts'
 import type { DeviceGroup, TrainedOn } from '#federation/wire/generated/tributary.ts'
 import type { Round } from '../campaign/round.ts'
 
 const MOST_NAMED = 50
 
-/** Undefined if no node has said anything, as in campaigns on the CPU. */
+/** Returns undefined if no node has reported one, as in CPU-only campaigns. */
 export function trainedOn(rounds: Iterable<Pick<Round, 'number' | 'evaluations'>>): TrainedOn | undefined {
   const uses = new Map<string, DeviceUse>()
   for (const { evaluations } of [...rounds].sort((a, b) => a.number - b.number))

@@ -27,7 +27,7 @@ async function connect(): Promise<void> {
   await campaign.presence.controllers.connect(east!, introduction, { session: {}, sinceMs: 0 })
 }
 
-it('a controller that was there before this process has as long to come back as if it was seen at its beginning', async () => {
+it('treats a controller known before a restart as last seen at the restart', async () => {
   const lastSeen = (seen: Campaign) => zoneStates(seen).map(({ lastSeenUnixMs }) => lastSeenUnixMs)
   campaign.begin(500)
   expect(lastSeen(campaign)).toEqual([0])
@@ -38,7 +38,7 @@ it('a controller that was there before this process has as long to come back as 
   again.presence.controllers.stop()
 })
 
-it('a controller that had nothing to say for long was seen when it dropped off', async () => {
+it('treats a quiet controller as last seen when it disconnected', async () => {
   const [east] = campaign.plan.tiers
   const session = {}
   const introduction = { address: 'east.invalid:7443', certificate: 'certificate' }
@@ -48,16 +48,16 @@ it('a controller that had nothing to say for long was seen when it dropped off',
   expect(zoneStates(campaign)[0]?.lastSeenUnixMs).toBe(90_000)
 })
 
-it('nodes that get no answer are named while they are of the zone', async () => {
+it('names the nodes that cannot reach their controller while they are in the zone', async () => {
   const problem = () => zoneStates(campaign)[0]?.problemMessage
   await connect()
   for (const node of ['a', 'b'])
     campaign.presence.controllers.wasSilentTo(node, campaign.plan.tiers[0]!, LOST_AFTER_MS)
-  expect(problem()).toBe('nodes that get no answer at east.invalid:7443 belong to the hub: a, b')
-  const short = { problemReason: 'QuorumNotReached', problemMessage: '0 of 2 nodes brought their update' }
+  expect(problem()).toBe('nodes that cannot reach east.invalid:7443 fell back to the hub: a, b')
+  const short = { problemReason: 'QuorumNotReached', problemMessage: '0 of 2 nodes submitted an update' }
   const report = { round: 1, attempt: 1, participants: new Map(), givenUp: [], ...short }
   campaign.presence.controllers.report('east', report)
-  expect(problem()).toBe('nodes that get no answer at east.invalid:7443 belong to the hub: a, b')
+  expect(problem()).toBe('nodes that cannot reach east.invalid:7443 fell back to the hub: a, b')
   await campaign.applyPlan(plan(['b']), 0)
-  expect(problem()).toBe('nodes that get no answer at east.invalid:7443 belong to the hub: b')
+  expect(problem()).toBe('nodes that cannot reach east.invalid:7443 fell back to the hub: b')
 })

@@ -1,10 +1,10 @@
-// What the operator is told of the edge controllers: one short entry a zone.
+// Builds the edge controller states reported to the operator, one short entry per zone.
 import type { TierState } from '../../wire/generated/tributary.ts'
 import type { Campaign } from '../campaign/campaign.ts'
 import type { PlannedZone } from '../plan/zones.ts'
 import { zonesOf } from '../plan/zone-map.ts'
 
-/** Nodes that a message names. */
+/** Maximum number of nodes named in a message. */
 const NAMED = 5
 
 export function zoneStates(campaign: Campaign): TierState[] {
@@ -33,7 +33,7 @@ function zoneState(campaign: Campaign, zone: PlannedZone): TierState {
   }
 }
 
-/** What the controller says of itself, or what its nodes say of it. */
+/** The problem reported by the controller, or Unreachable if its nodes cannot reach it. */
 function problemOf(
   campaign: Campaign,
   zone: PlannedZone,
@@ -42,14 +42,14 @@ function problemOf(
   const { controllers } = campaign.presence
   const { problemReason = '', problemMessage = '' } = controllers.reportOf(zone.name) ?? {}
   const members = zonesOf(plan).members(zone.name)
-  // A node that has left the zone or the campaign will never say that it gets an answer again.
+  // Ignore nodes that left the zone or campaign, because they will never report recovery.
   const isOfZone = (node: string): boolean => members.has(node) && campaign.podOf(node) !== undefined
   const nodes = controllers.outOfReach(zone.name).filter(isOfZone)
-  // A zone may be below its quorum for no other reason than that.
+  // Unreachable takes precedence over QuorumNotReached, which it may have caused.
   const isExplained = problemReason === '' || problemReason === 'QuorumNotReached'
   if (!isExplained || nodes.length === 0) return { problemReason, problemMessage }
   const address = controllers.introductionOf(zone)?.address ?? ''
   const more = nodes.length > NAMED ? ` and ${nodes.length - NAMED} more` : ''
-  const message = `nodes that get no answer at ${address} belong to the hub: ${nodes.slice(0, NAMED).join(', ')}${more}`
+  const message = `nodes that cannot reach ${address} fell back to the hub: ${nodes.slice(0, NAMED).join(', ')}${more}`
   return { problemReason: 'Unreachable', problemMessage: message }
 }

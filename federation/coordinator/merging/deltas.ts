@@ -1,5 +1,5 @@
-// Differences between parameters, for nodes that have older ones: exact, or rounded to few bits. What rounding leaves
-// out is kept, and added in the next merge.
+// Computes exact or quantized parameter deltas for nodes that have older parameters. The quantization error is stored
+// and added back in the next merge (error feedback).
 import type { DownloadType } from '#federation/tensors/configuration.ts'
 import { digestHex, digestOf } from '#federation/wire/digest.ts'
 import type { Made, ModelCompiler } from '../compiler.ts'
@@ -11,24 +11,24 @@ export interface DeltaContext {
   readonly blobs: BlobStore
   readonly compiler: Pick<ModelCompiler, 'delta' | 'quantize'>
   readonly tensors: StartRecord['tensors']
-  /** Once it has aborted nobody holds the blobs any more. */
+  /** After an abort the blob store is no longer held, so nothing more may be written. */
   readonly signal: AbortSignal
 }
 
 export interface Origin {
   readonly campaign: string
-  /** What the round started from, or the version before. */
+  /** `base` is the round's starting parameters, or those of the previous version. */
   readonly attempt: Pick<AttemptRecord, 'round' | 'base' | 'state'>
-  /** To these parameters. */
+  /** Existing deltas that lead to `attempt.base`. */
   readonly earlier: Deltas
 }
 
 export type Offered = Merged & Pick<ResultRecord, 'deltas'>
 
-/** Name of what rounding has left out so far, beside the vectors of the strategy. */
+/** Key of the accumulated quantization error, stored with the strategy's state vectors. */
 const CARRY = 'leftOutByRounding'
 
-/** The caller holds the blobs. */
+/** The caller must hold the blob store. */
 export async function withDeltas(
   merged: Merged,
   type: DownloadType,
@@ -57,19 +57,19 @@ export async function withDeltas(
   }
 }
 
-/** Without a difference nodes get the whole parameters. What rounding left out waits for the next merge. */
+/** Without a delta, nodes download the full parameters. The quantization error carries over to the next merge. */
 export function withoutDeltas(merged: Merged, { attempt: { state } }: Origin): Offered {
   const carried = state[CARRY]
   return { ...merged, state: { ...merged.state, ...(carried && { [CARRY]: carried }) }, deltas: [] }
 }
 
-/** The newest difference and those before it, as long as they are fewer bytes together than the parameters. */
+/** Prepends the new delta to the chain and trims the chain to be smaller than the parameters. */
 async function chained(
   delta: Made,
   { attempt: { base }, earlier }: Origin,
   blobs: BlobStore,
 ): Promise<Deltas> {
-  // A difference that is too large is put into the store all the same: the next sweep removes it there.
+  // An oversized delta is stored anyway; the next sweep removes it.
   const all = [{ baseDigest: base.digest, blob: await blobs.put(delta) }, ...earlier]
   let bytes = 0
   const tooMany = all.findIndex(({ blob }) => {
@@ -79,7 +79,7 @@ async function chained(
   return tooMany < 0 ? all : all.slice(0, tooMany)
 }
 
-/** The same for each merge of a round, so that a merge gives the same bits when it is repeated after a crash. */
+/** Deterministic per round, so that a merge repeated after a crash is bit-identical. */
 function seedOf({ campaign, attempt: { round } }: Origin): number {
   return Number.parseInt(digestHex(digestOf(Buffer.from(`${campaign} ${round}`))).slice(0, 8), 16)
 }

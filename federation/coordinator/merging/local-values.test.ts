@@ -1,4 +1,4 @@
-// Whatever a node writes where parameters stay on the nodes, merging reads zeros.
+// Merging reads zeros for local parameters, whatever a node sends.
 import { describe, expect, it } from 'vitest'
 import { inMemory, type OpenReader } from '#federation/aggregation/reader.ts'
 import { rangesOfUpdate, withoutValues } from './local-values.ts'
@@ -7,11 +7,15 @@ const counts = { parameterCount: 10, trainableCount: 8 }
 const trained = { start: 2, end: 4 }
 const running = { start: 8, end: 9 }
 
-describe('the places of local parameters in an update', () => {
+describe('toUpdateRanges', () => {
   it.each([
-    { name: 'are those in the parameters', sections: 0, want: [trained, running] },
     {
-      name: 'are in each section of trained values too, where running state has no place',
+      name: 'returns the parameter ranges when there are no extra sections',
+      sections: 0,
+      want: [trained, running],
+    },
+    {
+      name: 'repeats trainable ranges, but not running state, in each extra section',
       sections: 2,
       want: [trained, running, { start: 12, end: 14 }, { start: 20, end: 22 }],
     },
@@ -20,16 +24,16 @@ describe('the places of local parameters in an update', () => {
   })
 })
 
-describe('an update as merging reads it', () => {
+describe('maskRanges', () => {
   const inFile: OpenReader = async () => ({
     ...(await inMemory(Float32Array.from({ length: 10 }, (_, i) => i + 1))()),
     file: { descriptor: 3, offset: 0 },
   })
 
   it.each([
-    { name: 'all at once', slices: [10] },
-    { name: 'in slices that cut ranges', slices: [3, 3, 3, 1] },
-  ])('has zeros where parameters are local, $name', async ({ slices }) => {
+    { name: 'read in one piece', slices: [10] },
+    { name: 'read in slices that split ranges', slices: [3, 3, 3, 1] },
+  ])('returns zeros for local parameters when $name', async ({ slices }) => {
     const reader = await withoutValues(inFile, [trained, running])()
     const got: number[] = []
     for (const length of slices) {
@@ -40,7 +44,7 @@ describe('an update as merging reads it', () => {
     expect(got).toEqual([1, 2, 0, 0, 5, 6, 7, 8, 0, 10])
   })
 
-  it('is not read from its file as it is', async () => {
+  it('disables direct file reads only when it masks a range', async () => {
     expect((await withoutValues(inFile, [trained])()).file).toBeUndefined()
     expect((await withoutValues(inFile, [])()).file).toEqual({ descriptor: 3, offset: 0 })
   })

@@ -1,16 +1,16 @@
-// Parameters that stay on the nodes are not merged: merging reads zeros for them, whatever the update holds. The global
-// model keeps the values of its base version.
+// Excludes node-local parameters from merging: they read as zero whatever the update contains, so the global model
+// keeps the values of its base version.
 import type { OpenReader } from '#federation/aggregation/reader.ts'
 import { clearRanges, type Range } from '#training/compiler/personalization.ts'
 
 interface Counts {
   readonly parameterCount: number
   readonly trainableCount: number
-  /** How many vectors of the trained values follow the parameters in an update. */
+  /** Number of extra vectors, each of `trainableCount` values, that follow the parameters in an update. */
   readonly sections: number
 }
 
-/** The places of the same parameters in a whole update, sections included. */
+/** Maps parameter ranges to ranges in a whole update, including its extra sections. */
 export function rangesOfUpdate(ranges: readonly Range[], counts: Counts): Range[] {
   const { parameterCount, trainableCount, sections } = counts
   const trained = ranges.filter(({ end }) => end <= trainableCount)
@@ -22,7 +22,7 @@ export function rangesOfUpdate(ranges: readonly Range[], counts: Counts): Range[
   return all
 }
 
-/** The same values with zeros in the ranges. They are not read from the file as it is, so `file` is left out. */
+/** Wraps a reader so that the ranges read as zero. Omits `file`, because direct reads would bypass the masking. */
 export function withoutValues(open: OpenReader, ranges: readonly Range[]): OpenReader {
   if (ranges.length === 0) return open
   return async () => {

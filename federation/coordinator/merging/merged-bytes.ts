@@ -1,12 +1,12 @@
-// Frees the disk of updates that are merged, and of what arrived in part and can never count. An update lies with the
-// round that it was trained from, beside others that may be merged later.
+// Deletes merged updates and partial uploads that can no longer count. An update is stored under the round it was
+// trained from, next to updates that may be merged later.
 import type { Campaign } from '../campaign/campaign.ts'
 import type { SpareFiles } from '../store/spares.ts'
 import { sumsOf } from './merging.ts'
 import type { Round } from '../campaign/round.ts'
 import { uploadPath } from '../campaign/update-files.ts'
 
-/** To be called once the result of the round is on the disk; called again it does no harm. */
+/** Call after the round's result is persisted. Idempotent. */
 export async function dropMergedBytes(campaign: Campaign, merged: Round, spares: SpareFiles): Promise<void> {
   const { lateRule, rounds } = campaign
   if (!lateRule) return merged.dropUpdateBytes(spares)
@@ -18,7 +18,7 @@ export async function dropMergedBytes(campaign: Campaign, merged: Round, spares:
   for (const round of outdated) await round.dropUpdateBytes(spares)
 }
 
-/** Frees the disk of the updates of a commit. Other updates of the round stay. A repeat does no harm. */
+/** Deletes the files of a commit's updates and keeps the round's other updates. Idempotent. */
 export async function dropCommittedBytes(
   campaign: Campaign,
   committed: Pick<Round, 'number' | 'commit'>,
@@ -32,7 +32,7 @@ export async function dropCommittedBytes(
   for (const { path } of sumsOf(campaign, committed)) await spares.discard(path)
 }
 
-/** An update may have been trained from a round that is removed by now, and its bytes with it. */
+/** Skips updates trained from rounds that have since been removed with their files. */
 function withWhatIsKept({ rounds }: Campaign, { number, commit }: Round): Pick<Round, 'number' | 'commit'> {
   const updates = commit?.updates.filter(({ trainedFrom = number }) => rounds.has(trainedFrom))
   return { number, commit: commit && { ...commit, updates: updates ?? [] } }

@@ -1,5 +1,5 @@
-// Makes a round's new parameters, and the strategy's new state, from its committed updates. The same updates give the
-// same bits, however often this is repeated after a crash: nothing else goes in but what the round was opened with.
+// Merges a round's committed updates into new parameters and strategy state. The only other input is the round's
+// opening record, so a merge repeated after a crash is bit-identical.
 import { float32File } from '#federation/aggregation/float32-file.ts'
 import type { Kernels } from '#kernels/kernels.ts'
 import { discountOf } from '#federation/aggregation/mean.ts'
@@ -26,18 +26,18 @@ export interface MergeContext {
   readonly kernels: Kernels
 }
 
-/** A round as far as its committed updates are merged. */
+/** The fields of a round needed to merge its committed updates. */
 export type CommittedRound = Pick<Round, 'number' | 'attempt' | 'commit'>
 
 type Inputs = Omit<MergeOptions, 'write' | 'writeState'>
 
-/** Writes the new parameters, and the vectors that the strategy keeps; the caller holds the blobs. */
+/** Writes the new parameters and the strategy's state vectors. The caller must hold the blob store. */
 export async function mergeRound(campaign: Campaign, round: Round, context: MergeContext): Promise<Merged> {
   const { blobs } = context
   const inputs = inputsOf(campaign, round, context)
   const names = campaign.strategy.serverState
   const state: Record<string, BlobReference> = {}
-  // One open blob within another: all of them are written in the one pass over the updates.
+  // Nest the blob writers so that one pass over the updates writes all of them.
   const writeInto = async (sinks: readonly Sink[]): Promise<BlobReference> => {
     const name = names[sinks.length]
     if (name === undefined) {
@@ -70,22 +70,22 @@ function inputsOf(campaign: Campaign, round: Round, context: MergeContext): Inpu
     parameterCount,
     trainableCount,
     context: { round: round.number, participants: Math.max(population, updates.length), learningRate },
-    // All or none: before the first merge there are none.
+    // Either all state vectors exist or, before the first merge, none.
     ...(vectors.length > 0 && { state: vectors.map(({ digest }) => float32File(blobs.path(digest))) }),
   }
 }
 
-/** How many values the parameters have, how many of them training moves, and how many vectors of those follow the parameters in an update. */
+/** Counts all parameters, trainable parameters, and the extra vectors that follow them in an update. */
 function countsOf(
   { start, strategy }: Campaign,
   round: CommittedRound,
 ): { parameterCount: number; trainableCount: number; sections: number } {
-  if (!start) throw new Error(`round ${round.number} was opened before its campaign`)
+  if (!start) throw new Error(`round ${round.number} was opened before its campaign started`)
   const parameterCount = round.attempt.base.size / Float32Array.BYTES_PER_ELEMENT
   return { parameterCount, trainableCount: start.trainableCount, sections: strategy.sections.length }
 }
 
-/** One entry for each file of bytes: an update that came by itself, or the sum of a zone. */
+/** Returns one entry per update file: a direct upload or a zone sum. */
 export function updatesToMerge(
   campaign: Campaign,
   round: CommittedRound,
@@ -115,12 +115,12 @@ export function updatesToMerge(
   return [...updates, ...sums]
 }
 
-/** What a merge is told of an update that is so many merges old. */
+/** Staleness and discount of an update that is `staleness` merges old. */
 function ageOf({ lateRule }: Campaign, staleness: number): Pick<AcceptedUpdate, 'staleness' | 'discount'> {
   return lateRule?.isDiscounted ? { staleness, discount: discountOf(staleness) } : { staleness }
 }
 
-/** Each sum once. Its key has a slash, which no name of a node has. */
+/** Lists each committed sum once. Its key contains a slash, so it cannot collide with a node name. */
 export function sumsOf(campaign: Campaign, { number, commit }: Pick<Round, 'number' | 'commit'>): Sum[] {
   const rounds = new Map<string, number>()
   for (const { through, trainedFrom = number } of commit?.updates ?? []) {
@@ -142,6 +142,7 @@ interface Sum extends Pick<AcceptedUpdate, 'participant' | 'samples' | 'summed'>
 
 function baseOf({ rounds, uid }: Campaign, number: number, blobs: BlobStore): OpenReader {
   const round = rounds.get(number)
-  if (!round) throw new Error(`round ${number} of campaign ${uid} is gone, from which an update was trained`)
+  if (!round)
+    throw new Error(`an update was trained from round ${number} of campaign ${uid}, which no longer exists`)
   return float32File(blobs.path(round.attempt.base.digest))
 }

@@ -1,21 +1,21 @@
-// Running state of updates that started from older parameters than those they are merged into. What training moved is
-// added as it is. Running state is no sum of changes: added, the fall of an older variance could make a smaller one
-// negative. So it is merged as the difference to the newer parameters, and the result lies between what was there and
-// what the nodes found.
+// Rebases the running state (such as BatchNorm statistics) of stale updates. Trainable deltas are added unchanged, but
+// running state is not additive: a drop from an older variance could make the current one negative. It is therefore
+// merged as a difference from the current parameters, so the result lies between the current value and the nodes'
+// values.
 import type { OpenReader } from '#federation/aggregation/reader.ts'
 import type { Range } from '#training/compiler/personalization.ts'
 
 export interface Bases {
-  /** The parameters that the update started from, and those that it is merged into. */
+  /** The parameters that the update was trained from (`from`) and is merged into (`into`). */
   readonly from: OpenReader
   readonly into: OpenReader
-  /** Where in the parameters running state lies. */
+  /** Range of the running state within the parameters. */
   readonly running: Range
-  /** How often these parameters are in the update: the samples of a sum of updates. Default 1. */
+  /** Weight already applied to the update: the total samples of a zone sum. Default 1. */
   readonly samples?: number
 }
 
-/** The same update with its running state as a difference to the newer parameters. */
+/** Wraps a reader so that the running state is a difference from the newer parameters. */
 export function withRunningStateInto(
   open: OpenReader,
   { from, into: base, running, samples = 1 }: Bases,
@@ -30,7 +30,7 @@ export function withRunningStateInto(
       if (first >= end) return
       const [older, newer] = [await valuesOf(from, first, end), await valuesOf(base, first, end)]
       const changes = into.subarray(first - start, end - start)
-      // The node's own value first: what it found may be close to the newer one.
+      // Reconstruct the node's value first for precision, because it may be close to the newer value.
       for (const [i, change] of changes.entries()) {
         changes[i] = Math.fround(change + samples * (older[i] as number)) - samples * (newer[i] as number)
       }
@@ -39,7 +39,7 @@ export function withRunningStateInto(
   }
 }
 
-/** Opened for each slice: running state is small, and a merge has many updates. */
+/** Reopens the file for each slice, because running state is small and a merge has many updates open. */
 async function valuesOf(open: OpenReader, first: number, end: number): Promise<Float32Array> {
   const reader = await open()
   try {

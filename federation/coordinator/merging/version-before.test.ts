@@ -7,14 +7,14 @@ const blob = (digest: string) => ({ digest, size: 1 })
 
 it.each([
   { learns: 'the model', graphs: {}, against: 'version' },
-  { learns: 'adapters', graphs: { base: blob('weights') }, against: 'round before' },
-])('the last round of $learns is rounded against the $against', ({ graphs, against }) => {
+  { learns: 'adapters', graphs: { base: blob('weights') }, against: 'previous round' },
+])('quantizes the last round of training $learns against the $against', ({ graphs, against }) => {
   const campaign = {
     plan: { round: { round: 3, rounds: 3 } },
     download: 'Int8',
     rounds: new Map(),
     start: { baseDigest: 'file', parameters: blob('version'), graphs },
   } as unknown as Campaign
-  const round = { number: 3, attempt: { base: blob('round before') } } as unknown as Round
+  const round = { number: 3, attempt: { base: blob('previous round') } } as unknown as Round
   expect(originOf(campaign, round, undefined).attempt.base.digest).toBe(against)
 })

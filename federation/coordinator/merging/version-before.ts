@@ -1,5 +1,5 @@
-// Where the hub rounds parameters, each round's are a small difference from those of the round before. The last round's become a version:
-// they are a small difference from the version that agents have.
+// Chooses the base of quantized deltas. Normally it is the previous round. The last round is published, so its base is
+// the previous version, which agents already have.
 import { isRounded } from '#federation/tensors/configuration.ts'
 import type { Campaign } from '../campaign/campaign.ts'
 import type { Round } from '../campaign/round.ts'
@@ -11,7 +11,7 @@ import type { Origin } from './deltas.ts'
 /** The newest version that the campaign has published; undefined before the first. */
 export type Published = Pick<VersionRecord, 'digest' | 'round'> | undefined
 
-/** What the parameters of a merged round are rounded against. */
+/** Returns the parameters against which a merged round is quantized. */
 export function originOf(campaign: Campaign, { number, attempt }: Round, published: Published): Origin {
   const { uid, plan, rounds, download } = campaign
   const before = versionBefore(campaign, published)?.parameters
@@ -22,8 +22,8 @@ export function originOf(campaign: Campaign, { number, attempt }: Round, publish
 }
 
 /**
- * How the parameters of a round came from the version before. A campaign that ends early, as by `until`, takes a difference for each round;
- * undefined where these are more than an exact difference, which takes at least half.
+ * Returns the chain of quantized deltas from the previous version to this round. A campaign that stops early (`until`)
+ * needs one delta per round. Undefined if the chain exceeds half the parameter size, the minimum of an exact delta.
  */
 export function roundingOf(
   campaign: Campaign,
@@ -44,7 +44,7 @@ function versionBefore(
   { start, rounds }: Campaign,
   published: Published,
 ): { readonly digest: string; readonly parameters: BlobReference } | undefined {
-  // Adapters are no tensors of a version: rounding all that they learnt at once would cost accuracy, and save no byte.
+  // Adapters are not tensors of a version. Quantizing their whole change at once would cost accuracy and save nothing.
   if (start?.graphs.base) return undefined
   const digest = published?.digest ?? start?.baseDigest
   const parameters = published ? rounds.get(published.round)?.result?.parameters : start?.parameters

@@ -1,4 +1,4 @@
-// What a training pod should do now: a pure function of its campaign. Sent again whenever its result changes.
+// Computes a training pod's current assignment as a pure function of the campaign. It is resent whenever it changes.
 import { isRounded } from '#federation/tensors/configuration.ts'
 import type {
   Assignment,
@@ -23,7 +23,7 @@ import type { StartRecord } from '../store/records.ts'
 
 export function assignmentFor(campaign: Campaign, node: string): Assignment {
   const { kind } = workFor(campaign, node)
-  // A pod that trains for us brings that update first. Older ones can wait, as a node counts once in a round.
+  // A training pod sends its new update first. Lost updates can wait, because a node counts once per round.
   const rounds = kind?.$case === 'train' || kind?.$case === 'finished' ? [] : lostUpdates(campaign, node)
   return { kind, settledRound: settledRoundOf(campaign), ...(rounds.length > 0 && { wanted: { rounds } }) }
 }
@@ -39,7 +39,7 @@ function workFor(campaign: Campaign, node: string): Assignment {
   return { kind: { $case: 'parent', value: belonging.parent } }
 }
 
-/** The hub asks the nodes itself. They go to their edge controllers when there is something to train. */
+/** The hub surveys nodes directly. They move to their edge controllers when training starts. */
 function surveyFor(campaign: Campaign, survey: Survey, node: string): Assignment {
   const { current, plan } = campaign
   if (!current?.isChosen(node) || current.isShort()) return idle('WaitingForRound')
@@ -109,7 +109,7 @@ function evaluationFor(campaign: Campaign, round: Round, start: StartRecord): As
   return { kind: { $case: 'evaluate', value } }
 }
 
-/** The last round's are a small difference from those that the campaign began with. */
+/** With quantized downloads, pods keep the initial parameters as the base of the last round's delta. */
 function keptParameters(
   { download }: Campaign,
   { parameters }: StartRecord,
@@ -121,7 +121,7 @@ function graphsOf(start: StartRecord): CompiledGraphs {
   return { ...start.graphs }
 }
 
-/** With the learning rate that the schedule gave when the round was opened. */
+/** Uses the scheduled learning rate that was fixed when the round opened. */
 function trainingOf(plan: CheckedCampaignPlan, { attempt: { learningRate } }: Round): LocalTraining {
   return { ...plan.training.local, learningRate }
 }

@@ -1,5 +1,5 @@
-// A training pod's part in a campaign, from its hello on: what it says is written down where it counts, and what it
-// should do follows from the campaign. It does not matter what carries the messages.
+// Transport-independent handler for one training pod's connection. It records the pod's reports and computes its
+// assignments.
 import type {
   Assignment,
   KeptUpdate,
@@ -38,7 +38,7 @@ export class Attendance {
     this.#noteLeft(hello)
   }
 
-  /** A pod that comes back too late does not send its update. The status counts it as dropped. */
+  /** A pod that reconnects too late never sends its update, so record it as dropped for the status. */
   async noteLate(): Promise<void> {
     const round = this.#campaign.rounds.get(this.#broughtRound)
     if (round) await noteDropped(this.#campaign, round, this.#node)
@@ -67,7 +67,7 @@ export class Attendance {
     }
   }
 
-  /** What the pod is to be told; undefined when it is what it was told last. */
+  /** Returns the pod's assignment, or undefined if it has not changed since the last call. */
   news(): Assignment | undefined {
     const assignment = assignmentFor(this.#campaign, this.#node)
     const text = JSON.stringify(assignment)
@@ -81,13 +81,13 @@ export class Attendance {
   }
 
   end(): void {
-    // A newer stream of the same pod may have taken this one's place.
+    // A newer stream from the same pod may have replaced this one.
     if (this.#campaign.presence.of(this.#node).stream !== this) return
     this.#note({ stream: undefined })
     this.#campaign.changedFor(this.#node)
   }
 
-  /** The pod has left an edge controller that did not answer. If that one is replaced by now, it does not matter. */
+  /** Records that the pod left an unresponsive edge controller. Ignored if that controller has been replaced. */
   #noteLeft({ left }: ParticipantHello): void {
     const { presence } = this.#campaign
     const zone = presence.zoneOf(this.#node)
@@ -100,16 +100,16 @@ export class Attendance {
   }
 }
 
-/** The round that a pod trains for after this assignment; 0 when it gives up what it did before. */
+/** The round that a pod trains for after this assignment, or 0 if it abandons its training. */
 export function trainsFromNow({ kind }: Assignment, before = 0): number {
   if (kind?.$case === 'train') return kind.value.round
   return kind?.$case === 'idle' && PATIENT_IDLE_REASONS.has(kind.value.reason) ? before : 0
 }
 
-/** Longer names are no zone's. */
+/** No valid zone name is longer. */
 const MOST_ZONE_NAME = 253
 
-/** What a pod says that it keeps, held to sizes. */
+/** Applies size limits to the retained updates that a pod reports. */
 export function checkedKept(kept: KeptUpdates | undefined): KeptUpdate[] {
   const updates = (kept?.updates ?? []).slice(0, HISTORY)
   return updates.filter(({ acceptedBy }) => (acceptedBy?.tier.length ?? 0) <= MOST_ZONE_NAME)

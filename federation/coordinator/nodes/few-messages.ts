@@ -1,5 +1,5 @@
-// Of a whole fleet that fails only some nodes have the message of their failure, the others its reason alone: all messages would not fit
-// into one answer, and people read a few. Which nodes these are depends on the names of those that fail, so that a status does not flicker.
+// Keeps the failure messages of only a few nodes, because those of a whole fleet would not fit in one response. The
+// others keep their reason. Nodes are chosen by name so that the status does not flicker.
 
 interface NodeState {
   readonly node: string

@@ -12,16 +12,20 @@ const round = (number: number, columns: Record<string, string | undefined>) => (
 })
 
 it.each([
-  { told: 'the same', rounds: [round(1, { a: 'x', b: 'x' })], others: [] },
-  { told: 'something else than most', rounds: [round(1, { a: 'y', b: 'x', c: 'x' })], others: ['a'] },
-  { told: 'something else, one each', rounds: [round(1, { b: 'y', a: 'x' })], others: ['b'] },
-  { told: 'nothing, as older versions do', rounds: [round(1, { a: undefined, b: 'x' })], others: [] },
+  { told: 'the same columns', rounds: [round(1, { a: 'x', b: 'x' })], others: [] },
   {
-    told: 'the same since the data were mended',
+    told: 'columns that differ from the majority',
+    rounds: [round(1, { a: 'y', b: 'x', c: 'x' })],
+    others: ['a'],
+  },
+  { told: 'different columns in a tie', rounds: [round(1, { b: 'y', a: 'x' })], others: ['b'] },
+  { told: 'no columns, as older versions do', rounds: [round(1, { a: undefined, b: 'x' })], others: [] },
+  {
+    told: 'the same columns after a fix',
     rounds: [round(2, { a: 'x', b: 'x' }), round(1, { a: 'y', b: 'x' }), round(3, {})],
     others: [],
   },
   { told: 'nothing yet', rounds: [], others: [] },
-])('nodes that told $told: $others differ', ({ rounds, others }) => {
+])('when nodes report $told, returns $others', ({ rounds, others }) => {
   expect([...nodesWithOtherColumns(rounds)]).toEqual(others)
 })

@@ -1,8 +1,8 @@
-// Finds nodes whose samples have other columns than most, or in another order. Without names in the EdgeModel the order
-// in the file decides what the model sees, and nobody would notice. Pure.
+// Finds nodes whose columns, or column order, differ from the majority's. If the EdgeModel names no columns, file order
+// determines the model's input, and a mismatch would go unnoticed. Pure.
 import type { Round } from '../campaign/round.ts'
 
-/** Of the newest round that nodes have evaluated. */
+/** Uses the newest round that has evaluations. */
 export function nodesWithOtherColumns(rounds: Iterable<Pick<Round, 'number' | 'evaluations'>>): Set<string> {
   const newest = [...rounds]
     .filter(({ evaluations }) => evaluations.size > 0)
@@ -15,7 +15,7 @@ export function nodesWithOtherColumns(rounds: Iterable<Pick<Round, 'number' | 'e
     .sort((a, b) => (a.participant < b.participant ? -1 : 1))
   const counts = new Map<string, number>()
   for (const { columns = '' } of told) counts.set(columns, (counts.get(columns) ?? 0) + 1)
-  // Of as many on both sides, the first by name have the right ones.
+  // On a tie, the columns of the alphabetically first node win.
   const [most] = [...counts].reduce((best, entry) => (entry[1] > best[1] ? entry : best), ['', 0])
   return new Set(told.filter(({ columns }) => columns !== most).map(({ participant }) => participant))
 }

@@ -1,5 +1,5 @@
-// The training pods' streams. A pod names its campaign and is told what to do, at once and whenever that changes. What
-// it reports counts only if its identity and the round allow it.
+// gRPC service for training pods. A pod names its campaign and receives its assignment, immediately and on every
+// change. Its reports count only if its identity and the round allow them.
 import type { ServerDuplexStream } from '@grpc/grpc-js'
 import type {
   Assignment,
@@ -29,7 +29,7 @@ export function participationService(context: ParticipationContext): Participati
       afterHello<ParticipantMessage>(call, async (hello) => {
         const campaign = context.campaigns.get(hello.campaign)
         if (!campaign) {
-          const detail = `there is no campaign ${hello.campaign.slice(0, 64)}`
+          const detail = `campaign ${hello.campaign.slice(0, 64)} not found`
           throw new RequestError('missing', 'CampaignUnknown', detail)
         }
         const session = new ParticipantSession({ context, call, identity, campaign }, hello)
@@ -89,14 +89,14 @@ class ParticipantSession implements Listener<ParticipantMessage> {
     this.#attendance.end()
   }
 
-  /** Sends the current assignment unless it is what was sent last. */
+  /** Sends the current assignment if it has changed. */
   #send(): void {
     const { context, call, identity, campaign } = this.#parts
     if (this.#closed || isCancelled(call)) return
     try {
-      // A pod that was told that all is over ends by itself.
+      // No error for a finished campaign: the pod exits when it receives that assignment.
       if (campaign.signal.aborted && !campaign.plan.finished) {
-        const detail = `the campaign or ${context.self ?? HUB} is going away`
+        const detail = `the campaign or ${context.self ?? HUB} is shutting down`
         throw new RequestError('unavailable', 'CampaignGone', detail)
       }
       requireParticipant(identity, campaign)

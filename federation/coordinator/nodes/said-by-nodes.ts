@@ -1,5 +1,5 @@
-// Writes down what training pods say of a round beside their updates, be it directly or through their edge controller.
-// A repeat changes nothing.
+// Records evaluations, survey summaries and failures from training pods, sent directly or through an edge controller.
+// All functions are idempotent.
 import { isDigest } from '../../wire/digest.ts'
 import type {
   AggregatorMessage,
@@ -20,7 +20,7 @@ import { DeviceUse } from '#federation/wire/devices.ts'
 const MAXIMUM_REASON = 64
 const MAXIMUM_MESSAGE = 1024
 
-/** What a controller passes on of one of its nodes. */
+/** A node's message as forwarded by its edge controller. */
 type PassedOn = Exclude<NonNullable<AggregatorMessage['kind']>, { $case: 'hello' | 'report' }>
 
 export async function recordPassedOn(campaign: Campaign, said: PassedOn, nowMs: number): Promise<void> {
@@ -45,7 +45,7 @@ async function recordDropped(campaign: Campaign, { node, round: number }: Member
   if (round) await noteDroppedBelow(campaign, round, node)
 }
 
-/** @param refusedMs by the hub's clock, as the clocks of edge controllers may differ */
+/** @param refusedMs from the hub's clock, because edge controller clocks may be skewed */
 async function recordConflict(
   campaign: Campaign,
   { node: participant, round: number, acceptedDigest: accepted, refusedDigest: refused }: Conflict,
@@ -62,7 +62,7 @@ export async function recordEvaluation(
   result: EvaluationResult,
 ): Promise<void> {
   const { samples, metrics, columns } = result
-  // Words of a later release cost the node its place in the status, not its evaluation.
+  // Unknown values from a newer release drop only these status details, not the evaluation.
   const { data: device } = DeviceUse.safeParse(result.device)
   const { data } = DataReport.safeParse(result.data)
   const message = evaluationProblem(result)
@@ -78,7 +78,7 @@ export async function recordEvaluation(
   campaign.changedFor(node)
 }
 
-/** It counts while the campaign has not started. */
+/** Ignored once the campaign has started. */
 export async function recordSummary(campaign: Campaign, node: string, summary: DataSummary): Promise<void> {
   if (campaign.start || !campaign.current?.isChosen(node)) return
   const message = campaign.survey?.take(node, summary)
@@ -87,7 +87,7 @@ export async function recordSummary(campaign: Campaign, node: string, summary: D
   campaign.changedFor(node)
 }
 
-/** @param failure names its attempt where it may be repeated in a later one */
+/** @param failure includes `attempt` if it might be redelivered during a later attempt */
 export async function recordFailure(
   campaign: Campaign,
   node: string,
@@ -96,7 +96,7 @@ export async function recordFailure(
   await campaign.lockedFor(node, async () => {
     const stale = unfinishedTraining(campaign, node)
     const round = failure.round === stale?.number ? stale : campaign.current
-    // A failure of an earlier round does not matter any more. One without a round counts for the current one.
+    // Ignore failures of earlier rounds. A failure without a round applies to the current one.
     if (!round || (failure.round !== 0 && failure.round !== round.number)) return
     if (round !== stale && round.closed) return
     if ((failure.attempt ?? Number.POSITIVE_INFINITY) < round.attempt.attempt) return

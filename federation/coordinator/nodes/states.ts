@@ -1,4 +1,4 @@
-// How each node stands in a campaign: the hub tells the operator, and edge controllers tell the hub.
+// Builds each node's state in a campaign. The hub reports it to the operator, and edge controllers to the hub.
 import type { ParticipantState } from '#federation/wire/generated/tributary.ts'
 import type { Campaign } from '../campaign/campaign.ts'
 import { unfinishedTraining } from '../placement.ts'

@@ -1,5 +1,5 @@
-// Names and times in a plan. UIDs and names of nodes become names of files, so only characters are allowed that
-// Kubernetes allows.
+// Schemas for names and durations in a plan. UIDs and node names become file names, so only characters that Kubernetes
+// allows are accepted.
 import { z } from 'zod'
 
 const MAXIMUM_NAME = 200

@@ -1,4 +1,4 @@
-// Checks what the operator plans. A wrong field is refused with its name, its value and what would be right.
+// Validates the operator's plans. Errors name the field, its value and what is expected.
 import { isDeepStrictEqual } from 'node:util'
 import { z } from 'zod'
 import { StrategyConfiguration } from '../../aggregation/configuration.ts'
@@ -22,8 +22,8 @@ const positiveInt = z.int().min(1)
 const MAXIMUM_CONFIGURATION = 64 * 1024
 
 /**
- * A configuration in a plan: JSON that its own schema reads. Kept in one spelling, defaults filled in, so that plans
- * which mean the same are the same.
+ * Schema for a JSON configuration string. The output is normalized, with defaults filled in, so that equivalent plans
+ * compare equal.
  */
 function configuration(schema: z.ZodType): z.ZodType<string, string> {
   return z
@@ -85,7 +85,7 @@ const RoundPlan = z
   })
   .refine((plan) => new Set(plan.participants).size === plan.participants.length, {
     path: ['participants'],
-    message: 'names a node twice',
+    message: 'contains a duplicate node',
   })
 
 const CampaignPlanSchema = z
@@ -100,19 +100,19 @@ const CampaignPlanSchema = z
     finished: z.boolean(),
     finishedReason: z.string().max(1024),
     evaluationDeadlineSeconds: seconds,
-    // Plans that were written down before there were tiers have none.
+    // Absent in plans persisted before zones were introduced.
     tiers: z.array(PlannedZone).max(MOST_ZONES).default([]),
-    // Plans of campaigns that began before there was a choice have none.
+    // Absent in plans persisted before this option was introduced.
     lateUpdates: z
       .enum([LateUpdates.UNSPECIFIED, LateUpdates.DROP, LateUpdates.CARRY, LateUpdates.DISCOUNT])
       .default(LateUpdates.DROP)
       .transform((chosen) => (chosen === LateUpdates.UNSPECIFIED ? LateUpdates.DROP : chosen)),
-    // Older plans do not say it: their edge controllers end with the campaign.
+    // Absent in older plans, whose edge controllers stop with the campaign.
     controllersStay: z.boolean().default(false),
   })
   .refine((plan) => new Set(plan.participants.map(({ node }) => node)).size === plan.participants.length, {
     path: ['participants'],
-    message: 'names a node twice',
+    message: 'contains a duplicate node',
   })
   .superRefine(({ training, round }, context) => {
     const problem = round && problemWithCount(strategyConfigurationOf(training), round.minimumUpdates)
@@ -121,7 +121,7 @@ const CampaignPlanSchema = z
   .superRefine(({ training, round }, context) => {
     const strategy = strategyConfigurationOf(training)
     if (strategy.type !== 'FedBuff' || !round || round.minimumUpdates <= strategy.bufferSize) return
-    const message = `is ${round.minimumUpdates}; a buffer of FedBuff holds bufferSize ${strategy.bufferSize} updates`
+    const message = `is ${round.minimumUpdates}; must not exceed the FedBuff bufferSize of ${strategy.bufferSize}`
     context.addIssue({ code: 'custom', path: ['round', 'minimumUpdates'], message })
   })
   .superRefine(({ training, round, tiers }, context) => {
@@ -136,7 +136,7 @@ const CampaignPlanSchema = z
   .superRefine(({ training, lateUpdates }, context) => {
     const { type, allowsTiers } = strategyOf(strategyConfigurationOf(training))
     if (lateUpdates === LateUpdates.DROP || allowsTiers) return
-    const message = `is ${lateUpdates}; ${type} is no mean weighted by samples alone and goes with ${LateUpdates.DROP}`
+    const message = `is ${lateUpdates}; ${type} is not a plain sample-weighted mean and requires ${LateUpdates.DROP}`
     context.addIssue({ code: 'custom', path: ['lateUpdates'], message })
   })
 type Configurations = Readonly<Record<'training' | 'schedule' | 'strategy' | 'transfer', string>>
@@ -159,7 +159,7 @@ export function strategyConfigurationOf({
   return StrategyConfiguration.parse(JSON.parse(strategy))
 }
 
-/** Nothing is known to follow where the plan has no round. */
+/** Also true when the plan has no round, because no later round is known. */
 export function isLastRound({ round }: Pick<CheckedCampaignPlan, 'round'>, number: number): boolean {
   return number >= (round?.rounds ?? number)
 }
@@ -174,12 +174,12 @@ export const ModelPlanSchema = z.object({
   storageUri: z.string().min(1).max(2048),
   digest: z.union([z.literal(''), z.string().regex(/^sha256:[0-9a-f]{64}$/, 'is not sha256:<64 hex>')]),
   servingNodes: z.array(name).max(20_000),
-  /** Checked when the model is admitted; plans of release 0.1 have none. */
+  /** Validated when the model is admitted. Absent in plans from release 0.1. */
   data: z
     .string()
     .max(2 * 1024 * 1024)
     .default(''),
-  /** Read by the hub's rollout; absent: a new version goes to all nodes at once. */
+  /** If absent, a new version goes to all nodes at once. */
   rollout: z
     .object({
       rollout: z.string().max(MAXIMUM_CONFIGURATION),
@@ -187,11 +187,11 @@ export const ModelPlanSchema = z.object({
       heldNodes: z.array(name).max(20_000),
     })
     .optional(),
-  /** Absent: versions are copied nowhere. */
+  /** If absent, versions are not exported. */
   publishing: z
     .object({ storageUris: z.array(z.string().min(1).max(2048)).max(16), rolledOut: z.int().min(0) })
     .optional(),
-  /** JSON: what the EdgeModel records of its versions. Absent in plans of older operators. */
+  /** The EdgeModel's version history as JSON. Absent in plans from older operators. */
   history: z.string().max(MAXIMUM_CONFIGURATION).optional(),
 })
 export type CheckedModelPlan = z.infer<typeof ModelPlanSchema>
@@ -211,7 +211,7 @@ export function check<T>(schema: z.ZodType<T>, value: unknown, what: string): T 
   throw new RequestError('invalid', 'PlanInvalid', `${what}: ${details.slice(0, 5).join('; ')}`)
 }
 
-/** Whether the campaign's edge controllers run: until it is over, and then as long as they hand out models. */
+/** Edge controllers run until the campaign finishes, or longer if they stay to distribute models. */
 export function hasControllers({
   finished,
   controllersStay,
@@ -219,7 +219,7 @@ export function hasControllers({
   return !finished || controllersStay
 }
 
-/** @param fields that make a plan what it is */
+/** Throws if any of the given fields differs between the two plans. */
 export function refuseChanges<Plan>(
   what: string,
   fields: readonly (keyof Plan & string)[],

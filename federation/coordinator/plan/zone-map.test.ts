@@ -6,50 +6,53 @@ import { withNewestEpochs, zonesOf } from './zone-map.ts'
 const round = campaignPlan().round!
 const training = campaignPlan().training!
 
-describe('the zones of a plan', () => {
+describe('zones in a plan', () => {
   const east = tierNode('east', ['a', 'b'])
   const west = tierNode('west', ['c'])
 
-  it('may be two beside each other', () => {
+  it('accepts two disjoint zones', () => {
     expect(checkCampaignPlan(campaignPlan({ tiers: [east, west] })).tiers).toEqual([east, west])
   })
 
   it.each([
-    { tiers: [east, { ...west, name: 'east' }], says: 'tiers.1.name: east is there twice' },
-    { tiers: [east, { ...west, parent: 'east' }], says: 'tiers.1.parent: is not empty' },
-    { tiers: [east, { ...west, nodes: ['b'] }], says: 'tiers.1.nodes: b is in east, too' },
-    { tiers: [{ ...east, nodes: ['a', 'a'] }], says: 'tiers.0.nodes: a is in east, too' },
-    { tiers: [east, { ...west, pod: east.pod }], says: 'tiers.1.pod: pod-of-east-1 speaks for two zones' },
+    { tiers: [east, { ...west, name: 'east' }], says: 'tiers.1.name: duplicate zone east' },
+    { tiers: [east, { ...west, parent: 'east' }], says: 'tiers.1.parent: must be empty' },
+    { tiers: [east, { ...west, nodes: ['b'] }], says: 'tiers.1.nodes: b is also in east' },
+    { tiers: [{ ...east, nodes: ['a', 'a'] }], says: 'tiers.0.nodes: a is also in east' },
+    {
+      tiers: [east, { ...west, pod: east.pod }],
+      says: 'tiers.1.pod: pod-of-east-1 is the edge controller of two zones',
+    },
     { tiers: [{ ...east, minimumUpdates: 3 }], says: 'minimumUpdates: is 3; 2 nodes belong to east' },
     {
       tiers: [{ ...east, deadlineSeconds: 61 }],
-      says: "deadlineSeconds: is 61; it lies inside the round's, 60",
+      says: "deadlineSeconds: is 61; must not exceed the round's deadline of 60",
     },
     { tiers: [{ ...east, epoch: 0 }], says: 'tiers.0.epoch' },
     { tiers: [{ ...east, name: '..' }], says: 'tiers.0.name' },
     { tiers: [{ ...east, name: 'a/b' }], says: 'tiers.0.name' },
-  ])('are refused: $says', ({ tiers, says }) => {
+  ])('rejects invalid zones with the error $says', ({ tiers, says }) => {
     expect(() => checkCampaignPlan(campaignPlan({ tiers }))).toThrow(says)
   })
 
-  it('are refused with a strategy that merges each update by itself, by its name', () => {
+  it('rejects zones with a strategy that needs individual updates, and names the strategy', () => {
     const plan = campaignPlan({
       tiers: [east],
       round: { ...round, minimumUpdates: 2 },
       training: { ...training, strategy: '{"type":"Median"}' },
     })
     expect(() => checkCampaignPlan(plan)).toThrow(
-      'tiers: Median merges each update by itself: it allows no edge controllers',
+      'tiers: Median needs individual updates and does not support edge controllers',
     )
   })
 
-  it('keep the later controller when an older plan comes after a newer one', () => {
+  it('keeps the newer controller when a stale plan arrives', () => {
     const newer = { ...east, epoch: 2, pod: 'pod-of-east-2', node: 'b' }
     expect(withNewestEpochs([newer], [east, west])).toEqual([newer, west])
     expect(withNewestEpochs([east], [newer])).toEqual([newer])
   })
 
-  it('are looked up by name and by node, in a map that is made once for a plan', () => {
+  it('looks up zones by name and by node in a map cached per plan', () => {
     const plan = { tiers: [east, west] }
     const zones = zonesOf(plan)
     expect(zonesOf(plan)).toBe(zones)

@@ -1,4 +1,4 @@
-// Which zone a node belongs to, looked up in constant time: a plan has thousands of nodes. Pure.
+// Constant-time lookup of a node's zone, because a plan can have thousands of nodes. Pure.
 import type { PlannedZone } from './zones.ts'
 
 export class ZoneMap {
@@ -6,7 +6,7 @@ export class ZoneMap {
   readonly #zoneOfNode = new Map<string, PlannedZone>()
   readonly #members = new Map<string, ReadonlySet<string>>()
 
-  /** @param zones those of a checked plan */
+  /** @param zones the zones of a validated plan */
   constructor(zones: readonly PlannedZone[]) {
     for (const zone of zones) {
       this.#zones.set(zone.name, zone)
@@ -31,7 +31,7 @@ export class ZoneMap {
 
 const maps = new WeakMap<object, ZoneMap>()
 
-/** The zones of a plan; the map is made once for each plan. */
+/** Returns the plan's zone map, cached per plan object. */
 export function zonesOf(plan: { readonly tiers: readonly PlannedZone[] }): ZoneMap {
   const known = maps.get(plan)
   if (known) return known
@@ -41,8 +41,8 @@ export function zonesOf(plan: { readonly tiers: readonly PlannedZone[] }): ZoneM
 }
 
 /**
- * The zones of a new plan. Where it names an earlier epoch of an edge controller than the plan before, it was made before that one: the
- * later controller stays.
+ * Returns the new plan's zones, but never lowers an edge controller's epoch. A lower epoch means that the plan is
+ * stale.
  */
 export function withNewestEpochs(before: readonly PlannedZone[], now: readonly PlannedZone[]): PlannedZone[] {
   const known = new Map(before.map((zone) => [zone.name, zone]))

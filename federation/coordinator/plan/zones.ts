@@ -1,5 +1,5 @@
-// The zones of a plan, each with its edge controller. They are checked where the plan enters: no node belongs to two zones, each zone can
-// reach its quorum before the round ends, and the strategy can merge sums.
+// Schema and validation of a plan's zones, each with one edge controller. No node is in two zones, each zone can reach
+// its quorum before the round ends, and the strategy can merge sums.
 import { z } from 'zod'
 import type { StrategyConfiguration } from '#federation/aggregation/configuration.ts'
 import { strategyOf } from '#federation/aggregation/strategies.ts'
@@ -7,16 +7,16 @@ import { name, seconds } from './fields.ts'
 
 export const MOST_ZONES = 1000
 
-/** A zone is named by the value of a label of its nodes; the name becomes that of a folder, too. */
+/** A zone's name is a node label value. It is also used as a directory name. */
 const zoneName = z
   .string()
   .max(63)
-  .regex(/^[A-Za-z0-9]([A-Za-z0-9_.-]*[A-Za-z0-9])?$/, 'is not the value of a label')
+  .regex(/^[A-Za-z0-9]([A-Za-z0-9_.-]*[A-Za-z0-9])?$/, 'is not a valid label value')
 
 export const PlannedZone = z.object({
   name: zoneName,
-  /** Edge controllers are directly below the hub. */
-  parent: z.string().max(0, 'is not empty: edge controllers are directly below the hub'),
+  /** Always empty, because edge controllers cannot be nested. */
+  parent: z.string().max(0, 'must be empty: edge controllers connect directly to the hub'),
   node: name,
   pod: name,
   epoch: z.int().min(1),
@@ -28,15 +28,15 @@ export const PlannedZone = z.object({
 export type PlannedZone = z.infer<typeof PlannedZone>
 
 export interface ZoneProblem {
-  /** Place in the list of zones, and the field there. */
+  /** Index of the zone, then the field name. */
   readonly path: readonly (string | number)[]
   readonly message: string
 }
 
-/** What else the zones must fit: of the same plan. */
+/** Other settings of the plan that the zones must be consistent with. */
 export interface Surroundings {
   readonly strategy: StrategyConfiguration
-  /** Of the round, when one is planned. */
+  /** The round's deadline, if a round is planned. */
   readonly deadlineSeconds: number | undefined
 }
 
@@ -46,7 +46,7 @@ export function zoneProblems(
 ): ZoneProblem[] {
   const { type, allowsTiers } = strategyOf(strategy)
   if (zones.length > 0 && !allowsTiers) {
-    return [{ path: [], message: `${type} merges each update by itself: it allows no edge controllers` }]
+    return [{ path: [], message: `${type} needs individual updates and does not support edge controllers` }]
   }
   const known = { names: new Set<string>(), pods: new Set<string>(), zones: new Map<string, string>() }
   return zones.flatMap((zone, index) => {
@@ -58,20 +58,20 @@ export function zoneProblems(
 interface Known {
   readonly names: Set<string>
   readonly pods: Set<string>
-  /** By node. */
+  /** Zone name by node. */
   readonly zones: Map<string, string>
 }
 
 function repeated({ name: zone, pod, nodes }: PlannedZone, { names, pods, zones }: Known): ZoneProblem[] {
   const problems: ZoneProblem[] = []
-  if (names.has(zone)) problems.push({ path: ['name'], message: `${zone} is there twice` })
-  if (pods.has(pod)) problems.push({ path: ['pod'], message: `${pod} speaks for two zones` })
+  if (names.has(zone)) problems.push({ path: ['name'], message: `duplicate zone ${zone}` })
+  if (pods.has(pod)) problems.push({ path: ['pod'], message: `${pod} is the edge controller of two zones` })
   names.add(zone)
   pods.add(pod)
   for (const node of nodes) {
     const other = zones.get(node)
     if (other !== undefined)
-      problems.push({ path: ['nodes'], message: `${node} is in ${other}, too; a node belongs to one zone` })
+      problems.push({ path: ['nodes'], message: `${node} is also in ${other}; a node belongs to one zone` })
     zones.set(node, zone)
   }
   return problems
@@ -85,7 +85,7 @@ function beyondLimits(zone: PlannedZone, mostSeconds: number | undefined): ZoneP
     problems.push({ path: ['minimumUpdates'], message })
   }
   if (mostSeconds !== undefined && deadlineSeconds > mostSeconds) {
-    const message = `is ${deadlineSeconds}; it lies inside the round's, ${mostSeconds}`
+    const message = `is ${deadlineSeconds}; must not exceed the round's deadline of ${mostSeconds}`
     problems.push({ path: ['deadlineSeconds'], message })
   }
   return problems

@@ -1,6 +1,6 @@
-// What is known of the edge controllers. Their addresses and certificates are on the disk, so that training pods are
-// sent to them at once after a restart. Whether they are connected, and what they report, is in memory only. A
-// controller that was lost counts as there for 30 s more: links come back.
+// Tracks the edge controllers. Addresses and certificates are persisted, so training pods can be redirected immediately
+// after a restart. Connection state and reports are in memory only. A disconnected controller counts as available for a
+// 30 s grace period.
 import { join } from 'node:path'
 import type { Parent, ParticipantState, TierReport } from '#federation/wire/generated/tributary.ts'
 import type { PlannedZone } from '../plan/zones.ts'
@@ -8,9 +8,9 @@ import { listDirectory, readRecord, writeRecord } from '../store/files.ts'
 import { ControllerRecord } from '../store/records.ts'
 import { OutOfReach } from './out-of-reach.ts'
 
-/** How long pods stay with a controller that lost its connection to the hub. They leave a silent one after the same time. */
+/** Grace period for a controller disconnected from the hub. Pods leave a silent controller after the same time. */
 export const LOST_AFTER_MS = 30_000
-/** Pods of earlier epochs that are remembered for a zone. */
+/** Maximum number of fenced pods stored per zone. */
 const MOST_FENCED = 100
 
 export interface Introduction {
@@ -19,18 +19,18 @@ export interface Introduction {
 }
 
 interface Connection {
-  /** Stands for the stream. */
+  /** Opaque identity of the stream. */
   readonly session: unknown
   readonly sinceMs: number
 }
 
 interface Known {
-  /** As it lies on the disk. */
+  /** The persisted state. */
   record: ControllerRecord
   connection?: Connection | undefined
   lastSeenMs?: number
   report?: CheckedReport | undefined
-  /** Runs while a controller that is not connected still counts as there. */
+  /** Set while a disconnected controller is in its grace period. */
   grace?: NodeJS.Timeout | undefined
 }
 
@@ -39,7 +39,7 @@ export class EdgeControllers {
   readonly #onChange: () => void
   /** By zone. */
   readonly #known = new Map<string, Known>()
-  /** As long as the connection of the controller lasts. */
+  /** Reset for a zone whenever its controller connects or disconnects. */
   readonly #outOfReach: OutOfReach
 
   constructor(campaignDirectory: string, onChange: () => void) {
@@ -64,7 +64,7 @@ export class EdgeControllers {
     this.#outOfReach.stop()
   }
 
-  /** Where the pods of this zone should go; undefined when its present controller is not there. */
+  /** The endpoint for this zone's pods, or undefined if its current controller is unavailable. */
   introductionOf(zone: PlannedZone): Parent | undefined {
     const hello = this.#helloOf(zone)
     const known = this.#known.get(zone.name)
@@ -73,7 +73,7 @@ export class EdgeControllers {
     return { tier: zone.name, epoch: zone.epoch, address, certificate }
   }
 
-  /** Whether this pod was a controller of the zone and is not any more. */
+  /** Whether this pod is a former controller of the zone. */
   isFenced(zone: string, pod: string): boolean {
     return this.#known.get(zone)?.record.fenced.includes(pod) ?? false
   }
@@ -83,8 +83,8 @@ export class EdgeControllers {
   }
 
   /**
-   * 0 when the present controller was never there. When it was seen before this process began is not on the disk: it has as long to come
-   * back as if that was at its beginning.
+   * Returns 0 if the current controller has never connected. The time is not persisted, so a controller known before a
+   * restart counts as last seen when this process started.
    */
   lastSeenMs(zone: PlannedZone, processBeganMs: number): number {
     return this.#known.get(zone.name)?.lastSeenMs ?? (this.#helloOf(zone) ? processBeganMs : 0)
@@ -94,23 +94,23 @@ export class EdgeControllers {
     return this.#known.get(zone)?.report
   }
 
-  /** A node got no answer from this controller. That counts if the controller was connected to the hub all the time. */
+  /** Records that a node could not reach the controller. Ignored unless the hub could reach it throughout. */
   wasSilentTo(node: string, zone: PlannedZone, nowMs: number): void {
     const sinceMs = this.#known.get(zone.name)?.connection?.sinceMs ?? nowMs
     if (nowMs - sinceMs >= LOST_AFTER_MS) this.#outOfReach.add(zone.name, node)
   }
 
-  /** Whether the node belongs to the hub for now, as it got no answer from the controller. */
+  /** Whether the node has temporarily fallen back to the hub. */
   isOutOfReachOf(node: string, zone: PlannedZone): boolean {
     return this.#outOfReach.belongsHere(zone.name, node)
   }
 
-  /** Nodes that got no answer from the controller, and of which it has said nothing since; sorted. */
+  /** Sorted nodes that could not reach the controller and that it has not since reported as connected. */
   outOfReach(zone: string): string[] {
     return this.#outOfReach.nodesOf(zone)
   }
 
-  /** Called before a plan takes effect: what replaced controllers say does not count from then on. */
+  /** Fences replaced controllers. Call before the new plan takes effect. */
   async replace(before: readonly PlannedZone[], now: readonly PlannedZone[]): Promise<void> {
     const pods = new Map(now.map(({ name, pod }) => [name, pod]))
     for (const { name, pod } of before) {
@@ -137,12 +137,12 @@ export class EdgeControllers {
     endGrace(known)
   }
 
-  /** A newer stream of the zone may have taken this one's place. */
+  /** Ignored if a newer stream has replaced this session. */
   disconnect(zone: string, session: unknown, nowMs: number): void {
     const known = this.#of(zone)
     if (known.connection?.session !== session) return
     known.connection = undefined
-    // It may have had nothing to say for long.
+    // The controller was alive until now, even if its last message is old.
     known.lastSeenMs = nowMs
     this.#outOfReach.forget(zone)
     this.#expectBack(zone)
@@ -191,7 +191,7 @@ function endGrace(known: Known): void {
   known.grace = undefined
 }
 
-/** What a controller reports, cut to sizes and to the nodes of its zone. */
+/** A controller's report, truncated and restricted to the nodes of its zone. */
 export interface CheckedReport extends Omit<TierReport, 'participants'> {
   readonly participants: ReadonlyMap<string, ParticipantState>
 }

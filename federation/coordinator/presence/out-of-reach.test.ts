@@ -15,7 +15,7 @@ afterEach(() => vi.useRealTimers())
 
 const here = (): boolean[] => ['a', 'b'].map((node) => nodes.belongsHere('east', node))
 
-it('a node belongs here until it tries its controller again, from when it said so last', () => {
+it('keeps a node in fallback until the retry delay has passed since its last report', () => {
   vi.advanceTimersByTime(RETRY_AFTER_MS - 1)
   nodes.add('east', 'a')
   expect([here(), changes]).toEqual([[true, true], 0])
@@ -24,7 +24,7 @@ it('a node belongs here until it tries its controller again, from when it said s
   expect(nodes.nodesOf('east')).toEqual(['a', 'b'])
 })
 
-it('a node is told of until its controller has it, whose word is older than that of a node that belongs here', () => {
+it('removes a node reported as connected only after its fallback has expired', () => {
   nodes.reached('east', 'a')
   expect(nodes.nodesOf('east')).toEqual(['a', 'b'])
   vi.advanceTimersByTime(RETRY_AFTER_MS)
@@ -32,7 +32,7 @@ it('a node is told of until its controller has it, whose word is older than that
   expect(nodes.nodesOf('east')).toEqual(['b'])
 })
 
-it('what was forgotten changes nothing later', () => {
+it('cancels the timers when a zone is cleared or the tracker stops', () => {
   nodes.forget('east')
   expect([here(), nodes.nodesOf('east')]).toEqual([[false, false], []])
   nodes.add('west', 'c')

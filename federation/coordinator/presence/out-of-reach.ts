@@ -1,13 +1,13 @@
-// Nodes that get no answer from their edge controller though it is connected to the hub: a firewall is between them,
-// its address is wrong, or its clock refuses their tokens. Only the nodes can tell. They train for the hub for a while,
-// and are then sent to the controller again.
+// Tracks nodes that cannot reach their edge controller although the hub can, because of a firewall, a wrong address or
+// clock skew that invalidates their tokens. Only the nodes can detect this. They fall back to the hub for a while and
+// then retry the controller.
 
-/** How long until a node tries again: the attempt costs it the 30 s after which it leaves a silent controller. */
+/** Delay before a node retries its controller. Each failed retry costs the node a 30 s timeout. */
 export const RETRY_AFTER_MS = 600_000
 
 export class OutOfReach {
   readonly #onChange: () => void
-  /** By zone and node. The timer runs while the node belongs to the hub. Undefined: the node was sent back, and nothing was heard of it yet. */
+  /** By zone and node. The timer runs during the fallback; undefined means a retry whose outcome is not known yet. */
   readonly #zones = new Map<string, Map<string, NodeJS.Timeout | undefined>>()
 
   constructor(onChange: () => void) {
@@ -33,12 +33,12 @@ export class OutOfReach {
     return [...(this.#zones.get(zone)?.keys() ?? [])].sort()
   }
 
-  /** The controller says that the node is connected. While the node belongs to the hub, that is old news. */
+  /** The controller reports the node as connected. During the fallback such a report is stale and ignored. */
   reached(zone: string, node: string): void {
     if (!this.belongsHere(zone, node)) this.#zones.get(zone)?.delete(node)
   }
 
-  /** A controller that connects anew may have started anew. */
+  /** Clears a zone, because a reconnecting controller may have restarted. */
   forget(zone: string): void {
     for (const timer of this.#zones.get(zone)?.values() ?? []) clearTimeout(timer)
     this.#zones.delete(zone)

@@ -1,5 +1,5 @@
-// Who takes part: a record for each node's pod, the edge controllers, and which of them a node belongs to. Only the
-// controllers' addresses and certificates are on the disk.
+// Tracks each node's pod, the edge controllers, and where each node should connect. Only the controllers' records are
+// persisted.
 import type { KeptUpdate, Parent, ParticipantState } from '#federation/wire/generated/tributary.ts'
 import { zonesOf } from '../plan/zone-map.ts'
 import type { PlannedZone } from '../plan/zones.ts'
@@ -12,17 +12,17 @@ export interface Progress {
   readonly totalSteps: number
 }
 
-/** What this process knows of a node's pod. */
+/** In-memory state of a node's pod. */
 export interface NodeRecord {
-  /** Stands for the stream of the pod; undefined while it has none to this process. */
+  /** Opaque identity of the pod's stream. Undefined while the pod is not connected to this process. */
   readonly stream: unknown
   readonly lastSeenMs: number
   readonly progress: Progress | undefined
-  /** The round whose parameters it trains from, as it said or was told last; 0 for none. */
+  /** The round that the pod is training from, as last reported or assigned; 0 for none. */
   readonly trainsFrom: number
-  /** When this process last told it to train. */
+  /** When this process last assigned training to the pod. */
   readonly toldToTrainMs: number
-  /** Updates that it keeps in case its edge controller is lost with them. */
+  /** Updates that the pod retains in case its edge controller is lost. */
   readonly kept: readonly KeptUpdate[]
 }
 
@@ -35,11 +35,11 @@ const UNKNOWN: NodeRecord = {
   kept: [],
 }
 
-/** Whom the pod of a node talks to. */
+/** Where a node's pod should connect. */
 export type Belonging =
   | { readonly to: 'here' }
   | { readonly to: 'controller'; readonly parent: Parent }
-  /** The manifest says that a lost edge controller is replaced: the node waits for the next one. */
+  /** The lost edge controller will be replaced, so the node waits for its successor. */
   | { readonly to: 'nobody' }
 
 export class Presence {
@@ -47,7 +47,7 @@ export class Presence {
   readonly #zones: () => { readonly tiers: readonly PlannedZone[] }
   readonly #nodes = new Map<string, NodeRecord>()
 
-  /** @param plan the campaign's present one */
+  /** @param plan returns the campaign's current plan */
   constructor(controllers: EdgeControllers, plan: () => { readonly tiers: readonly PlannedZone[] }) {
     this.controllers = controllers
     this.#zones = plan
@@ -61,7 +61,7 @@ export class Presence {
     this.#nodes.set(node, { ...this.of(node), ...changes })
   }
 
-  /** How many pods have a stream to this process. */
+  /** Number of pods connected to this process. */
   get streams(): number {
     return [...this.#nodes.values()].filter(({ stream }) => stream !== undefined).length
   }
@@ -70,7 +70,7 @@ export class Presence {
     return zonesOf(this.#zones()).zoneOf(node)
   }
 
-  /** A node that gets no answer from its edge controller belongs to the hub. */
+  /** A node that cannot reach its edge controller falls back to the hub. */
   whereabouts(node: string): Belonging {
     const zone = this.zoneOf(node)
     if (!zone || this.controllers.isOutOfReachOf(node, zone)) return { to: 'here' }
@@ -79,25 +79,25 @@ export class Presence {
     return { to: zone.replacedWhenLost ? 'nobody' : 'here' }
   }
 
-  /** What the edge controller of the node says of it; undefined without one, or when it said nothing yet. */
+  /** The node's state as last reported by its edge controller, if any. */
   saidByController(node: string): ParticipantState | undefined {
     const zone = this.zoneOf(node)
     return zone && this.controllers.reportOf(zone.name)?.participants.get(node)
   }
 
-  /** Whether the present edge controller of the node's zone is there. */
+  /** Whether the current edge controller of the node's zone is available. */
   hasController(node: string): boolean {
     const zone = this.zoneOf(node)
     return zone !== undefined && this.controllers.introductionOf(zone) !== undefined
   }
 
-  /** The round that the node's edge controller collects, as it says. */
+  /** The round that the node's edge controller reports it is collecting. */
   collectedFor(node: string): number | undefined {
     const zone = this.zoneOf(node)
     return zone && this.controllers.reportOf(zone.name)?.round
   }
 
-  /** Whether there is a way to this node, be it through its edge controller. */
+  /** Whether the node is connected, directly or through its edge controller. */
   isConnected(node: string): boolean {
     if (this.of(node).stream !== undefined) return true
     const zone = this.zoneOf(node)
@@ -105,7 +105,7 @@ export class Presence {
     return this.saidByController(node)?.connected ?? false
   }
 
-  /** As its pod says, or its edge controller of it. */
+  /** The round that the node is training from, as reported by its pod or edge controller. */
   trainsFrom(node: string): number {
     const { stream, trainsFrom } = this.of(node)
     return stream === undefined ? (this.saidByController(node)?.trainsFrom ?? trainsFrom) : trainsFrom
@@ -117,15 +117,15 @@ export class Presence {
   }
 
   /**
-   * Nodes whose edge controllers expect no update from them in this attempt any more.
+   * Nodes that their edge controllers have abandoned in this attempt.
    * @param startedMs when this process began to run the campaign
    */
   givenUp({ round, attempt, openedMs }: AttemptRecord, startedMs: number): string[] {
-    // After a restart the hub does not know whom it had asked itself: any node may still train for it.
+    // After a restart the hub does not know which nodes it assigned directly, so any node may still be training.
     if (startedMs > openedMs) return []
     const reports = this.#zones().tiers.map(({ name }) => this.controllers.reportOf(name))
     const ofAttempt = reports.filter((report) => report?.round === round && report.attempt === attempt)
-    // A node that could not reach its controller trains for the hub. It goes on with that when it is sent back.
+    // A node that fell back to the hub continues that training even after it is redirected to its controller.
     const isTrainingHere = (node: string): boolean =>
       this.whereabouts(node).to === 'here' || this.of(node).toldToTrainMs >= openedMs
     return ofAttempt.flatMap((report) => report?.givenUp ?? []).filter((node) => !isTrainingHere(node))

@@ -20,7 +20,7 @@ function ask(method: string, headers: IncomingHttpHeaders) {
   return { start, status, length: said['content-length'], range: said['content-range'] }
 }
 
-describe('the head of a blob', () => {
+describe('blob response headers', () => {
   it.each([
     { asks: 'GET', headers: {}, start: 0, status: 200, length: 10 },
     { asks: 'GET', headers: { range: 'bytes=4-' }, start: 4, status: 206, length: 6, range: 'bytes 4-9/10' },
@@ -32,17 +32,17 @@ describe('the head of a blob', () => {
       ...{ start: 4, status: 206, length: 6, range: 'bytes 4-9/10' },
     },
     { asks: 'GET', headers: { 'if-none-match': `"x", W/"${DIGEST}"` }, status: 304 },
-  ])('answers $asks with $headers by $status', ({ asks, headers, ...wanted }) => {
+  ])('responds to $asks with $headers with status $status', ({ asks, headers, ...wanted }) => {
     expect(ask(asks, headers)).toEqual({ start: undefined, length: undefined, range: undefined, ...wanted })
   })
 
-  it('says how long the bytes are when the range begins behind them', () => {
+  it('returns 416 with the blob size when the range starts beyond the end', () => {
     expect(() => ask('GET', { range: 'bytes=10-' })).toThrow(
       expect.objectContaining({ httpStatus: 416, headers: { 'content-range': 'bytes */10' } }) as Error,
     )
   })
 
-  it('names the methods that there are to whoever asks by another one', () => {
+  it('returns 405 with the allowed methods for any other method', () => {
     expect(() => requireMethod(exchange('DELETE', {}), ['GET', 'HEAD'])).toThrow(
       expect.objectContaining({ httpStatus: 405, headers: { allow: 'GET, HEAD' } }) as Error,
     )

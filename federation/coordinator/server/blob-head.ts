@@ -1,4 +1,4 @@
-// The head of an answer that carries a blob: from which byte on it is sent, and whether it is sent at all (RFC 9110).
+// Response headers for blob downloads, including range and conditional requests (RFC 9110).
 import type { IncomingHttpHeaders } from 'node:http'
 import { RequestError } from '../errors.ts'
 import type { Exchange } from './http.ts'
@@ -8,7 +8,7 @@ export interface BlobHead {
   readonly size: number
 }
 
-/** Writes the head. @returns the first byte to send; undefined when the answer ended with its head */
+/** Writes the headers. @returns the first byte to send, or undefined if the response has no body */
 export function beginBlob({ request, response }: Exchange, { digest, size }: BlobHead): number | undefined {
   const etag = `"${digest}"`
   const shared = { etag, 'accept-ranges': 'bytes', 'cache-control': 'private, immutable, max-age=31536000' }
@@ -28,7 +28,7 @@ export function beginBlob({ request, response }: Exchange, { digest, size }: Blo
   return undefined
 }
 
-/** A range of other bytes than these is of no use: then all are sent (§13.1.5). */
+/** Ignores the range if If-Range does not match the ETag (§13.1.5). */
 function wantedRange(headers: IncomingHttpHeaders, etag: string): string | undefined {
   const version = headers['if-range']
   return version === undefined || version === etag ? headers.range : undefined
@@ -38,13 +38,18 @@ function matches(tags: string | undefined, etag: string): boolean {
   return (tags ?? '').split(',').some((tag) => ['*', etag].includes(tag.trim().replace(/^W\//, '')))
 }
 
-/** First byte wanted; undefined when all are. Only `bytes=N-` is understood, other forms get the whole (§14.2). */
+/** Parses `bytes=N-`. Any other form returns undefined, and the whole blob is sent (§14.2). */
 function startOf(range: string | undefined, size: number): number | undefined {
   const match = /^bytes=([0-9]{1,15})-$/.exec(range ?? '')
   if (!match) return undefined
   const start = Number(match[1])
   if (start < size) return start
-  throw new RequestError('range', 'RangeNotSatisfiable', `byte ${start} is beyond the last of ${size}`, {
-    'content-range': `bytes */${size}`,
-  })
+  throw new RequestError(
+    'range',
+    'RangeNotSatisfiable',
+    `range start ${start} is beyond the end of the blob (${size} bytes)`,
+    {
+      'content-range': `bytes */${size}`,
+    },
+  )
 }

@@ -1,5 +1,5 @@
-// Serves blobs by their digest. A download goes on where it stopped. Agents may read published models, training pods
-// what their campaign names.
+// Serves blobs by digest, with resumable downloads. Agents may read published models; training pods may read their
+// campaign's blobs.
 import { open, type FileHandle } from 'node:fs/promises'
 import type { IncomingHttpHeaders, ServerResponse } from 'node:http'
 import { byteCountHeader } from '#federation/wire/http.ts'
@@ -32,9 +32,9 @@ export class BlobServer {
 
   async serve(exchange: Exchange, identity: ReviewedIdentity, digest: string): Promise<void> {
     requireMethod(exchange, ['GET', 'HEAD'])
-    // A blob that may not be read looks like one that is not there.
+    // A forbidden blob is indistinguishable from a missing one.
     const found = this.#context.mayRead(identity, digest) ? await this.#small.find(digest) : undefined
-    if (!found) throw new RequestError('missing', 'UnknownBlob', `there is no blob ${digest}`)
+    if (!found) throw new RequestError('missing', 'UnknownBlob', `blob ${digest} not found`)
     const { size, bytes } = found
     const pacer = pacerOf(exchange.request.headers)
     const start = beginBlob(exchange, { digest, size })
@@ -69,7 +69,7 @@ export class BlobServer {
       await sendFile(file, range, response, { onSent, pacer })
       response.end()
     } catch {
-      // The client went away or stood still; it will ask for the rest.
+      // The client disconnected or stalled. It will resume with a range request.
       response.destroy()
     } finally {
       idle.stop()
@@ -77,7 +77,7 @@ export class BlobServer {
   }
 }
 
-/** Calls back when nothing happened for a while. */
+/** Calls back after `ms` without a `touch`. */
 export class IdleTimer {
   readonly #timer: NodeJS.Timeout
 
@@ -94,7 +94,7 @@ export class IdleTimer {
   }
 }
 
-/** The client knows what its link should carry. */
+/** The client sets the download rate limit in a header, because only it knows its link. */
 function pacerOf(headers: IncomingHttpHeaders): Pacer | undefined {
   const given = headers[TRANSFER_LIMIT_HEADER]
   if (given === undefined) return undefined
@@ -103,6 +103,6 @@ function pacerOf(headers: IncomingHttpHeaders): Pacer | undefined {
   throw new RequestError(
     'invalid',
     'InvalidTransferLimit',
-    `${TRANSFER_LIMIT_HEADER} is ${String(given).slice(0, 32)}, expected bytes a second from ${LEAST_BYTES_PER_SECOND}`,
+    `${TRANSFER_LIMIT_HEADER} is ${String(given).slice(0, 32)}, expected at least ${LEAST_BYTES_PER_SECOND} bytes per second`,
   )
 }

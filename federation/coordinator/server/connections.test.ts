@@ -35,7 +35,7 @@ function connectionsFor(most: number, waiting?: number) {
   return { connections, connect, refused, open: () => open }
 }
 
-it('whoever has a place keeps it, others get one when it is free, and the operator always does', () => {
+it('keeps claimed slots, reuses freed ones, and always admits the operator', () => {
   const { connections, connect, refused } = connectionsFor(2)
   const [first, second, third] = [connect(1), connect(2), connect(3)]
   expect(connections.claim(first.client, 'stream')).toBe(true)
@@ -50,14 +50,14 @@ it('whoever has a place keeps it, others get one when it is free, and the operat
   expect(refused).toEqual(['full', 'full'])
 })
 
-it('streams leave places to requests', () => {
+it('reserves some slots for HTTP requests', () => {
   const { connections, connect } = connectionsFor(8)
   const got = Array.from({ length: 8 }, (_, port) => connections.claim(connect(port).client, 'stream'))
   expect(got.filter(Boolean)).toHaveLength(7)
   expect(connections.claim(connect(9).client, 'request')).toBe(true)
 })
 
-it('a crowd stands in line, and one that asks for nothing is put out', () => {
+it('queues excess connections and closes those that send no request in time', () => {
   vi.useFakeTimers()
   try {
     const { connections, connect, refused, open } = connectionsFor(2, 2)

@@ -1,39 +1,39 @@
-// How many connections a server takes. One has a place from its first call or request on, and keeps it. When all places
-// are taken, others are told when to come back. Some connections at a time are on their way to a place. Others stand in
-// line before TLS, where they cost next to nothing: if thousands began at once, all would run out of time. The last in line
-// is next, as the first may have given up by then. When line and places are full, connections are refused.
+// Connection admission control. A connection takes a slot with its first call or request and keeps it. When no slot is
+// free, clients are told when to retry. Only a limited number may be pending (in the TLS handshake or without a slot),
+// because thousands of simultaneous handshakes would all time out. The rest queue cheaply before TLS and are served
+// newest first, since the oldest may have timed out. When slots and queue are full, connections are closed.
 import type { Socket } from 'node:net'
 
 export interface ConnectionLimits {
-  /** Places. */
+  /** Number of slots. */
   readonly most: number
-  /** How many may be on their way to a place; 500 unless given. */
+  /** Maximum number of pending connections. Default 500. */
   readonly waiting?: number
   /** Called with the number of open connections when it changes. */
   readonly onCount?: (open: number) => void
   readonly onRefused?: (reason: Refusal) => void
 }
 
-/** `full`: no place was free. `crowded`: too many stood in line for one. */
+/** `full`: no slot was free. `crowded`: the queue was full. */
 export type Refusal = 'full' | 'crowded'
-/** Who asks for a place. The first gets one whatever is taken. */
+/** The kind of caller that claims a slot. `always` succeeds even when all slots are taken. */
 export type Claim = 'always' | 'request' | 'stream'
 
 interface Connection {
   readonly socket: Socket
   /** Begins TLS. */
   readonly begin: () => void
-  /** Runs while it stands in line, and anew until it has a place. */
+  /** Timeout while queued; restarted while pending. */
   timer: NodeJS.Timeout | undefined
   isWaiting: boolean
 }
 
-/** Without a limit of its own. */
+/** Default number of slots. */
 export const DEFAULT_PLACES = 20_000
 const MOST_WAITING = 500
-/** A connection that stands in line for so long ends, and one on which nothing is asked then. Clients give up at about that time. */
+/** Timeout for a queued connection, and again for a pending one. Clients time out after about as long. */
 const WAIT_MS = 20_000
-/** Streams leave one place in eight to requests: who is asked for an update must be able to send it. */
+/** Share of slots that streams cannot take, so that connected pods can still upload their updates. */
 const FOR_REQUESTS = 1 / 8
 
 export class Connections {
@@ -47,10 +47,10 @@ export class Connections {
     this.#limits = limits
   }
 
-  /** @param begin is called when it is the connection's turn */
+  /** @param begin called when the connection leaves the queue */
   add(socket: Socket, begin: () => void): void {
     const { most, waiting = MOST_WAITING, onRefused } = this.#limits
-    // Until TLS begins nobody else hears of it.
+    // The socket has no other error listener until TLS begins.
     socket.on('error', () => undefined)
     if (this.#open.size >= most + waiting) {
       onRefused?.('crowded')
@@ -68,14 +68,14 @@ export class Connections {
       if (place >= 0) this.#line.splice(place, 1)
       clearTimeout(connection.timer)
       this.#endWaiting(connection)
-      // A client may have the same port again before this one's end is heard.
+      // The client may have reused the port before this close event arrived.
       if (this.#open.get(client) === connection) this.#open.delete(client)
       this.#tell()
     })
     this.#beginNext()
   }
 
-  /** Returns whether this client's connection has a place, or gets one now. */
+  /** Returns whether the client's connection already has a slot or gets one now. */
   claim(client: string, claim: Claim): boolean {
     const connection = this.#open.get(client)
     if (!connection?.isWaiting) return true
@@ -122,7 +122,6 @@ export class Connections {
   }
 }
 
-/** What names a client: an address and a port. */
 interface Remote {
   readonly remoteAddress?: string | undefined
   readonly remotePort?: number | undefined

@@ -1,4 +1,4 @@
-// What the gRPC services share: who calls, and how errors are answered.
+// Authentication and error handling shared by the gRPC services.
 import { Metadata, type sendUnaryData, type ServerUnaryCall, type ServiceError } from '@grpc/grpc-js'
 import type { Readable } from 'node:stream'
 import type { Logger } from 'pino'
@@ -25,11 +25,11 @@ export function toServiceError(
 export interface CallContext {
   readonly identities: Pick<Identities, 'identify'>
   readonly logger: Logger
-  /** Who answers; the hub unless given. */
+  /** This server's name in messages. Defaults to the hub. */
   readonly self?: string
 }
 
-/** What a method knows of any call. */
+/** The fields common to all gRPC call types. */
 interface AnyCall {
   readonly metadata: Metadata
   getPath(): string
@@ -43,7 +43,7 @@ export function unary<Request, Response>(
   return answerOnce(context, (call, identity) => handler(call.request, identity))
 }
 
-/** A method with one answer, whose handler reads the call itself. */
+/** A method with a single response, whose handler reads the call itself. */
 export function answerOnce<Call extends AnyCall, Response>(
   { identities, logger, self }: CallContext,
   handler: (call: Call, identity: ReviewedIdentity) => Promise<Response>,
@@ -62,17 +62,17 @@ export function answerOnce<Call extends AnyCall, Response>(
 }
 
 export function logUnexpected(logger: Logger, error: unknown, path: string): void {
-  if (!(error instanceof RequestError)) logger.error({ err: error, path }, 'call failed')
+  if (!(error instanceof RequestError)) logger.error({ err: error, path }, 'gRPC call failed')
 }
 
-/** Whether the client has gone away. A function, because it may become true at any time. */
+/** Whether the client has disconnected. A function, so that TypeScript does not narrow the changing flag. */
 export function isCancelled(call: { readonly cancelled: boolean }): boolean {
   return call.cancelled
 }
 
 /**
- * The messages of a stream, one after another. Leaving the loop leaves the stream open (a plain `for await` would
- * destroy it), so that an error found in a message can still be told to the client.
+ * Iterates over a stream's messages. Unlike a plain `for await`, leaving the loop does not destroy the stream, so an
+ * error status can still be sent to the client.
  */
 export function messagesOf<T>(call: Readable): AsyncIterable<T> {
   return call.iterator({ destroyOnReturn: false }) as AsyncIterable<T>

@@ -1,17 +1,17 @@
-// Answers /healthz, /readyz and /metrics on a port without TLS, for the kubelet and Prometheus. A check that throws
-// counts as failed.
+// Serves /healthz, /readyz and /metrics without TLS, for the kubelet and Prometheus. A check that throws counts as
+// failed.
 
 import * as http from 'node:http'
 import type { AddressInfo } from 'node:net'
 import type { Registry } from 'prom-client'
 
-/** Undefined when all is well, else a sentence saying what is not. */
+/** Returns undefined when healthy, otherwise a description of the problem. */
 export type HealthCheck = () => string | undefined
 
 export interface HealthOptions {
   /** 0 takes any free port. */
   port: number
-  /** All addresses unless told. */
+  /** Defaults to all addresses. */
   host?: string | undefined
   registry: Registry
   live?: Record<string, HealthCheck> | undefined

@@ -1,4 +1,4 @@
-// The HTTP half of the port: finds the route, and answers errors as application/problem+json.
+// Routes HTTP requests and returns errors as application/problem+json.
 import type { IncomingMessage, RequestListener, ServerResponse } from 'node:http'
 import type { Logger } from 'pino'
 import { MAXIMUM_CHUNK_BYTES } from '#federation/wire/names.ts'
@@ -23,16 +23,16 @@ export interface Routes {
 const BLOB = /^\/v1alpha1\/blobs\/sha256\/([0-9a-f]{64})$/
 const UPDATE = /^\/v1alpha1\/campaigns\/([^/]{1,256})\/rounds\/([1-9][0-9]{0,8})\/updates\/([^/]{1,1024})$/
 
-/** @param self who answers; the hub unless given */
+/** @param self this server's name in messages; defaults to the hub */
 export function httpListener(routes: Routes, logger: Logger, self?: string): RequestListener {
   return (request, response) => {
     const exchange = { request, response }
-    // A client that goes away is told nothing; whoever reads or writes the body sees it too.
+    // Ignore disconnects here. The code that reads or writes the body sees the same error.
     request.on('error', () => undefined)
     response.on('error', () => undefined)
     route(routes, exchange).catch((error: unknown) => {
       if (!(error instanceof RequestError))
-        logger.error({ err: error, method: request.method }, 'request failed')
+        logger.error({ err: error, method: request.method }, 'HTTP request failed')
       sendProblem(exchange, toRequestError(error, self))
     })
   }
@@ -47,7 +47,7 @@ async function route(routes: Routes, exchange: Exchange): Promise<void> {
     const [campaign, participant] = [decode(update[1]), decode(update[3])]
     return routes.update(exchange, { campaign, round: Number(update[2]), participant })
   }
-  throw new RequestError('missing', 'UnknownPath', `there is nothing at ${path.slice(0, 200)}`)
+  throw new RequestError('missing', 'UnknownPath', `no route for ${path.slice(0, 200)}`)
 }
 
 function decode(part: string): string {
@@ -78,8 +78,8 @@ export function sendProblem({ request, response }: Exchange, error: RequestError
 }
 
 /**
- * Reads and drops the rest of a body, else a client that is still sending may never see the answer. A body without an
- * end in sight is cut off instead.
+ * Discards the rest of the body, because a client that is still sending might never see the response. An unbounded or
+ * oversized body is cut off instead.
  */
 function drain(request: IncomingMessage, response: ServerResponse): boolean {
   const { 'content-length': length = '0', 'transfer-encoding': encoding } = request.headers

@@ -26,8 +26,8 @@ function setUp(answers: Record<string, ReviewedIdentity | undefined | Error>): {
   return { identities: new Identities(review, { now: () => clock.nowMs }), asked, clock }
 }
 
-describe('identities', () => {
-  it('are asked for once a minute and token', async () => {
+describe('Authenticator', () => {
+  it('caches a valid token for one minute', async () => {
     const { identities, asked, clock } = setUp({ good: someone })
     await identities.identify('Bearer good')
     clock.nowMs = 59_999
@@ -38,13 +38,13 @@ describe('identities', () => {
     expect(asked).toHaveLength(2)
   })
 
-  it('are asked for once by many calls at the same time', async () => {
+  it('shares one review between concurrent calls', async () => {
     const { identities, asked } = setUp({ good: someone })
     await Promise.all(Array.from({ length: 50 }, async () => identities.identify('Bearer good')))
     expect(asked).toHaveLength(1)
   })
 
-  it('that are refused are remembered for a shorter time', async () => {
+  it('caches an invalid token for ten seconds', async () => {
     const { identities, asked, clock } = setUp({})
     const attempt = async (): Promise<unknown> =>
       identities.identify('Bearer bad').catch((error: unknown) => error)
@@ -56,19 +56,19 @@ describe('identities', () => {
     expect(asked).toHaveLength(2)
   })
 
-  it('that could not be checked are unavailable, not refused, and asked for again', async () => {
-    const { identities, asked } = setUp({ good: new Error('API server is away') })
+  it('reports a failed review as unavailable and does not cache it', async () => {
+    const { identities, asked } = setUp({ good: new Error('API server is down') })
     for (let turn = 1; turn <= 2; turn++) {
       const attempt = identities.identify('Bearer good')
       await expect(attempt).rejects.toMatchObject({
         kind: 'unavailable',
-        message: expect.stringContaining('API server is away') as string,
+        message: expect.stringContaining('API server is down') as string,
       })
       expect(asked).toHaveLength(turn)
     }
   })
 
-  it('that are known stay known while invented tokens are tried', async () => {
+  it('keeps valid tokens cached during a flood of invalid ones', async () => {
     const { identities, asked } = setUp({ good: someone })
     await identities.identify('Bearer good')
     for (let i = 0; i < 21_000; i++) await identities.identify(`Bearer bad${i}`).catch(() => undefined)
@@ -77,7 +77,7 @@ describe('identities', () => {
     expect(asked).toEqual([])
   })
 
-  it('are asked for by so many at a time; others wait, and too many or too long is unavailable', async () => {
+  it('limits concurrent reviews and reports unavailable when the queue is full', async () => {
     const answers: ((identity: ReviewedIdentity) => void)[] = []
     const review = async (): Promise<ReviewedIdentity> => new Promise((resolve) => answers.push(resolve))
     const limits = { running: 2, waiting: 1, waitMs: 60_000 }
@@ -96,7 +96,7 @@ describe('identities', () => {
     expect(await Promise.all([b, c])).toEqual([someone, someone])
   })
 
-  it('that wait too long for their turn are unavailable, and take no place', async () => {
+  it('reports unavailable after a queue timeout, without leaking a slot', async () => {
     const answers: ((identity: ReviewedIdentity) => void)[] = []
     const review = async (): Promise<ReviewedIdentity> => new Promise((resolve) => answers.push(resolve))
     const identities = new Identities(review, { now: () => 0 }, { running: 1, waiting: 9, waitMs: 1 })
@@ -116,7 +116,7 @@ describe('identities', () => {
     { name: 'an empty token', header: 'Bearer ' },
     { name: 'a token with a line break', header: 'Bearer a\nb' },
     { name: 'a token of 20 KiB', header: `Bearer ${'x'.repeat(20 * 1024)}` },
-  ])('are never asked for with $name', async ({ header }) => {
+  ])('rejects an authorization header with $name without a review', async ({ header }) => {
     const { identities, asked } = setUp({})
     await expect(identities.identify(header)).rejects.toMatchObject({ reason: 'TokenMissing' })
     expect(asked).toEqual([])

@@ -1,12 +1,11 @@
-// Finds out who is calling: the token is asked of TokenReview or checked against the cluster's keys, and the answer is
-// kept for a minute at most. What the caller may do follows from the identity alone, never from a field of a message or
-// a path.
+// Authenticates callers by TokenReview or against the cluster's public keys, and caches results for at most a minute.
+// Authorization depends only on this identity, never on a message field or path.
 import { createHash } from 'node:crypto'
 import { RequestError } from '../errors.ts'
 import { Limiter, type Limits } from './limiter.ts'
 import type { Clock } from '../clock.ts'
 
-/** Who a token for our audience was issued to. */
+/** The subject of a token issued for the hub's audience. */
 export interface ReviewedIdentity {
   /** `system:serviceaccount:<namespace>:<name>` */
   readonly username: string
@@ -15,11 +14,11 @@ export interface ReviewedIdentity {
   readonly podName: string | undefined
   readonly podUid: string | undefined
   readonly nodeName: string | undefined
-  /** When the token ends; absent where its reviewer looks after that. */
+  /** Token expiry. Absent if the reviewer enforces it. */
   readonly expiresMs?: number
 }
 
-/** Resolves to undefined when the token is not valid; rejects when that cannot be found out now. */
+/** Resolves to undefined for an invalid token. Rejects if the token cannot be checked right now. */
 export type TokenReviewer = (token: string) => Promise<ReviewedIdentity | undefined>
 
 const GOOD_FOR_MS = 60_000
@@ -39,7 +38,7 @@ export class Identities {
   readonly #review: TokenReviewer
   readonly #clock: Clock
   readonly #limiter: Limiter
-  // Apart, so that a flood of invented tokens pushes out nobody who is known.
+  // Separate caches, so that a flood of invalid tokens cannot evict valid ones.
   readonly #good = new Map<string, Remembered>()
   readonly #bad = new Map<string, Remembered>()
   readonly #asking = new Map<string, Promise<ReviewedIdentity | undefined>>()
@@ -94,14 +93,14 @@ export class Identities {
       return await this.#limiter.run(async () => this.#reviewOnce(token))
     } catch (error) {
       const why = error instanceof Error ? error.message : String(error)
-      throw new RequestError('unavailable', 'TokenReviewFailed', `tokens cannot be checked now: ${why}`)
+      throw new RequestError('unavailable', 'TokenReviewFailed', `token review is unavailable: ${why}`)
     }
   }
 
   async #reviewOnce(token: string): Promise<ReviewedIdentity | undefined> {
     let timer: NodeJS.Timeout | undefined
     const timeout = new Promise<never>((_resolve, reject) => {
-      timer = setTimeout(() => reject(new Error('TokenReview took too long')), REVIEW_TIMEOUT_MS)
+      timer = setTimeout(() => reject(new Error('TokenReview timed out')), REVIEW_TIMEOUT_MS)
     })
     try {
       return await Promise.race([this.#review(token), timeout])
@@ -122,10 +121,14 @@ export class Identities {
   }
 }
 
-/** The user name must be the one expected for this part of the protocol. */
+/** Throws unless the caller is the expected user. */
 export function requireUser(identity: ReviewedIdentity, expected: string): void {
   if (identity.username === expected) return
-  throw new RequestError('forbidden', 'NotAllowed', `${identity.username} may not call this; ${expected} may`)
+  throw new RequestError(
+    'forbidden',
+    'NotAllowed',
+    `${identity.username} may not call this method; only ${expected} may`,
+  )
 }
 
 export function requireNode(identity: ReviewedIdentity): string {

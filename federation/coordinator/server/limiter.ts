@@ -1,4 +1,4 @@
-// At most so many pieces of work at once; others wait their turn, a bounded number of them for a bounded time.
+// Concurrency limiter with a bounded queue and a queue timeout.
 
 export interface Limits {
   readonly running: number
@@ -15,7 +15,7 @@ export class Limiter {
     this.#limits = limits
   }
 
-  /** Rejects when too many wait already or the turn does not come in time; the work is not begun then. */
+  /** Rejects without starting the work if the queue is full or the wait times out. */
   async run<T>(work: () => Promise<T>): Promise<T> {
     if (this.#running < this.#limits.running) this.#running += 1
     else await this.#turn()
@@ -27,11 +27,11 @@ export class Limiter {
   }
 
   async #turn(): Promise<void> {
-    if (this.#waiting.size >= this.#limits.waiting) throw new Error('too many wait already')
+    if (this.#waiting.size >= this.#limits.waiting) throw new Error('too many queued requests')
     return new Promise((resolve, reject) => {
       const timer = setTimeout(() => {
         this.#waiting.delete(start)
-        reject(new Error('the turn did not come in time'))
+        reject(new Error('timed out in the queue'))
       }, this.#limits.waitMs)
       const start = (): void => {
         clearTimeout(timer)
@@ -41,7 +41,7 @@ export class Limiter {
     })
   }
 
-  /** Hands the place to whoever waits longest. */
+  /** Hands the slot to the oldest waiter. */
   #passOn(): void {
     const [next] = this.#waiting
     if (next) {

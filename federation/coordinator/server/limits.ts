@@ -1,4 +1,4 @@
-// Counts the connections of a server, and says in its log that some are turned away: once a minute at most.
+// Connects the connection limits to metrics, and logs rejections at most once a minute.
 import type { Logger } from 'pino'
 import type { Clock } from '../clock.ts'
 import { DEFAULT_PLACES, type ConnectionLimits, type Refusal } from './connections.ts'
@@ -17,7 +17,10 @@ export function watchedLimits({ metrics, logger, clock }: Watchers, most = DEFAU
   const log = (reason: Refusal): void => {
     if (clock.now() - loggedMs < LOG_EVERY_MS) return
     loggedMs = clock.now()
-    logger.warn({ reason, most }, 'connections are turned away; more memory allows for more of them')
+    logger.warn(
+      { reason, most },
+      'connection limit reached; rejecting connections (more memory raises the limit)',
+    )
   }
   return {
     most,

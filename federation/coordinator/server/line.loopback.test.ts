@@ -1,11 +1,11 @@
-// Many clients at once over real TLS: what they send while they stand in line is not lost.
+// Many simultaneous clients over real TLS. Bytes sent while a connection is queued must not be lost.
 import { once } from 'node:events'
 import { connect, type TLSSocket } from 'node:tls'
 import { expect, it } from 'vitest'
 import { testCertificate } from '#federation/wire/testing/certificate.ts'
 import { startMuxServer } from './server.ts'
 
-it('a server that begins one connection at a time answers all that come at once', async () => {
+it('serves all simultaneous clients when only one connection may be pending', async () => {
   const { key, certificate } = await testCertificate()
   const server = await startMuxServer({
     key,

@@ -14,7 +14,7 @@ export interface HubMetrics {
   readonly roundsByPhase: Gauge<'phase'>
 }
 
-/** @param countPhases asked at each scrape */
+/** @param countPhases called on each scrape */
 export function hubMetrics(registry: Registry, countPhases: () => ReadonlyMap<string, number>): HubMetrics {
   const registers = [registry]
   const byPhase = (name: string, help: string): Gauge<'phase'> =>
@@ -31,7 +31,7 @@ export function hubMetrics(registry: Registry, countPhases: () => ReadonlyMap<st
   return {
     uploadsEnded: new Counter({
       name: 'tributary_hub_uploads_total',
-      help: 'Upload requests by how they ended',
+      help: 'Upload requests by outcome',
       labelNames: ['outcome'],
       registers,
     }),
@@ -47,7 +47,7 @@ export function hubMetrics(registry: Registry, countPhases: () => ReadonlyMap<st
     }),
     roundsEnded: new Counter({
       name: 'tributary_hub_rounds_total',
-      help: 'Rounds that ended: done, or an attempt short of its quorum',
+      help: 'Finished round attempts by outcome: done, or short of the quorum',
       labelNames: ['outcome'],
       registers,
     }),
@@ -67,7 +67,7 @@ export function hubMetrics(registry: Registry, countPhases: () => ReadonlyMap<st
     openRounds: byPhase('tributary_hub_open_rounds', 'Current rounds by phase'),
     roundsByPhase: byPhase(
       'tributary_hub_rounds',
-      'Same as tributary_hub_open_rounds. Deprecated: OpenMetrics takes it for tributary_hub_rounds_total',
+      'Same as tributary_hub_open_rounds. Deprecated: in OpenMetrics its name collides with tributary_hub_rounds_total',
     ),
   }
 }
@@ -76,12 +76,12 @@ function connectionMetrics(registers: Registry[]): Pick<HubMetrics, 'connections
   return {
     connections: new Gauge({
       name: 'tributary_hub_connections',
-      help: 'Open connections of nodes and of the operator',
+      help: 'Open connections from nodes and the operator',
       registers,
     }),
     connectionsRefused: new Counter({
       name: 'tributary_hub_connections_refused_total',
-      help: 'Calls, requests and connections that were turned away: no place was free, or a crowd waited for one',
+      help: 'Calls, requests and connections rejected because no slot was free or the connection queue was full',
       labelNames: ['reason'],
       registers,
     }),

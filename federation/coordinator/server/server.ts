@@ -1,5 +1,5 @@
-// One TLS port for calls and bytes: the client chooses by ALPN. `h2` connections go to grpc-js, `http/1.1` connections
-// to node:http. Pings (gRPC) and idle limits (HTTP) end connections that are dead, so that they hold nothing for long.
+// Serves gRPC and HTTP on one TLS port, selected by ALPN: `h2` goes to grpc-js and `http/1.1` to node:http. Keepalive
+// pings (gRPC) and idle timeouts (HTTP) close dead connections.
 import {
   Server as GrpcServer,
   ServerCredentials,
@@ -16,22 +16,22 @@ import { callsWithPlace, requestsWithPlace } from './turn-away.ts'
 export interface MuxOptions {
   readonly key: string
   readonly certificate: string
-  /** Undefined: all addresses, of both families where the machine has both. */
+  /** Undefined listens on all addresses, IPv4 and IPv6. */
   readonly host: string | undefined
   readonly port: number
   readonly services: readonly {
     definition: Parameters<GrpcServer['addService']>[0]
     implementation: UntypedServiceImplementation
-    /** Its calls get a place when all are taken. */
+    /** Exempts the service from the connection limit. */
     isNeverTurnedAway?: boolean
   }[]
   readonly onRequest: RequestListener
   readonly keepaliveMs: number
-  /** How long an HTTP connection may take to say what it wants. */
+  /** Timeout for receiving the headers of an HTTP request. */
   readonly idleMs: number
   readonly onConnectionError: (error: Error) => void
   readonly limits?: ConnectionLimits
-  /** Who answers; the hub unless given. */
+  /** This server's name in messages. Defaults to the hub. */
   readonly self?: string
 }
 
@@ -43,12 +43,12 @@ export interface MuxServer {
 const HANDSHAKE_TIMEOUT_MS = 10_000
 const MAXIMUM_HEADER_BYTES = 32 * 1024
 const MAXIMUM_STREAMS_PER_CONNECTION = 100
-/** Connections end after this time, so that the identity is checked again when they open anew. */
+/** Maximum connection age, which forces clients to reauthenticate periodically. */
 const LONGEST_CONNECTION_MS = 30 * 60_000
 const DRAIN_MS = 1_000
-/** A connection on which nothing is asked is probed by the system after this time; its probes take 10 s to give it up. */
+/** Idle time before TCP keepalive probes start. The probes detect a dead peer after another 10 s. */
 const PROBE_IDLE_MS = 15_000
-/** How often in `idleMs` the time limits of HTTP connections are looked at. */
+/** How many times per `idleMs` the HTTP timeouts are checked. */
 const LOOKS_AT_IDLE = 6
 
 export async function startMuxServer(options: MuxOptions): Promise<MuxServer> {
@@ -118,13 +118,13 @@ function httpServer(options: MuxOptions, onRequest: RequestListener): HttpServer
       headersTimeout: options.idleMs - lookMs,
       connectionsCheckingInterval: lookMs,
       keepAliveTimeout: 60_000,
-      // A slow link may take long for a body; what ends a request is standing still (uploads.ts, blob-server.ts).
+      // A body may take long on a slow link, so only stalled transfers time out (uploads.ts, blob-server.ts).
       requestTimeout: 0,
     },
     onRequest,
   )
-  // node:http begins to look after the time limits of its connections when it listens. This one never does: its
-  // connections come from the TLS server.
+  // node:http starts enforcing its timeouts on 'listening'. This server never listens, because its connections come
+  // from the TLS server.
   server.emit('listening')
   return server
 }

@@ -11,7 +11,7 @@ function stored(sizes: Map<string, number>) {
   return { read, store, blobs: new SmallBlobs(store) }
 }
 
-it('a small blob is read once for all who ask, and a large one not at all', async () => {
+it('reads a small blob once for all callers and never reads a large one', async () => {
   const { read, blobs } = stored(
     new Map([
       ['small', 3],
@@ -24,7 +24,7 @@ it('a small blob is read once for all who ask, and a large one not at all', asyn
   expect(read.mock.calls).toEqual([['small']])
 })
 
-it('a blob is found as soon as it exists, and missed a second after it has gone', async () => {
+it('does not cache misses, and expires entries after one second', async () => {
   const sizes = new Map<string, number>()
   const { blobs } = stored(sizes)
   expect(await blobs.find('a')).toBeUndefined()
@@ -35,7 +35,7 @@ it('a blob is found as soon as it exists, and missed a second after it has gone'
   expect(await blobs.find('a')).toBeUndefined()
 })
 
-it('a blob is missed as soon as it was swept', async () => {
+it('invalidates the cache after a sweep', async () => {
   const sizes = new Map([['a', 1]])
   const { store, blobs } = stored(sizes)
   expect(await blobs.find('a')).toMatchObject({ size: 1 })
@@ -44,7 +44,7 @@ it('a blob is missed as soon as it was swept', async () => {
   expect(await blobs.find('a')).toBeUndefined()
 })
 
-it('a read that failed is tried again', async () => {
+it('does not cache a failed read', async () => {
   const { read, blobs } = stored(new Map([['a', 1]]))
   read.mockRejectedValueOnce(new Error('EMFILE'))
   await expect(blobs.find('a')).rejects.toThrow('EMFILE')

@@ -1,5 +1,5 @@
-// Keeps the small blobs that were asked for last in memory. Thousands of nodes fetch the same manifest within seconds,
-// and opening its file for each costs more than sending it.
+// Short-lived cache of small blobs. Thousands of nodes fetch the same graph descriptor within seconds, and opening its
+// file each time costs more than sending it.
 import type { BlobStore } from '../store/blobs.ts'
 
 const LARGEST_BYTES = 64 * 1024
@@ -10,7 +10,7 @@ type Store = Pick<BlobStore, 'size' | 'read' | 'sweeps'>
 
 export interface FoundBlob {
   readonly size: number
-  /** Absent if it is large. */
+  /** Absent for large blobs. */
   readonly bytes?: Buffer
 }
 
@@ -24,7 +24,7 @@ export class SmallBlobs {
   }
 
   async find(digest: string): Promise<FoundBlob | undefined> {
-    // The store stays the truth: what it has swept is gone here, too.
+    // Invalidate after every sweep, so that a deleted blob is never served.
     if (this.#sweeps !== this.#store.sweeps) this.#kept.clear()
     this.#sweeps = this.#store.sweeps
     const kept = this.#kept.get(digest)

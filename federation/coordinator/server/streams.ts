@@ -1,5 +1,5 @@
-// Streams that callers open. The caller is identified first, then its messages are handled one after another. An error
-// ends the stream, and the caller is told why.
+// Handles bidirectional gRPC streams: authenticates the caller, then processes messages in order. An error ends the
+// stream with an error status.
 import type { ServerDuplexStream } from '@grpc/grpc-js'
 import { RequestError } from '../errors.ts'
 import {
@@ -12,7 +12,7 @@ import {
 } from './grpc.ts'
 import type { ReviewedIdentity } from './identity.ts'
 
-/** Our side of one stream. */
+/** The server side of one stream. */
 export interface Listener<Message> {
   receive(message: Message): Promise<void>
   close(): void
@@ -53,7 +53,7 @@ interface Greeting {
 type HelloOf<Message extends Greeting> =
   Extract<NonNullable<Message['kind']>, { $case: 'hello' }> extends { value: infer Hello } ? Hello : never
 
-/** Waits for the hello that the stream must begin with, and hands all that follows to what it opens. */
+/** Requires a hello as the first message, opens a listener with it, and forwards all later messages there. */
 export function afterHello<Message extends Greeting>(
   call: Call<Message, never>,
   open: (hello: HelloOf<Message>) => Promise<Listener<Message>>,
@@ -67,7 +67,8 @@ export function afterHello<Message extends Greeting>(
     receive: async (message) => {
       clearTimeout(tooLate)
       const isHello = message.kind?.$case === 'hello'
-      if (opened && isHello) throw new RequestError('invalid', 'HelloRepeated', 'a stream says hello once')
+      if (opened && isHello)
+        throw new RequestError('invalid', 'HelloRepeated', 'hello may be sent only once per stream')
       if (opened) return opened.receive(message)
       if (!isHello) throw missing(`not ${message.kind?.$case ?? 'empty'}`)
       opened = await open(message.kind.value as HelloOf<Message>)

@@ -1,4 +1,4 @@
-// Issues tokens to pods where there is no API server, and has the keys to check them. Both are gone with this process.
+// Issues service account tokens when there is no API server. The key pair exists only in this process.
 import { SignJWT, exportJWK, generateKeyPair } from 'jose'
 import type { TokenKeys } from '#federation/wire/generated/tributary.ts'
 import { TOKEN_AUDIENCE } from '#federation/wire/names.ts'
@@ -6,7 +6,7 @@ import { TOKEN_AUDIENCE } from '#federation/wire/names.ts'
 export interface TokenOwner {
   readonly namespace: string
   readonly serviceAccount: string
-  /** Whom the token is bound to; the operator's is to nobody. */
+  /** The pod that the token is bound to. Absent for the operator. */
   readonly pod?: { readonly name: string; readonly uid: string; readonly node: string }
 }
 
@@ -17,10 +17,10 @@ export interface TokenIssuer {
 
 const ALGORITHM = 'ES256'
 const KEY = 'local'
-/** Nobody renews them unless told. */
+/** Long by default, because tokens are not renewed. */
 const LIFETIME = '365d'
 
-/** @param lifetime of tokens, such as 1h */
+/** @param lifetime token lifetime, such as 1h */
 export async function createTokenIssuer(lifetime = LIFETIME): Promise<TokenIssuer> {
   const issuer = 'https://kubernetes.default.svc'
   const { privateKey, publicKey } = await generateKeyPair(ALGORITHM)

@@ -37,8 +37,8 @@ async function token(changes: Record<string, unknown> = {}, key = signingKey): P
 
 const clock = { now: () => NOW_S * 1000 }
 
-describe('a token checked against the keys of the cluster', () => {
-  it('says pod, node and service account', async () => {
+describe('offline token verification', () => {
+  it('returns the pod, node and service account', async () => {
     expect(await reviewByKeys(() => keys, clock)(await token())).toEqual({
       username: SUBJECT,
       namespace: 'city',
@@ -52,16 +52,16 @@ describe('a token checked against the keys of the cluster', () => {
 
   const refused: readonly [string, () => Promise<string>][] = [
     ['signed by another key', async () => token({}, otherKey)],
-    ['of another issuer', async () => token({ iss: 'https://elsewhere' })],
+    ['from another issuer', async () => token({ iss: 'https://elsewhere' })],
     ['for another audience', async () => token({ aud: ['kubernetes'] })],
     ['that expired more than a minute ago', async () => token({ exp: NOW_S - 61 })],
     ['that is not valid yet', async () => token({ nbf: NOW_S + 61 })],
-    ['without an end', async () => token({ exp: undefined })],
+    ['without an expiry', async () => token({ exp: undefined })],
     ['whose subject is not its service account', async () => token({ sub: 'system:admin' })],
-    ['without the claims of Kubernetes', async () => token({ 'kubernetes.io': undefined })],
-    ['that is no token', async () => Promise.resolve('invented')],
+    ['without Kubernetes claims', async () => token({ 'kubernetes.io': undefined })],
+    ['that is not a JWT', async () => Promise.resolve('invented')],
     [
-      'that says it needs no signature',
+      'with alg "none"',
       async () => {
         const part = (value: unknown): string => Buffer.from(JSON.stringify(value)).toString('base64url')
         const [, payload] = (await token()).split('.')
@@ -69,11 +69,11 @@ describe('a token checked against the keys of the cluster', () => {
       },
     ],
   ]
-  it.each(refused)('is refused when it is one %s', async (_what, make) => {
+  it.each(refused)('rejects a token %s', async (_what, make) => {
     expect(await reviewByKeys(() => keys, clock)(await make())).toBeUndefined()
   })
 
-  it('cannot be judged before the keys are known, nor with keys that are none', async () => {
+  it('throws when the keys are missing or invalid', async () => {
     await expect(reviewByKeys(() => undefined, clock)(await token())).rejects.toThrow('not known yet')
     for (const keySet of ['', '{}', '{"keys":[]}', 'x'.repeat(300_000)]) {
       expect(() => checkTokenKeys({ issuer: ISSUER, keySet })).toThrow('token keys: key_set')
@@ -81,7 +81,7 @@ describe('a token checked against the keys of the cluster', () => {
     expect(() => checkTokenKeys({ ...keys, issuer: '' })).toThrow('token keys: issuer is empty')
   })
 
-  it('is not remembered beyond its end', async () => {
+  it('does not cache a token beyond its expiry', async () => {
     const time = { nowMs: NOW_S * 1000 }
     const moving = { now: () => time.nowMs }
     const identities = new Identities(

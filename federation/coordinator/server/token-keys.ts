@@ -1,5 +1,5 @@
-// Checks service-account tokens against the cluster's public keys, without asking the API server. A token is good until
-// it expires, even when its pod is gone: the plan says which pod may still speak.
+// Verifies service account tokens offline against the cluster's public keys. A token stays valid until it expires, even
+// if its pod is deleted; the plan decides which pods are still authorized.
 import { createLocalJWKSet, errors, jwtVerify, type JSONWebKeySet, type JWTPayload } from 'jose'
 import { z } from 'zod'
 import type { TokenKeys } from '#federation/wire/generated/tributary.ts'
@@ -8,9 +8,9 @@ import type { Clock } from '../clock.ts'
 import type { ReviewedIdentity, TokenReviewer } from './identity.ts'
 
 const MAXIMUM_KEY_SET = 256 * 1024
-/** What a cluster may sign with. A token chooses among them by its key, never by its own word alone. */
+/** Allowed signature algorithms. The token's `alg` header must also match the key. */
 const ALGORITHMS = ['RS256', 'RS384', 'RS512', 'PS256', 'PS384', 'PS512', 'ES256', 'ES384', 'ES512', 'EdDSA']
-/** Clocks of edge nodes may differ by so much from the one that issued the token. */
+/** Allowed clock skew between an edge node and the token issuer. */
 const CLOCK_TOLERANCE_S = 60
 
 const KeySet = z.object({
@@ -22,7 +22,7 @@ const KeySet = z.object({
 
 const name = z.string().min(1).max(253)
 const Named = z.object({ name, uid: z.string().max(64) })
-/** What the API server puts into a token that is bound to a pod. */
+/** Claims that the API server puts into a pod-bound token. */
 const KubernetesClaims = z.object({
   namespace: name,
   serviceaccount: Named,
@@ -30,17 +30,15 @@ const KubernetesClaims = z.object({
   node: Named.partial({ uid: true }).optional(),
 })
 
-/** Throws, saying what would be right, for keys that cannot be used. */
+/** Parses the key set. Throws a descriptive error if the keys are unusable. */
 export function checkTokenKeys({ issuer, keySet }: TokenKeys): JSONWebKeySet {
   if (issuer === '') throw new Error('token keys: issuer is empty; expected the issuer of the cluster')
   if (keySet.length > MAXIMUM_KEY_SET) {
-    throw new Error(
-      `token keys: key_set has ${keySet.length} characters; at most ${MAXIMUM_KEY_SET} are taken`,
-    )
+    throw new Error(`token keys: key_set has ${keySet.length} characters; the maximum is ${MAXIMUM_KEY_SET}`)
   }
   const parsed = KeySet.safeParse(parseJson(keySet))
   if (parsed.success) return parsed.data
-  throw new Error('token keys: key_set is no JSON Web Key Set with 1 to 100 keys (RFC 7517)')
+  throw new Error('token keys: key_set is not a JSON Web Key Set with 1 to 100 keys (RFC 7517)')
 }
 
 function parseJson(text: string): unknown {
@@ -51,7 +49,7 @@ function parseJson(text: string): unknown {
   }
 }
 
-/** @param keys the newest that are known; undefined before the first */
+/** @param keys returns the latest keys, or undefined until the first arrive */
 export function reviewByKeys(keys: () => TokenKeys | undefined, clock: Clock): TokenReviewer {
   return async (token) => {
     const known = keys()
@@ -61,7 +59,7 @@ export function reviewByKeys(keys: () => TokenKeys | undefined, clock: Clock): T
   }
 }
 
-/** Undefined for a token that these keys do not vouch for. */
+/** Returns undefined if the token fails verification. */
 async function verified(token: string, keys: TokenKeys, clock: Clock): Promise<JWTPayload | undefined> {
   const keySet = createLocalJWKSet(checkTokenKeys(keys))
   try {

@@ -1,5 +1,4 @@
-// Answers calls and requests for which there is no place with the time after which to come back, in the words that gRPC and
-// HTTP have for it.
+// Rejects calls and requests when no connection slot is free, with a retry delay: gRPC pushback or HTTP Retry-After.
 import { ServerInterceptingCall, type Metadata, type ServerInterceptor } from '@grpc/grpc-js'
 import type { RequestListener } from 'node:http'
 import { PUSHBACK_TRAILER } from '#federation/wire/names.ts'
@@ -8,14 +7,14 @@ import { clientOf, type Connections } from './connections.ts'
 import { toServiceError } from './grpc.ts'
 import { sendProblem } from './http.ts'
 
-/** Each attempt costs a TLS handshake: thousands that come sooner would take what those need that are connected. */
+/** Each retry costs a TLS handshake. Earlier retries by thousands of clients would starve the connected ones. */
 const COME_BACK_S = 60
 
 export interface TurnAwayOptions {
   readonly connections: Connections
-  /** Paths of calls that are never turned away. */
+  /** gRPC method paths exempt from the connection limit. */
   readonly always: ReadonlySet<string>
-  /** Who answers; the hub unless given. */
+  /** This server's name in messages. Defaults to the hub. */
   readonly self?: string | undefined
 }
 
@@ -41,7 +40,7 @@ export function requestsWithPlace(
 }
 
 function full(self = HUB): RequestError {
-  const message = `${self} has as many connections as its memory allows; come back in ${COME_BACK_S} s`
+  const message = `${self} has reached the connection limit for its memory; retry in ${COME_BACK_S} s`
   return new RequestError('unavailable', 'NoPlaceFree', message, {
     'retry-after': String(COME_BACK_S),
     connection: 'close',

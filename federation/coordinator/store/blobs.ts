@@ -1,7 +1,6 @@
-// Content-addressed files: a blob's name is its digest, so it never changes and writing it twice is writing it once.
-// Blobs that no record names any more are swept. A sweep must not catch a blob whose record is still being written:
-// whoever writes blobs holds the store from before the first byte until the record that names them is on disk. Whoever takes long
-// keeps the one blob instead: while the store is held, nothing is swept.
+// Content-addressed file store: blobs are immutable and writes are idempotent. `sweep` garbage-collects blobs that no
+// record references. To protect a new blob, a writer calls `hold` from before its first byte until the referencing
+// record is persisted. `hold` blocks all sweeps, so slow writers `pin` their one blob instead.
 import { createHash, type Hash } from 'node:crypto'
 import { readdirSync, rmSync } from 'node:fs'
 import { open, readFile, rename, rm, type FileHandle } from 'node:fs/promises'
@@ -29,7 +28,7 @@ export class BlobStore {
     this.#directory = join(root, 'blobs', 'sha256')
   }
 
-  /** Counts them: whoever keeps copies of blobs drops these when it changes. */
+  /** Number of sweeps so far. Caches must be invalidated when it changes. */
   get sweeps(): number {
     return this.#sweeps
   }
@@ -50,7 +49,7 @@ export class BlobStore {
     return readFile(this.path(digest))
   }
 
-  /** A file is moved into the store. */
+  /** Stores bytes, or moves a file into the store. */
   async put(made: Made): Promise<BlobReference> {
     if (!('path' in made)) return this.write(async (write) => write(made))
     const digest = await digestOfFile(made.path)
@@ -61,8 +60,8 @@ export class BlobStore {
   }
 
   /**
-   * Streams a blob to the disk; it exists once the promise is fulfilled.
-   * @param willExist called before it does
+   * Streams a blob to disk. The blob exists once the promise resolves.
+   * @param beforeCommit called just before the blob becomes visible
    */
   async write(
     produce: (write: (bytes: Uint8Array) => Promise<void>) => Promise<void>,
@@ -87,14 +86,14 @@ export class BlobStore {
     }
   }
 
-  /** No sweep removes this blob before the returned function is called. */
+  /** Protects the blob from sweeps until the returned function is called. */
   keep({ digest }: BlobReference): () => void {
     const kept = { digest }
     this.#kept.add(kept)
     return () => this.#kept.delete(kept)
   }
 
-  /** Runs work that writes blobs and then the record naming them; no sweep happens meanwhile. */
+  /** Defers sweeps while `work` writes blobs and the record that references them. */
   async hold<T>(work: () => Promise<T>): Promise<T> {
     this.#holders += 1
     try {
@@ -105,13 +104,13 @@ export class BlobStore {
     }
   }
 
-  /** Removes all blobs that `referenced` does not name, now or as soon as nobody holds the store. */
+  /** Deletes all unreferenced blobs, now or as soon as the store is no longer held. */
   sweep(referenced: () => ReadonlySet<string>): void {
     this.#sweepWaiting = () => {
       this.#sweepWaiting = undefined
       this.#sweeps += 1
       const keep = new Set([...referenced(), ...[...this.#kept].map(({ digest }) => digest)])
-      // In one go, without awaiting: nobody can begin to hold the store half-way.
+      // Synchronous, so that no writer can take a hold in the middle of the sweep.
       for (const name of readdirSync(this.#directory)) {
         if (/^[0-9a-f]{64}$/.test(name) && !keep.has(`sha256:${name}`)) rmSync(join(this.#directory, name))
       }
@@ -131,7 +130,7 @@ class HashingWriter {
 
   async write(bytes: Uint8Array): Promise<void> {
     this.#hash.update(bytes)
-    // Only these bytes once more: what comes before them is not produced twice, nor what goes into other blobs at the same time.
+    // On a full disk retry only this chunk, so that the producer does not have to restart.
     await makingRoom(async () => writeFully(this.#handle, [bytes], this.#size))
     this.#size += bytes.byteLength
   }

@@ -1,6 +1,6 @@
-// Files that survive a crash at any moment: a file is either absent, or whole and on the disk. Writers put the bytes
-// in a temporary file beside it, flush it, rename it, and flush the folder; what a crash leaves half-written has a
-// name that nothing else can have, and is removed at the next start.
+// Crash-safe JSON records and directories. A write goes to a temporary file, which is fsynced and renamed before the
+// directory is fsynced, so a file is either absent or complete. Temporary files have a reserved suffix and are removed
+// at the next startup.
 import { mkdir, readdir, readFile, rename, rm, stat } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import type { z } from 'zod'
@@ -8,18 +8,18 @@ import { isMissing } from '../../disk-errors.ts'
 import { sync, writeDurably } from '../../durable.ts'
 import { makingRoom } from './full-disk.ts'
 
-// No name, UID or digest of Kubernetes or ours holds a tilde: a node may be called "edge.tmp".
+// Kubernetes names, UIDs and digests never contain a tilde. Plain ".tmp" could match a node named "edge.tmp".
 const TEMPORARY_SUFFIX = '.tmp~'
 const MAXIMUM_RECORD_BYTES = 16 * 1024 * 1024
 let temporaryFiles = 0
 
-/** A name for a half-written file, unused within this process. */
+/** Returns a temporary file name that is unique within this process. */
 export function temporaryPath(path: string): string {
   temporaryFiles += 1
   return `${path}.${temporaryFiles}${TEMPORARY_SUFFIX}`
 }
 
-/** Makes a folder and those above it, each of them durable. */
+/** Creates a directory and its parents durably. */
 export async function makeDirectory(path: string): Promise<void> {
   const first = await makingRoom(async () => mkdir(path, { recursive: true }))
   if (first === undefined) return
@@ -38,20 +38,20 @@ export async function writeRecord(path: string, record: unknown): Promise<void> 
   try {
     await writeFileDurably(path, text)
   } catch (error) {
-    // Nearly always the folder is there.
+    // The directory almost always exists, so create it only after a failure.
     if (!isMissing(error)) throw error
     await makeDirectory(dirname(path))
     await writeFileDurably(path, text)
   }
 }
 
-/** Reads a record; undefined when there is none. A record that does not parse is an error naming file and field. */
+/** Reads a record, or returns undefined if the file is missing. Throws with file and field if it is invalid. */
 export async function readRecord<T>(path: string, schema: z.ZodType<T>): Promise<T | undefined> {
   const text = await readIfPresent(path)
   if (text === undefined) return undefined
   const result = schema.safeParse(parseJson(text, path))
   if (result.success) return result.data
-  // A record of a newer release is intact, whichever other fields this one cannot read.
+  // Do not report a record from a newer release as damaged, even if other fields fail to parse.
   const newer = result.error.issues.find(
     (each) => each.code === 'too_big' && each.path.at(-1) === 'formatVersion',
   )
@@ -71,7 +71,8 @@ function parseJson(text: string, path: string): unknown {
 async function readIfPresent(path: string): Promise<string | undefined> {
   try {
     const { size } = await stat(path)
-    if (size > MAXIMUM_RECORD_BYTES) throw new Error(`${path} has ${size} bytes; a record is smaller`)
+    if (size > MAXIMUM_RECORD_BYTES)
+      throw new Error(`${path} has ${size} bytes, which is too large for a record`)
     return await readFile(path, 'utf8')
   } catch (error) {
     if (isMissing(error)) return undefined
@@ -79,7 +80,7 @@ async function readIfPresent(path: string): Promise<string | undefined> {
   }
 }
 
-/** Names in a folder, sorted; none when the folder does not exist. */
+/** Lists a directory in sorted order. A missing directory is treated as empty. */
 export async function listDirectory(path: string): Promise<string[]> {
   try {
     return (await readdir(path)).sort()
@@ -98,7 +99,7 @@ export async function sizeOf(path: string): Promise<number | undefined> {
   }
 }
 
-/** Removes a folder in one step: after a crash it is there whole, or gone. */
+/** Removes a directory atomically: after a crash it is either complete or gone. */
 export async function removeTree(path: string): Promise<void> {
   const doomed = temporaryPath(path)
   try {
@@ -111,7 +112,7 @@ export async function removeTree(path: string): Promise<void> {
   await rm(doomed, { recursive: true, force: true })
 }
 
-/** Removes what a crash left half-written, or half-removed, below a folder. */
+/** Recursively removes temporary files and partly deleted directories left by a crash. */
 export async function removeTemporaryFiles(root: string): Promise<void> {
   for (const entry of await readdir(root, { recursive: true, withFileTypes: true })) {
     if (!entry.name.endsWith(TEMPORARY_SUFFIX)) continue

@@ -14,18 +14,18 @@ const campaign = async (): Promise<unknown> => mkdir(join(directory, 'campaigns'
 const marked = async (format: number): Promise<void> =>
   writeFile(join(directory, 'format.json'), JSON.stringify({ format }))
 
-describe('the format of a volume', () => {
+describe('checkVolumeFormat', () => {
   it.each([
     { name: 'an empty volume', prepare: async () => Promise.resolve() },
     {
-      name: 'models of an earlier version',
+      name: 'models from an earlier release',
       prepare: async () => mkdir(join(directory, 'models', 'uid'), { recursive: true }),
     },
     {
-      name: 'campaigns of this version',
+      name: 'campaigns in the current format',
       prepare: async () => Promise.all([campaign(), marked(VOLUME_FORMAT)]),
     },
-  ])('lets a hub go on with $name', async ({ prepare }) => {
+  ])('accepts $name', async ({ prepare }) => {
     await prepare()
     await checkVolumeFormat(directory)
     expect(JSON.parse(await readFile(join(directory, 'format.json'), 'utf8'))).toEqual({
@@ -34,15 +34,15 @@ describe('the format of a volume', () => {
   })
 
   it.each([
-    { name: 'campaigns from before formats were marked', prepare: campaign, said: '1 campaigns in format 1' },
+    { name: 'campaigns without a format marker', prepare: campaign, said: '1 campaigns in format 1' },
     {
-      name: 'a later format',
+      name: 'a newer format',
       prepare: async () => marked(VOLUME_FORMAT + 1),
       said: `in format ${VOLUME_FORMAT + 1}`,
     },
-  ])('refuses $name, and says what to do', async ({ prepare, said }) => {
+  ])('rejects $name and names the remedy', async ({ prepare, said }) => {
     await prepare()
     await expect(checkVolumeFormat(directory)).rejects.toThrow(said)
-    await expect(checkVolumeFormat(directory)).rejects.toThrow(/remove the folder campaigns/)
+    await expect(checkVolumeFormat(directory)).rejects.toThrow(/remove the campaigns directory/)
   })
 })

@@ -1,15 +1,15 @@
-// Which version of the records a volume holds. A hub that read an older campaign with today's eyes would take whole
-// parameters for differences to them, so it does not start on such a volume and says what to do.
+// Checks the format version of the hub's volume. The hub would misread an older campaign's full parameters as deltas,
+// so it refuses to start on such a volume and explains the remedy.
 import { join } from 'node:path'
 import { z } from 'zod'
 import { listDirectory, readRecord, writeRecord } from './files.ts'
 
-/** Raised by a change after which an older record means something else. 2: updates are differences. */
+/** Increment when the meaning of existing records changes. Version 2: updates are deltas. */
 export const VOLUME_FORMAT = 2
 
 const FormatRecord = z.object({ format: z.number() })
 
-/** Marks an empty volume with today's format. Rejects on a volume whose campaigns are of another one. */
+/** Stamps a volume without campaigns with the current format. Rejects a newer format or older campaigns. */
 export async function checkVolumeFormat(directory: string): Promise<void> {
   const path = join(directory, 'format.json')
   const found = (await readRecord(path, FormatRecord))?.format ?? 1
@@ -18,8 +18,8 @@ export async function checkVolumeFormat(directory: string): Promise<void> {
   if (found > VOLUME_FORMAT || campaigns.length > 0) {
     throw new Error(
       `${directory} holds ${campaigns.length} campaigns in format ${found}, this hub reads format ${VOLUME_FORMAT}: ` +
-        'run them to their end with the version that began them and delete their FederatedRounds, or remove the ' +
-        'folder campaigns, which fails them with HubDataLost; models and their versions are kept either way',
+        'finish them with the version that started them and delete their FederatedRounds, or remove the campaigns ' +
+        'directory, which fails them with HubDataLost; models and their versions are kept either way',
     )
   }
   await writeRecord(path, { format: VOLUME_FORMAT })

@@ -1,5 +1,5 @@
-// A write that finds the disk full. Whoever keeps files that are merely useful says here how to give them back; then the write is
-// made once more. It is for the whole process, as any write may be the one that finds no room: a record, a folder, a model.
+// Reclaims space when a write finds the disk full, then retries the write once. Owners of expendable files register a
+// callback that deletes them. The registry is process-wide, because any write may hit the full disk.
 import { isDiskFull } from '../../disk-errors.ts'
 
 type GiveBack = () => Promise<void>
@@ -10,7 +10,7 @@ export function giveBackWhenFull(giveBack: GiveBack): void {
   dispensable.add(giveBack)
 }
 
-/** @param write can be made again: it leaves nothing behind when it fails, or writes over what it left */
+/** @param write must be safe to retry: on failure it leaves nothing behind, or the retry overwrites it */
 export async function makingRoom<T>(write: () => Promise<T>): Promise<T> {
   try {
     return await write()
@@ -21,7 +21,7 @@ export async function makingRoom<T>(write: () => Promise<T>): Promise<T> {
   }
 }
 
-/** For whoever looks before writing. */
+/** Runs all reclaimers. For callers that check free space before writing. */
 export async function giveBackAll(): Promise<void> {
   for (const giveBack of dispensable) await giveBack()
 }

@@ -1,26 +1,26 @@
-// What the hub writes down, and the shape it must have when it is read again. On the volume:
+// Schemas of the hub's persisted records. Layout of the volume:
 //
-//   format.json                              which version of these records the volume holds
-//   deleted-models.json                      the EdgeModels that were deleted on purpose
+//   format.json                              format version of the volume
+//   deleted-models.json                      EdgeModels that were deleted on purpose
 //   blobs/sha256/<hex>                       models, graphs, parameters, signed manifests
-//   spares/                                  files of merged updates, to be written over; removed at every start
+//   spares/                                  recycled update files; removed at startup
 //   models/<uid>/plan.json admission.json versions/<n>.json agents.json rollout.json history.json
-//   models/<uid>/publishing.json             what is copied to other servers, and what is still to be
+//   models/<uid>/publishing.json             completed and pending exports
 //   campaigns/<uid>/plan.json start.json failure.json
 //   campaigns/<uid>/rounds/<n>/plan.json     the current attempt
-//       updates/<node>/<hex>.update          an update trained from here, as far as it has arrived; dropped once merged
-//       updates/<node>/update.json           its acceptance: from here on it counts, in the round that it names
-//       tiers/<zone>/<offer>/<hex>.update    the sum of a zone's updates, as far as it has arrived; dropped once merged
-//       tiers/<zone>/<offer>/offer.json      whose updates it holds
-//       tiers/<zone>/<offer>/intermediate.json its acceptance: from here on the updates of all its members count
-//       dropped/<node>.json                  whose update came too late to count
-//       conflicts/<node>.json                who sent other bytes after those that were accepted
-//       failures/<node>.json short.json      who could not train; an attempt that ended below quorum
-//       commit.json result.json              the set that is merged; the merged parameters
+//       updates/<node>/<hex>.update          an update trained from this round, maybe partial; deleted once merged
+//       updates/<node>/update.json           its acceptance record, which names the round in which it counts
+//       tiers/<zone>/<offer>/<hex>.update    a zone sum, maybe partial; deleted once merged
+//       tiers/<zone>/<offer>/offer.json      its member list
+//       tiers/<zone>/<offer>/intermediate.json its acceptance record, which makes all members count
+//       dropped/<node>.json                  the node's update arrived too late to count
+//       conflicts/<node>.json                the node sent a different update after one was accepted
+//       failures/<node>.json short.json      a node's failure; an attempt that ended below quorum
+//       commit.json result.json              the set of updates to merge; the merged parameters
 //       evaluations/<node>.json closed.json
-//   campaigns/<uid>/controllers/<zone>.json  where the zone's pods find their controller, and which pods were it before
+//   campaigns/<uid>/controllers/<zone>.json  the edge controller's endpoint and its fenced predecessors
 //
-// Every phase of a round follows from which of these exist; nothing else is remembered.
+// A round's phase is derived solely from which of these files exist.
 import { z } from 'zod'
 import { DataReport } from '#federation/wire/data-report.ts'
 import { DeviceUse } from '#federation/wire/devices.ts'
@@ -29,8 +29,8 @@ const BlobRecord = z.object({ digest: z.string(), size: z.number() })
 const ServerState = z.record(z.string(), BlobRecord)
 
 /**
- * Ways to a round's parameters for nodes that have older ones: the first leads to them, each next one to the base of the one
- * before. None, when nodes fetch all parameters.
+ * Chain of deltas to a round's parameters, newest first: each entry leads to the base of the entry before it. Empty if
+ * nodes download full parameters.
  */
 const Deltas = z.array(z.object({ baseDigest: z.string(), blob: BlobRecord }))
 export type Deltas = z.infer<typeof Deltas>
@@ -43,7 +43,7 @@ const ColumnStatistics = z.object({
   missing: z.number(),
 })
 
-/** The graphs and initial parameters that a campaign works with; written once, when it starts. */
+/** A campaign's graphs and initial parameters. Written once, when it starts. */
 export const StartRecord = z.object({
   baseVersion: z.number(),
   baseDigest: z.string(),
@@ -51,25 +51,25 @@ export const StartRecord = z.object({
     manifest: BlobRecord,
     trainingStep: BlobRecord,
     evaluation: BlobRecord,
-    /** Of the model that a node trains for itself: both or none. */
+    /** Graphs of each node's personal model. Both are present or neither. */
     personalManifest: BlobRecord.optional(),
     personalTrainingStep: BlobRecord.optional(),
-    /** With adapters. */
+    /** The frozen weights, when training adapters. */
     base: BlobRecord.optional(),
-    /** Unless the campaign trains on the CPU. */
+    /** Absent if the campaign trains on the CPU. */
     gpuStep: BlobRecord.optional(),
     personalGpuStep: BlobRecord.optional(),
   }),
   parameters: BlobRecord,
-  /** Values at the beginning of the parameters that training moves; the rest is running state. */
+  /** Number of trainable values, which come first. The rest is running state. */
   trainableCount: z.number(),
-  /** The tensors that the parameters are made of, in their order. */
+  /** The tensors that make up the parameters, in order. */
   tensors: z.array(z.object({ shape: z.array(z.number()), trainable: z.boolean() })),
-  /** Which values of the parameters stay on the nodes. */
+  /** Ranges of parameters that never leave the nodes. */
   localRanges: z.array(z.object({ start: z.number(), end: z.number() })).default([]),
-  /** The base version with the scales that the survey gave; absent: the base version itself. */
+  /** The base version with the survey's scales. If absent, the base version is used as is. */
   model: BlobRecord.optional(),
-  /** What the nodes said of their data; absent: they were not asked. */
+  /** Aggregated data statistics. Absent if there was no survey. */
   survey: z
     .object({
       nodes: z.number(),
@@ -81,7 +81,7 @@ export const StartRecord = z.object({
 })
 export type StartRecord = z.infer<typeof StartRecord>
 
-/** Why a campaign can never start. */
+/** Why a campaign has failed permanently. */
 export const CampaignFailureRecord = z.object({ reason: z.string(), message: z.string() })
 export type CampaignFailureRecord = z.infer<typeof CampaignFailureRecord>
 
@@ -90,44 +90,44 @@ export const AttemptRecord = z.object({
   round: z.number(),
   attempt: z.number(),
   participants: z.array(z.string()),
-  /** Nodes that only earlier attempts at the round have asked: what they trained for it is as good. */
+  /** Nodes selected only in earlier attempts. Their updates to this round are still valid. */
   askedBefore: z.array(z.string()).optional(),
-  /** At an edge controller: whose updates it has handed on, or is about to, since an earlier attempt. */
+  /** Edge controller only: nodes whose updates an earlier attempt committed for forwarding to the hub. */
   handedOn: z.array(z.string()).optional(),
   minimumUpdates: z.number(),
   openedMs: z.number(),
   deadlineMs: z.number(),
-  /** Set while the plan wants no round. */
+  /** Set while the plan has no round. */
   pausedMs: z.number().optional(),
-  /** Set while the first round waits for what nodes say of their data: `base` is the model then. */
+  /** Set while the first round waits for the survey. `base` is then the model file. */
   surveys: z.literal(true).optional(),
   /** Global parameters that the round starts from. */
   base: BlobRecord,
-  /** At an edge controller, which may not know the round before: to `base`. */
+  /** Edge controller only: deltas that lead to `base`, because the previous round may be unknown there. */
   deltas: Deltas.optional(),
-  /** The strategy's vectors as the round before left them, by name; none before the first. */
+  /** The strategy's state vectors after the previous round, by name. Empty in the first round. */
   state: ServerState,
-  /** Of local training in this round. */
+  /** Learning rate of local training in this round. */
   learningRate: z.number(),
-  /** Nodes that may be drawn, Ready or not. */
+  /** Number of nodes eligible for selection, Ready or not. */
   population: z.number(),
 })
 export type AttemptRecord = z.infer<typeof AttemptRecord>
 
-/** An accepted update, kept with the round whose parameters it started from. Its existence is the acknowledgement. */
+/** An accepted update, stored under the round it was trained from. Persisting this record accepts it. */
 export const UpdateRecord = z.object({
   participant: z.string(),
-  /** The round in whose merge it counts, a later one where it came late; absent: the round that it is kept with. */
+  /** The round in which the update counts, later if it was late. Defaults to the round it is stored under. */
   countsIn: z.number().optional(),
   digest: z.string(),
-  /** Bytes of it that are here: 0 when it came within an intermediate update. */
+  /** Size of the update's file; 0 if it arrived in a zone sum. */
   size: z.number(),
   samples: z.number(),
   steps: z.number(),
   loss: z.number(),
   initialLoss: z.number().optional(),
   acceptedMs: z.number(),
-  /** Key of the intermediate update that holds it; absent: its own bytes are here. Never in a file of its own. */
+  /** Key of the zone sum that contains the update, if any. Such records have no file of their own. */
   through: z.string().optional(),
 })
 export type UpdateRecord = z.infer<typeof UpdateRecord>
@@ -141,20 +141,20 @@ const MemberRecord = z.object({
 })
 export type MemberRecord = z.infer<typeof MemberRecord>
 
-/** Whose updates an edge controller will send as one; sorted by node. Promises nothing to anybody. */
+/** The updates that an edge controller intends to send as one sum, sorted by node. Not an acceptance. */
 export const OfferRecord = z.object({ tier: z.string(), members: z.array(MemberRecord) })
 export type OfferRecord = z.infer<typeof OfferRecord>
 
 /**
- * An accepted intermediate update: the sum of its members' updates, each times its samples. Its existence is the acknowledgement
- * of all of them.
+ * An accepted zone sum: the members' updates, weighted by samples and added. Persisting this record accepts all of
+ * them.
  */
 export const SumRecord = OfferRecord.extend({
-  /** Of the controllers of this tier: which one sent it. */
+  /** Epoch of the edge controller that sent the sum. */
   epoch: z.number(),
   /** Digest of the member list. */
   offer: z.string(),
-  /** The round in whose merge it counts; absent: the round that it is kept with. */
+  /** The round in which the sum counts. Defaults to the round it is stored under. */
   countsIn: z.number().optional(),
   digest: z.string(),
   size: z.number(),
@@ -162,22 +162,22 @@ export const SumRecord = OfferRecord.extend({
 })
 export type SumRecord = z.infer<typeof SumRecord>
 
-/** The controller of a tier as it introduced itself last. */
+/** Persisted state of a zone's edge controller. */
 export const ControllerRecord = z.object({
-  /** What it said; absent when the one that the plan names has not said anything yet. */
+  /** The last hello. Absent until the controller named in the plan has connected. */
   hello: z
     .object({ pod: z.string(), epoch: z.number(), address: z.string(), certificate: z.string() })
     .optional(),
-  /** Pods of earlier epochs: they never speak for the tier again. The newest last. */
+  /** Pods of earlier epochs, oldest first. They may never act for the zone again. */
   fenced: z.array(z.string()),
 })
 export type ControllerRecord = z.infer<typeof ControllerRecord>
 
-/** An update that came too late to count; told once a node. */
+/** An update that arrived too late to count. Recorded once per node. */
 export const DroppedRecord = z.object({ participant: z.string() })
 export type DroppedRecord = z.infer<typeof DroppedRecord>
 
-/** The first bytes that were refused because others of the same key had been accepted. */
+/** The first upload rejected because a different update was already accepted for the same key. */
 export const ConflictRecord = z.object({
   participant: z.string(),
   accepted: z.string(),
@@ -198,20 +198,20 @@ export type FailureRecord = z.infer<typeof FailureRecord>
 export const ShortRecord = z.object({ attempt: z.number(), closedMs: z.number(), reason: z.string() })
 export type ShortRecord = z.infer<typeof ShortRecord>
 
-/** The set of updates that is merged; written once and, but at an edge controller that is asked for more, never changed. */
+/** The set of updates to merge. Immutable, except on an edge controller that reopens the round. */
 export const CommitRecord = z.object({
   closedMs: z.number(),
   updates: z.array(
     z.object({
       participant: z.string(),
-      /** The round whose parameters it started from; absent: the round that is merged. */
+      /** The round that the update was trained from. Defaults to the round being merged. */
       trainedFrom: z.number().optional(),
       digest: z.string(),
       samples: z.number(),
       steps: z.number(),
       loss: z.number(),
       initialLoss: z.number().optional(),
-      /** Key of the intermediate update that holds it: `<tier>/<hex of the offer>`. */
+      /** Key of the zone sum that contains the update: `<zone>/<offer digest in hex>`. */
       through: z.string().optional(),
     }),
   ),
@@ -220,7 +220,7 @@ export type CommitRecord = z.infer<typeof CommitRecord>
 
 export const ResultRecord = z.object({
   parameters: BlobRecord,
-  /** The strategy's vectors after this merge, by name. */
+  /** The strategy's state vectors after this merge, by name. */
   state: ServerState,
   deltas: Deltas.default([]),
   mergedMs: z.number(),
@@ -233,7 +233,7 @@ export const EvaluationRecord = z.object({
   participant: z.string(),
   samples: z.number(),
   metrics: Metrics,
-  /** Digest of the names of its feature columns. */
+  /** Digest of the node's feature column names. */
   columns: z.string().optional(),
   device: DeviceUse.optional(),
   data: DataReport.optional(),
@@ -256,33 +256,33 @@ export const VersionRecord = z.object({
   participants: z.number(),
   samples: z.number(),
   manifest: BlobRecord,
-  /** How its parameters came from those of an older version, where what lies between was rounded. */
+  /** Quantized deltas that lead from an older version's parameters to this version's. */
   rounding: z
     .object({
       baseDigest: z.string(),
-      /** Of the campaign's compilation. */
+      /** Graph descriptor of the campaign. */
       manifest: BlobRecord,
-      /** The first leads from the older version. */
+      /** In order; the first applies to the older version. */
       deltas: z.array(BlobRecord),
     })
     .optional(),
-  /** Signed again later, for agents that had a version which was signed after this one. */
+  /** A re-signed manifest, for agents whose installed version was signed later than this one. */
   renewed: z.object({ manifest: BlobRecord, createdMs: z.number() }).optional(),
 })
 export type VersionRecord = z.infer<typeof VersionRecord>
 
-/** What a model's admission found out; written once it is decided. */
+/** The outcome of a model's admission. Written once it is decided. */
 export const AdmissionRecord = z.object({
   outcome: z.enum(['Ready', 'Refused']),
   reason: z.string(),
   message: z.string(),
   parameterCount: z.number(),
-  /** What was too little, where the model was refused for want of memory. */
+  /** The memory limit that was too low, if that caused the rejection. */
   memoryBytes: z.number().optional(),
 })
 export type AdmissionRecord = z.infer<typeof AdmissionRecord>
 
-/** The last thing an agent said about a model. */
+/** An agent's last report about a model. */
 export const AgentRecord = z.object({
   node: z.string(),
   version: z.number(),
@@ -291,7 +291,7 @@ export const AgentRecord = z.object({
   failureMessage: z.string(),
   failedVersion: z.number(),
   lastReportMs: z.number(),
-  /** Since when this version answers. */
+  /** When the agent began serving this version. */
   sinceMs: z.number().optional(),
 })
 export type AgentRecord = z.infer<typeof AgentRecord>

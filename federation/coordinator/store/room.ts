@@ -1,6 +1,6 @@
-// Room on the disk. An update is taken only if it leaves enough for what must go on when no further update does: records of what
-// happens, and a merge, which frees more than it takes. So a disk that updates filled up empties again by itself. And it is taken only
-// if all of it has room: updates that have begun can end, and what has arrived in part of one that nobody sends any more gives way.
+// Reserves disk space for uploads. An update is admitted only if it leaves enough for records and for a merge, which
+// frees more than it uses, so a disk filled by updates recovers on its own. The whole update must fit, so that started
+// uploads can finish. Idle partial uploads are evicted when space is short.
 import { statfs } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import type { Clock } from '../clock.ts'
@@ -8,10 +8,10 @@ import { RequestError } from '../errors.ts'
 import { sizeOf } from './files.ts'
 import { giveBackAll } from './full-disk.ts'
 
-/** Kept free of updates for records: plans, acceptances and commits, a few hundred bytes for each node and round. */
+/** Space reserved for records (plans, acceptances, commits), a few hundred bytes per node and round. */
 export const RECORDS_RESERVE_BYTES = 8 * 1024 * 1024
 
-/** Bytes that can still be written to the disk of this folder. */
+/** Free bytes on the file system that contains this directory. */
 export async function freeBytes(directory: string): Promise<number> {
   const { bavail, bsize } = await statfs(directory)
   return bavail * bsize
@@ -21,31 +21,31 @@ export function sayBytes(bytes: number): string {
   return `${(Math.max(0, bytes) / 1024 / 1024).toFixed(1)} MiB`
 }
 
-/** An update that is about to arrive, in one request or several. */
+/** An update about to be uploaded, in one or more requests. */
 export interface WantedRoom {
-  /** A folder on the disk. */
+  /** Any directory on the target file system. */
   readonly directory: string
-  /** Where it arrives; nothing else that is on its way has the same folder. */
+  /** Destination file. No other upload in progress uses the same directory. */
   readonly path: string
-  /** Bytes that it will have, and those that are here. */
+  /** Total size of the update; `offset` bytes of it are already stored. */
   readonly length: number
   readonly offset: number
-  /** Bytes that must be free when it is whole. */
+  /** Bytes that must remain free once the update is complete. */
   readonly left: number
 }
 
 export interface RoomContext {
   readonly clock: Clock
-  /** Removes what has arrived in part, except in folders that are not idle. */
+  /** Deletes partial uploads in idle directories. */
   readonly dropPartials: (isIdle: (folder: string) => boolean) => Promise<void>
 }
 
-/** How long room is kept for the rest of an update between two requests: whoever still sends it comes again within half a minute. */
+/** How long a reservation lasts between two requests. An active client returns within 30 s. */
 const KEPT_MS = 60_000
 
 export class Room {
   readonly #context: RoomContext
-  /** Bytes that are still to come, whether or not they are on the disk yet, by the folder of the update. */
+  /** Outstanding bytes by upload directory. Bytes written by a running request are not yet subtracted. */
   readonly #promised = new Map<string, { readonly bytes: number; readonly untilMs: number }>()
   #dropping: Promise<void> | undefined
 
@@ -54,8 +54,8 @@ export class Room {
   }
 
   /**
-   * Runs work that takes an update or a part of it, and keeps room for the rest. Rejects with DiskFull, before any is written, when the
-   * whole update has no room.
+   * Runs an upload request and keeps space reserved for the rest of the update. Rejects with DiskFull before writing
+   * anything if the whole update does not fit.
    */
   async with<T>(wanted: WantedRoom, work: () => Promise<T>): Promise<T> {
     const folder = dirname(wanted.path)
@@ -75,7 +75,7 @@ export class Room {
     }
   }
 
-  /** Bytes that can still be written to the disk of this folder and that no update was promised. */
+  /** Free bytes that are not reserved for any update. */
   async free(directory: string): Promise<number> {
     return (await freeBytes(directory)) - this.#promisedBytes()
   }
@@ -96,7 +96,7 @@ export class Room {
     )
   }
 
-  /** One search for all who are short of room at the same time. */
+  /** Concurrent callers share one eviction pass. */
   async #dropPartials(): Promise<void> {
     this.#dropping ??= this.#context
       .dropPartials((folder) => this.#isIdle(folder))
@@ -109,8 +109,8 @@ export class Room {
   }
 
   /**
-   * Free bytes that no other update was promised.
-   * @param isKept room was kept for it: then the others have theirs besides, and what arrives of them now would count twice
+   * Free bytes not reserved for other updates.
+   * @param isReserved the update has a reservation, so skip the others, whose bytes in flight would count twice
    */
   async #freeFor({ directory, length, offset }: WantedRoom, isKept: boolean): Promise<number> {
     return isKept ? freeBytes(directory) : (await this.free(directory)) + (length - offset)
@@ -131,7 +131,7 @@ export class Room {
 
   async #keepForRest({ path, length, offset }: WantedRoom): Promise<void> {
     const missing = length - ((await sizeOf(path)) ?? length)
-    // Never more than there was room for: whoever has to begin anew asks for the rest.
+    // Never grow the reservation here. A client that restarts its upload must reserve again.
     const bytes = Math.min(missing, length - offset)
     if (bytes <= 0) this.#promised.delete(dirname(path))
     else this.#promised.set(dirname(path), { bytes, untilMs: this.#context.clock.now() + KEPT_MS })

@@ -26,8 +26,8 @@ async function discarded(name: string, size: number): Promise<void> {
 const kept = async (): Promise<number> => (await readdir(join(directory, 'spares'))).length
 const files = async (): Promise<string[]> => (await readdir(directory)).filter((name) => name !== 'spares')
 
-describe('a file that is discarded', () => {
-  it('is there for an update of the same size, once', async () => {
+describe('SpareFiles', () => {
+  it('reuses a discarded file once for an update of the same size', async () => {
     await discarded('old', SIZE)
     expect([await files(), await kept()]).toEqual([[], 1])
     expect(await spares.take(SIZE, join(directory, 'new'))).toBe(true)
@@ -36,20 +36,20 @@ describe('a file that is discarded', () => {
     expect(await files()).toEqual(['new'])
   })
 
-  it('makes room for an update of another size', async () => {
+  it('deletes one spare when an update has a different size', async () => {
     await discarded('old', SIZE)
     await discarded('older', SIZE)
     expect(await spares.take(SIZE + 1, join(directory, 'new'))).toBe(false)
     expect([await files(), await kept()]).toEqual([[], 1])
   })
 
-  it('is removed when it is small, and missed by nobody when it is not there', async () => {
+  it('deletes a small file and ignores a missing one', async () => {
     await discarded('small', 1000)
     await spares.discard(join(directory, 'never'))
     expect([await files(), await kept()]).toEqual([[], 0])
   })
 
-  it('counts as what it is, also when all are dropped while it is on its way', async () => {
+  it('keeps its byte count correct when drop() races with discard()', async () => {
     const long = async (name: string): Promise<string> => {
       const path = join(directory, name)
       await writeFile(path, '')
@@ -68,7 +68,7 @@ describe('a file that is discarded', () => {
     expect(await kept()).toBe(most)
   })
 
-  it('is removed when no request can bring an update of its size', async () => {
+  it('deletes a file that is too large for a single request', async () => {
     for (const size of [MAXIMUM_CHUNK_BYTES, MAXIMUM_CHUNK_BYTES + 1]) {
       const path = join(directory, 'long')
       await writeFile(path, '')
@@ -78,13 +78,13 @@ describe('a file that is discarded', () => {
     expect([await files(), await kept()]).toEqual([[], 1])
   })
 
-  it('is kept from an update so small that it needs none', async () => {
+  it('keeps its spares when an update is too small to use one', async () => {
     await discarded('old', SIZE)
     expect(await spares.take(1000, join(directory, 'new'))).toBe(false)
     expect(await kept()).toBe(1)
   })
 
-  it('is removed with what a crash leaves behind', async () => {
+  it('has its spares removed by the temporary file cleanup', async () => {
     await discarded('old', SIZE)
     await removeTemporaryFiles(directory)
     expect(await kept()).toBe(0)

@@ -1,20 +1,19 @@
-// Files that are no longer needed, kept to be written over. Their blocks are allocated and their pages in memory, so an update
-// of the same size arrives in one of them with less work than in a new file. They hold no more disk than the updates did whose
-// files they were: an update that finds none of its size removes one, a write that finds the disk full removes all. None of them
-// outlives the process.
+// Recycles the files of merged updates. Their blocks are allocated and their pages cached, so overwriting one is
+// cheaper than creating a file. Spares never use more disk than those updates did: an upload that finds none of its
+// size deletes one, and a full disk deletes all. They are removed at the next startup.
 import { rename, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { MAXIMUM_CHUNK_BYTES } from '#federation/wire/names.ts'
 import { makeDirectory, sizeOf, temporaryPath } from './files.ts'
 import { giveBackWhenFull } from './full-disk.ts'
 
-/** A smaller file is as quickly made anew. */
+/** Smaller files are not worth recycling. */
 const LEAST_BYTES = 64 * 1024
 const MOST_BYTES = 1024 * 1024 * 1024
 
 export class SpareFiles {
   readonly #directory: string
-  /** Bytes by path, the oldest first. */
+  /** Size by path, oldest first. */
   readonly #spares = new Map<string, number>()
   #bytes = 0
 
@@ -27,16 +26,16 @@ export class SpareFiles {
     giveBackWhenFull(async () => this.drop())
   }
 
-  /** Takes a file away from its place: to be kept, or for good. */
+  /** Moves a file into the pool, or deletes it if it cannot be reused. */
   async discard(path: string): Promise<void> {
     const size = (await sizeOf(path)) ?? 0
-    // A longer update comes in several requests, none of which takes a spare: it would be kept for nobody.
+    // Larger updates arrive in several requests, which never use a spare.
     const isOfUse = size >= LEAST_BYTES && size <= MAXIMUM_CHUNK_BYTES
     if (!isOfUse || this.#bytes + size > MOST_BYTES) {
       await rm(path, { force: true })
       return
     }
-    // Reserved before anything is awaited: files are discarded and taken at the same time.
+    // Count the bytes before awaiting, because `discard` and `take` run concurrently.
     this.#bytes += size
     const spare = temporaryPath(join(this.#directory, 'file'))
     try {
@@ -48,16 +47,16 @@ export class SpareFiles {
     }
   }
 
-  /** Gives all of them back to the disk. */
+  /** Deletes all spare files. */
   async drop(): Promise<void> {
     const all = [...this.#spares]
     this.#spares.clear()
-    // Not 0: another file may be on its way here, whose bytes are counted already.
+    // Subtract instead of resetting to 0, because a concurrent `discard` has already counted its file.
     for (const [, bytes] of all) this.#bytes -= bytes
     for (const [spare] of all) await rm(spare, { force: true })
   }
 
-  /** Moves a file of just this size to a path; false when there is none. What it holds is without meaning. */
+  /** Moves a spare of exactly this size to `path`, or returns false. The file's content is arbitrary. */
   async take(size: number, path: string): Promise<boolean> {
     if (size < LEAST_BYTES) return false
     const all = [...this.#spares]

@@ -17,8 +17,8 @@ afterEach(async () => rm(root, { recursive: true, force: true }))
 
 const Point = z.object({ x: z.number() })
 
-describe('records', () => {
-  it('come back as they were written, from folders that did not exist', async () => {
+describe('writeRecord and readRecord', () => {
+  it('round-trips a record and creates missing directories', async () => {
     const path = join(root, 'a/b/c.json')
     await writeRecord(path, { x: 1 })
     await writeRecord(path, { x: 2 })
@@ -26,11 +26,11 @@ describe('records', () => {
     expect(await readdir(join(root, 'a/b'))).toEqual(['c.json'])
   })
 
-  it('that were never written are undefined', async () => {
+  it('returns undefined for a missing record', async () => {
     expect(await readRecord(join(root, 'nothing.json'), Point)).toBeUndefined()
   })
 
-  it('of a newer release are not called damaged', async () => {
+  it('does not report a record from a newer release as damaged', async () => {
     const path = join(root, 'p.json')
     await writeRecord(path, { formatVersion: 2, x: 'another meaning' })
     await expect(readRecord(path, Point.extend({ formatVersion }))).rejects.toThrow(
@@ -38,7 +38,7 @@ describe('records', () => {
     )
   })
 
-  it('that are damaged name the file and the field', async () => {
+  it('names the file and field of a damaged record', async () => {
     const path = join(root, 'p.json')
     await writeFile(path, '{"x":"one"}')
     await expect(readRecord(path, Point)).rejects.toThrow(/p\.json is damaged: x /)
@@ -46,7 +46,7 @@ describe('records', () => {
     await expect(readRecord(path, Point)).rejects.toThrow(/p\.json/)
   })
 
-  it('leave the old one when the new one cannot be written', async () => {
+  it('keeps the old record when the write fails', async () => {
     const path = join(root, 'p.json')
     await writeRecord(path, { x: 1 })
     const circular: Record<string, unknown> = {}
@@ -56,8 +56,8 @@ describe('records', () => {
   })
 })
 
-describe('what a crash leaves', () => {
-  it('is removed at the start: half-written files and half-removed folders', async () => {
+describe('crash cleanup', () => {
+  it('removes temporary files and partly deleted directories', async () => {
     await mkdir(join(root, 'campaigns/x.7.tmp~/rounds'), { recursive: true })
     await writeFile(join(root, 'campaigns/x.7.tmp~/plan.json'), '{}')
     await mkdir(join(root, 'blobs'))
@@ -68,7 +68,7 @@ describe('what a crash leaves', () => {
     expect(await readdir(join(root, 'campaigns'))).toEqual([])
   })
 
-  it('leaves alone what merely is called like something temporary', async () => {
+  it('keeps names that merely end in .tmp', async () => {
     await writeRecord(join(root, 'updates/edge.tmp/update.json'), { x: 1 })
     await writeRecord(join(root, 'updates/edge.1.tmp/update.json'), { x: 2 })
     await removeTemporaryFiles(root)
@@ -76,7 +76,7 @@ describe('what a crash leaves', () => {
     expect(await readRecord(join(root, 'updates/edge.1.tmp/update.json'), Point)).toEqual({ x: 2 })
   })
 
-  it('a folder is removed in one step', async () => {
+  it('removes a directory tree and ignores a missing one', async () => {
     await writeRecord(join(root, 'campaigns/x/plan.json'), {})
     await removeTree(join(root, 'campaigns/x'))
     expect(await readdir(join(root, 'campaigns'))).toEqual([])
@@ -84,14 +84,14 @@ describe('what a crash leaves', () => {
   })
 })
 
-describe('blobs', () => {
+describe('BlobStore', () => {
   let blobs: BlobStore
   beforeEach(async () => {
     blobs = new BlobStore(root)
     await blobs.open()
   })
 
-  it('are named by their content', async () => {
+  it('names a blob by its digest', async () => {
     const first = await blobs.put(Buffer.from('hello'))
     expect(first).toEqual({
       digest: 'sha256:2cf24dba5fb0a30e26e83b2ac5b9e29e1b161e5c1fa7425e73043362938b9824',
@@ -102,7 +102,7 @@ describe('blobs', () => {
     expect(await readFile(blobs.path(first.digest), 'utf8')).toBe('hello')
   })
 
-  it('are whole when the disk was full for a moment, also where one is written within another', async () => {
+  it('completes nested writes after a transient full disk', async () => {
     const spares = new SpareFiles(root)
     await spares.open()
     const merged = join(root, 'merged')
@@ -122,7 +122,7 @@ describe('blobs', () => {
     expect(await readdir(join(root, 'spares'))).toEqual([])
   })
 
-  it('do not exist when writing them failed', async () => {
+  it('leaves no file when a write fails', async () => {
     const failing = blobs.write(async (write) => {
       await write(Buffer.from('half'))
       throw new Error('stop')
@@ -131,14 +131,14 @@ describe('blobs', () => {
     expect(await readdir(join(root, 'blobs/sha256'))).toEqual([])
   })
 
-  it('are swept when nothing names them', async () => {
+  it('sweeps unreferenced blobs', async () => {
     const [kept, swept] = [await blobs.put(Buffer.from('kept')), await blobs.put(Buffer.from('swept'))]
     blobs.sweep(() => new Set([kept.digest]))
     expect(await blobs.size(kept.digest)).toBe(4)
     expect(await blobs.size(swept.digest)).toBeUndefined()
   })
 
-  it('are not swept while somebody keeps them, who holds up no sweep of others', async () => {
+  it('spares a pinned blob without blocking the sweep of others', async () => {
     let release = (): void => undefined
     const produce = async (write: (bytes: Uint8Array) => Promise<void>): Promise<void> => {
       const other = await blobs.put(Buffer.from('other'))
@@ -154,7 +154,7 @@ describe('blobs', () => {
     expect(await blobs.size(kept.digest)).toBeUndefined()
   })
 
-  it('are not swept between their last byte and the record that names them', async () => {
+  it('defers a sweep while the store is held', async () => {
     const named = new Set<string>()
     const written = await blobs.hold(async () => {
       const blob = await blobs.put(Buffer.from('new'))

@@ -1,10 +1,10 @@
-// What a cluster's API server issues, for tests: tokens of pods, signed, and the keys that they are checked against.
+// Test stand-in for the API server's token issuer: signed pod tokens and the keys that verify them.
 import type { TokenKeys } from '#federation/wire/generated/tributary.ts'
 import { createTokenIssuer } from '../server/token-issuer.ts'
 
 export interface TestIssuer {
   readonly keys: TokenKeys
-  /** Good for an hour, of the service account `default` unless another is given. */
+  /** Issues a token valid for one hour. The service account defaults to `default`. */
   token(pod: { node: string; pod: string; namespace?: string; serviceAccount?: string }): Promise<string>
 }
 

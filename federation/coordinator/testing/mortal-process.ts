@@ -1,31 +1,31 @@
-// A program as a child process, for tests that kill it without warning and start it again: settings as JSON in its only argument,
-// and a line on stdout by which it says that it is there.
+// A child process that tests can kill and restart. It takes its settings as one JSON argument and signals readiness
+// with a line on stdout.
 import { spawn, type ChildProcess } from 'node:child_process'
 import { createInterface } from 'node:readline'
 import { fileURLToPath } from 'node:url'
 
 import { COMPILED_ONCE, startable } from '#federation/process/testing/startable.ts'
 
-/** Of a process that ended before it was there, for the message. */
+/** Lines of output quoted in the error if the process exits before it is ready. */
 const LAST_LINES = 20
 
 export interface ProgramFile {
   readonly entry: URL
-  /** Modules that the process loads before anything of the program. */
+  /** Modules imported before the entry file. */
   readonly preloads: readonly URL[]
 }
 
 export class MortalProcess {
   readonly #file: ProgramFile
   #child: ChildProcess | undefined
-  /** One for each child, however many wait for it. */
+  /** Resolves when the current child exits. Shared by all waiters. */
   #gone: Promise<unknown> = Promise.resolve()
 
   constructor(file: ProgramFile) {
     this.#file = file
   }
 
-  /** @param sayOf what a line says when it is the one that the process is there; undefined for any other */
+  /** @param parseReady parses the readiness line and returns undefined for any other line */
   protected async launch<Said>(settings: object, sayOf: (line: string) => Said | undefined): Promise<Said> {
     const { entry, preloads } = this.#file
     const imports = preloads.flatMap(({ href }) => ['--import', href])
@@ -53,17 +53,17 @@ export class MortalProcess {
     return this.#child?.exitCode === null && this.#child.signalCode === null
   }
 
-  /** Its exit status, once it has ended by itself. */
+  /** The exit code. Undefined while the process runs or if a signal killed it. */
   get exitCode(): number | undefined {
     return this.#child?.exitCode ?? undefined
   }
 
-  /** Fulfilled once the process is gone, by itself or not. */
+  /** Resolves when the process has exited or been killed. */
   async gone(): Promise<void> {
     await this.#gone
   }
 
-  /** Kills without waiting. */
+  /** Sends SIGKILL without waiting for the exit. */
   strike(): void {
     this.#child?.kill('SIGKILL')
   }

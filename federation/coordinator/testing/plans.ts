@@ -1,4 +1,4 @@
-// A campaign to tell stories with, as the operator plans it.
+// Campaign plan fixtures, as the operator would send them.
 import {
   HoldoutSplit,
   LateUpdates,
@@ -50,7 +50,7 @@ export function campaignPlan(changes: Partial<CampaignPlan> = {}): CampaignPlan 
   }
 }
 
-/** An edge controller directly below the hub, in its first epoch. */
+/** A zone whose edge controller is in its first epoch. */
 export function tierNode(name: string, nodes: readonly string[]): TierNode {
   return {
     name,

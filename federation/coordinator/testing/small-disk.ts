@@ -1,4 +1,4 @@
-// A disk that is really full: a file system of its own, of 16 MiB.
+// A 16 MiB tmpfs for tests that need a real full disk.
 import { execFile } from 'node:child_process'
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -10,7 +10,7 @@ import { freeBytes } from '../store/room.ts'
 const run = promisify(execFile)
 
 export class SmallDisk {
-  /** Where it is mounted. */
+  /** The mount point. */
   readonly path: string
 
   private constructor(path: string) {
@@ -24,7 +24,7 @@ export class SmallDisk {
     return new SmallDisk(path)
   }
 
-  /** Somebody else takes all of it but so many bytes. */
+  /** Fills the disk with a ballast file until only `bytes` are free. */
   async leave(bytes: number): Promise<void> {
     const taken = Buffer.alloc((await this.freeBytes()) - bytes)
     await writeFile(this.#ballast, taken).catch((error: unknown) => {
@@ -32,7 +32,7 @@ export class SmallDisk {
     })
   }
 
-  /** Somebody else gives back what they took, if there is any: whoever was told to do so for the whole process may come late. */
+  /** Removes the ballast file. It may already be gone, because process-wide reclaimers can run late. */
   async makeRoom(): Promise<void> {
     await rm(this.#ballast, { force: true })
   }

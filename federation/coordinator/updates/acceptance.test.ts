@@ -33,7 +33,7 @@ beforeEach(async () => {
 })
 afterEach(async () => rm(directory, { recursive: true, force: true }))
 
-/** Round 1 was closed with the update of a; round 2, if there is one, collects. */
+/** Creates a campaign whose round 1 is committed with node a's update. Round 2, if any, is collecting. */
 async function closedFirst(lateUpdates: LateUpdates, { rounds = 2 } = {}): Promise<Campaign> {
   const campaign = await Campaign.create(directory, checkCampaignPlan(campaignPlan({ lateUpdates })))
   const attempt = { attempt: 1, participants: ['a', 'b'], minimumUpdates: 1, base, state: {}, population: 2 }
@@ -52,18 +52,18 @@ async function closedFirst(lateUpdates: LateUpdates, { rounds = 2 } = {}): Promi
 
 const roundOf = (campaign: Campaign, number: number): Round => campaign.rounds.get(number) as Round
 
-describe('an update that comes when its round is closed', () => {
+describe('a late update at the hub', () => {
   it.each([
-    { late: DROP, rounds: 2, want: { refusal: 'round 1 no longer takes updates' } },
+    { late: DROP, rounds: 2, want: { refusal: 'round 1 no longer accepts updates' } },
     { late: CARRY, rounds: 2, want: { round: 2 } },
     { late: DISCOUNT, rounds: 2, want: { round: 2 } },
     { late: CARRY, rounds: 1, want: { round: 2 } },
-  ])('with $late and $rounds rounds open so far goes to $want', async ({ late, rounds, want }) => {
+  ])('with $late and $rounds opened rounds is placed as $want', async ({ late, rounds, want }) => {
     const campaign = await closedFirst(late, { rounds })
     expect(placeOf(campaign, roundOf(campaign, 1), 'b')).toEqual(want)
   })
 
-  it('is refused for good where an older one has its place in the last round', async () => {
+  it('causes the next update of its node to be rejected if it took the slot in the last round', async () => {
     const campaign = await closedFirst(CARRY)
     const { round, ...plan } = campaignPlan({ lateUpdates: CARRY })
     await campaign.applyPlan(checkCampaignPlan({ ...plan, round: { ...round!, round: 2, rounds: 2 } }), 0)
@@ -72,7 +72,7 @@ describe('an update that comes when its round is closed', () => {
     await expect(second).rejects.toMatchObject({ kind: 'gone', reason: 'RoundClosed' })
   })
 
-  it('names the round that it counts in, and is there after a restart', async () => {
+  it('keeps its assigned round across a restart', async () => {
     const campaign = await closedFirst(CARRY)
     await acceptUpdate(campaign, roundOf(campaign, 1), { participant: 'b', ...facts })
     const again = (await Campaign.load(directory)) as Campaign
@@ -85,7 +85,7 @@ describe('an update that comes when its round is closed', () => {
     })
   })
 
-  it('is told of once a node when it is dropped, also after a restart', async () => {
+  it('is reported once per node when dropped, even after a restart', async () => {
     const campaign = await closedFirst(DROP)
     const first = roundOf(campaign, 1)
     for (let turn = 0; turn < 2; turn++) await noteDropped(campaign, first, 'b')
@@ -98,19 +98,19 @@ describe('an update that comes when its round is closed', () => {
   })
 })
 
-describe('an update that comes to an edge controller when its round is closed there', () => {
+describe('a late update at an edge controller', () => {
   const parent = { settledRound: 0, takesLate: true }
 
   it.each([
-    { name: 'belongs to its round, for the parent to place', parent, rounds: 2, want: { round: 1 } },
-    { name: 'does so before another round opens', parent, rounds: 1, want: { round: 1 } },
+    { name: 'stays in its own round for the hub to place', parent, rounds: 2, want: { round: 1 } },
+    { name: 'is accepted before the next round opens', parent, rounds: 1, want: { round: 1 } },
     {
-      ...{ name: 'is refused where the parent drops it', rounds: 2 },
-      ...{ parent: { ...parent, takesLate: false }, want: { refusal: 'round 1 no longer takes updates' } },
+      ...{ name: 'is rejected if the hub drops late updates', rounds: 2 },
+      ...{ parent: { ...parent, takesLate: false }, want: { refusal: 'round 1 no longer accepts updates' } },
     },
     {
-      ...{ name: 'is refused when all is said of its round', rounds: 2 },
-      ...{ parent: { ...parent, settledRound: 1 }, want: { refusal: 'round 1 no longer takes updates' } },
+      ...{ name: 'is rejected if its round is settled', rounds: 2 },
+      ...{ parent: { ...parent, settledRound: 1 }, want: { refusal: 'round 1 no longer accepts updates' } },
     },
   ])('$name', async ({ parent: rules, rounds, want }) => {
     const campaign = await closedFirst(DROP, { rounds })
@@ -120,8 +120,8 @@ describe('an update that comes to an edge controller when its round is closed th
 
   it.each([
     { takesLate: true, want: { round: 2 } },
-    { takesLate: false, want: { refusal: 'round 2 no longer takes updates' } },
-  ])('after an attempt that ended short goes to $want where $takesLate', async ({ takesLate, want }) => {
+    { takesLate: false, want: { refusal: 'round 2 no longer accepts updates' } },
+  ])('is placed as $want after a short attempt when takesLate is $takesLate', async ({ takesLate, want }) => {
     const campaign = await closedFirst(DROP)
     campaign.followHub({ ...parent, takesLate })
     const second = roundOf(campaign, 2)
@@ -129,7 +129,7 @@ describe('an update that comes to an edge controller when its round is closed th
     expect(placeOf(campaign, second, 'b')).toEqual(want)
   })
 
-  it('is not refused for good while its round may be asked for again', async () => {
+  it('gets a retryable error while its round may reopen', async () => {
     const campaign = await closedFirst(DROP)
     campaign.followHub({ ...parent, takesLate: false })
     const second = roundOf(campaign, 2)
@@ -144,14 +144,17 @@ describe('an update that comes to an edge controller when its round is closed th
   it.each([
     { takesLate: true, want: 1 },
     { takesLate: false, want: undefined },
-  ])('is awaited from its node where the parent takes it: $takesLate', async ({ takesLate, want }) => {
-    const campaign = await closedFirst(DROP)
-    campaign.followHub({ ...parent, takesLate })
-    campaign.presence.note('b', { trainsFrom: 1 })
-    expect(unfinishedTraining(campaign, 'b')?.number).toBe(want)
-  })
+  ])(
+    'is awaited only if the hub accepts late updates (takesLate: $takesLate)',
+    async ({ takesLate, want }) => {
+      const campaign = await closedFirst(DROP)
+      campaign.followHub({ ...parent, takesLate })
+      campaign.presence.note('b', { trainsFrom: 1 })
+      expect(unfinishedTraining(campaign, 'b')?.number).toBe(want)
+    },
+  )
 
-  it('is awaited from a node that the parent knows through its controller alone', async () => {
+  it('is awaited by the hub when only the controller reports that the node is training', async () => {
     const campaign = await closedFirst(CARRY)
     const tiers = [tierNode('east', ['b'])]
     await campaign.applyPlan(checkCampaignPlan(campaignPlan({ lateUpdates: CARRY, tiers })), 0)
@@ -166,7 +169,7 @@ describe('an update that comes to an edge controller when its round is closed th
   })
 })
 
-describe('updates that a controller was lost with', () => {
+describe('recovery of updates lost with an edge controller', () => {
   const by = (epoch: number, tier = 'east') => ({ tier, epoch })
   const keeps = (...by: (ControllerReference | undefined)[]): KeptUpdate[] =>
     by.map((acceptedBy, index) => ({ round: index + 1, acceptedBy }))
@@ -174,7 +177,7 @@ describe('updates that a controller was lost with', () => {
   it.each([
     { late: CARRY, want: [1] },
     { late: DROP, want: [] },
-  ])('are wanted with $late when their round is closed, until they count', async ({ late, want }) => {
+  ])('requests an update to a closed round only while it can count under $late', async ({ late, want }) => {
     const campaign = await closedFirst(late)
     campaign.presence.note('b', { kept: keeps(by(1), by(1)) })
     expect(lostUpdates(campaign, 'b')).toEqual(want)
@@ -183,7 +186,7 @@ describe('updates that a controller was lost with', () => {
     expect(lostUpdates(campaign, 'b')).toEqual([])
   })
 
-  /** Node b belongs to the zone east, whose second controller reports this round, if it is there. */
+  /** Puts node b in zone east, whose second controller reports round `collects` or is absent. */
   async function inZone(collects: number | undefined, lateUpdates: LateUpdates = CARRY): Promise<Campaign> {
     const campaign = await closedFirst(lateUpdates)
     const tier = { ...tierNode('east', ['b']), epoch: 2 }
@@ -198,37 +201,43 @@ describe('updates that a controller was lost with', () => {
 
   it.each([
     {
-      name: 'while no controller is there',
+      name: 'while no controller is available',
       kept: keeps(by(1)),
       collects: undefined,
       kind: 'idle',
       want: [1],
     },
-    { name: 'when an earlier one accepted them', kept: keeps(by(1)), collects: 2, kind: 'parent', want: [1] },
-    { name: 'when nobody did', kept: keeps(undefined), collects: 2, kind: 'parent', want: [1] },
     {
-      name: 'when that of another zone did',
+      name: 'that an earlier controller accepted',
+      kept: keeps(by(1)),
+      collects: 2,
+      kind: 'parent',
+      want: [1],
+    },
+    { name: 'that no controller accepted', kept: keeps(undefined), collects: 2, kind: 'parent', want: [1] },
+    {
+      name: 'that the controller of another zone accepted',
       kept: keeps(by(2, 'west')),
       collects: 2,
       kind: 'parent',
       want: [1],
     },
     {
-      name: 'not when the present one did',
+      name: 'unless the current controller accepted them',
       kept: keeps(by(2)),
       collects: 2,
       kind: 'parent',
       want: undefined,
     },
     {
-      ...{ name: 'before the node goes where its newest is not known yet', kept: keeps(by(1), by(1)) },
+      ...{ name: 'and delays the redirect while the controller lags behind', kept: keeps(by(1), by(1)) },
       ...{ collects: 0, kind: 'idle', want: [1] },
     },
     {
-      ...{ name: 'when the controller can ask for the newest itself', kept: keeps(by(1), by(1)) },
+      ...{ name: 'except the newest, which the controller will request', kept: keeps(by(1), by(1)) },
       ...{ collects: 2, kind: 'parent', want: [1] },
     },
-  ])('are wanted from nodes of a zone $name', async ({ kept, collects, kind, want }) => {
+  ])('requests updates $name', async ({ kept, collects, kind, want }) => {
     const campaign = await inZone(collects)
     campaign.presence.note('b', { kept: kept })
     const told = assignmentFor(campaign, 'b')
@@ -237,7 +246,7 @@ describe('updates that a controller was lost with', () => {
   })
 
   it.each([DROP, CARRY])(
-    'are wanted with %s between two attempts of a node on its way to the next controller',
+    'with %s, requests an update between attempts from a node moving to a new controller',
     async (late) => {
       const campaign = await inZone(0, late)
       campaign.presence.note('b', { kept: [{ round: 2, acceptedBy: by(1) }] })
@@ -247,7 +256,7 @@ describe('updates that a controller was lost with', () => {
     },
   )
 
-  it('are wanted of a node that has changed zones while their round collects, as its new zone has not asked it', async () => {
+  it('requests an update to the current round from a node that changed zones', async () => {
     const campaign = await inZone(2)
     campaign.presence.note('b', { kept: [{ round: 2, acceptedBy: by(1, 'west') }] })
     expect(assignmentFor(campaign, 'b')).toMatchObject({ kind: { $case: 'parent' }, wanted: { rounds: [2] } })
@@ -259,7 +268,7 @@ describe('updates that a controller was lost with', () => {
     { takesLate: true, want: 1 },
     { takesLate: false, want: 2 },
   ])(
-    'are asked for by a controller whose part ended short of them: $takesLate',
+    'lets a controller request an update missing from its closed round (takesLate: $takesLate)',
     async ({ takesLate, want }) => {
       const campaign = await closedFirst(DROP)
       campaign.followHub({ settledRound: 0, takesLate })
@@ -270,7 +279,7 @@ describe('updates that a controller was lost with', () => {
   )
 
   it.each([DROP, CARRY])(
-    'are wanted with %s while their round collects in a further attempt, which does not ask their node',
+    'with %s, requests an update from a node that is not in the new attempt',
     async (late) => {
       const campaign = await closedFirst(late)
       const second = roundOf(campaign, 2)
@@ -283,14 +292,14 @@ describe('updates that a controller was lost with', () => {
     },
   )
 
-  it.each([DROP, CARRY])('are wanted with %s between two attempts, when nobody else asks', async (late) => {
+  it.each([DROP, CARRY])('with %s, requests an update between two attempts', async (late) => {
     const campaign = await closedFirst(late)
     campaign.presence.note('b', { kept: [{ round: 2, acceptedBy: by(1) }] })
     await roundOf(campaign, 2).save('short', SHORT)
     expect(lostUpdates(campaign, 'b')).toEqual([2])
   })
 
-  it('are wanted though their node could not evaluate what the round was merged to', async () => {
+  it('requests an update even if the node failed to evaluate that round', async () => {
     const campaign = await closedFirst(CARRY)
     campaign.presence.note('b', { kept: keeps(by(1)) })
     const failure = { attempt: 1, during: 'evaluation', reason: 'EvaluationRefused', message: '' } as const
@@ -298,14 +307,14 @@ describe('updates that a controller was lost with', () => {
     expect(lostUpdates(campaign, 'b')).toEqual([1])
   })
 
-  it('do not take the place of what their node trains with its zone', async () => {
+  it('keeps the current round free for the update that the node is training with its zone', async () => {
     const campaign = await inZone(2)
     expect(placeBrought(campaign, roundOf(campaign, 1), 'b')).toEqual({ round: 3 })
     expect(placeOf(campaign, roundOf(campaign, 1), 'b')).toEqual({ round: 2 })
     campaign.presence.controllers.stop()
   })
 
-  it('are named within limits', () => {
+  it('applies size limits to the retained updates that a pod reports', () => {
     const long = { round: 1, acceptedBy: by(1, 'z'.repeat(254)) }
     const many = Array.from({ length: 30 }, (_, index) => ({ round: index + 1 }))
     expect(checkedKept({ updates: [long, { round: 2 }] })).toEqual([{ round: 2 }])
@@ -314,31 +323,31 @@ describe('updates that a controller was lost with', () => {
   })
 })
 
-describe('a pod that trains from round 3', () => {
+describe('a pod that is training from round 3', () => {
   it.each([
     { kind: { $case: 'idle', value: { reason: 'WaitingForController' } }, want: 3 },
     { kind: { $case: 'idle', value: { reason: 'RoundShort' } }, want: 3 },
     { kind: { $case: 'idle', value: { reason: 'RoundDone' } }, want: 0 },
     { kind: { $case: 'evaluate', value: { round: 4 } as EvaluateAssignment }, want: 0 },
     { kind: { $case: 'train', value: { round: 4 } as TrainAssignment }, want: 4 },
-  ] as const)('trains from round $want once it is told $kind', ({ kind, want }) => {
+  ] as const)('trains from round $want after the assignment $kind', ({ kind, want }) => {
     expect(trainsFromNow({ kind }, 3)).toBe(want)
   })
 })
 
-describe('who is late', () => {
+describe('isLate', () => {
   it.each([
-    { name: 'one who was asked and is not in', node: 'b', round: 1, late: DROP, want: true },
-    { name: 'not who is in', node: 'a', round: 1, late: DROP, want: false },
-    { name: 'not who was not asked', node: 'c', round: 1, late: DROP, want: false },
-    { name: 'not while the round collects', node: 'b', round: 2, late: DROP, want: false },
-    { name: 'not whose update is carried over', node: 'b', round: 1, late: CARRY, want: false },
+    { name: 'is true for a selected node without an update', node: 'b', round: 1, late: DROP, want: true },
+    { name: 'is false for a node with an accepted update', node: 'a', round: 1, late: DROP, want: false },
+    { name: 'is false for a node that was not selected', node: 'c', round: 1, late: DROP, want: false },
+    { name: 'is false while the round is collecting', node: 'b', round: 2, late: DROP, want: false },
+    { name: 'is false if the update is carried over', node: 'b', round: 1, late: CARRY, want: false },
   ])('$name', async ({ node, round, late, want }) => {
     const campaign = await closedFirst(late)
     expect(isLate(campaign, roundOf(campaign, round), node)).toBe(want)
   })
 
-  it('not after an attempt that ended short: there is another', async () => {
+  it('is false after a short attempt, because another attempt follows', async () => {
     const campaign = await closedFirst(DROP)
     const second = roundOf(campaign, 2)
     await second.save('short', SHORT)
@@ -348,22 +357,22 @@ describe('who is late', () => {
   })
 })
 
-describe('who evaluates', () => {
+describe('selectEvaluators', () => {
   it.each([
     { late: DROP, trains: 1, want: ['a', 'b'] },
     { late: CARRY, trains: 0, want: ['a', 'b'] },
     { late: CARRY, trains: 1, want: ['a'] },
-  ])('with $late are $want when b trains round $trains', async ({ late, trains, want }) => {
+  ])('with $late, selects $want when b is training from round $trains', async ({ late, trains, want }) => {
     const campaign = await closedFirst(late, { rounds: 1 })
     campaign.presence.note('b', { trainsFrom: trains })
     expect(evaluatorsOf(campaign, roundOf(campaign, 1))).toEqual(want)
   })
 })
 
-describe('a plan', () => {
+describe('lateUpdates in a plan', () => {
   const planOf = (changes: Partial<CampaignPlan>) => checkCampaignPlan(campaignPlan(changes))
 
-  it('drops late updates when it says nothing of them', () => {
+  it('defaults to DROP', () => {
     expect(planOf({ lateUpdates: LateUpdates.UNSPECIFIED }).lateUpdates).toBe(DROP)
   })
 
@@ -371,15 +380,15 @@ describe('a plan', () => {
     { strategy: { type: 'FedNova' } },
     { strategy: { type: 'Median' } },
     { strategy: { type: 'FedBuff', bufferSize: 2 } },
-  ])('is refused when it carries late updates of $strategy.type over', ({ strategy }) => {
+  ])('cannot be CARRY with $strategy.type', ({ strategy }) => {
     const training = { ...(campaignPlan().training as TrainingPlan), strategy: JSON.stringify(strategy) }
     expect(() => planOf({ training, lateUpdates: CARRY })).toThrow(
-      `lateUpdates: is CARRY; ${strategy.type} is no mean weighted by samples alone and goes with DROP`,
+      `lateUpdates: is CARRY; ${strategy.type} is not a plain sample-weighted mean and requires DROP`,
     )
     expect(planOf({ training, lateUpdates: DROP }).lateUpdates).toBe(DROP)
   })
 
-  it('cannot change what becomes of late updates', async () => {
+  it('is immutable', async () => {
     const campaign = await closedFirst(CARRY)
     await expect(campaign.applyPlan(planOf({ lateUpdates: DISCOUNT }), 0)).rejects.toMatchObject({
       reason: 'PlanImmutable',

@@ -1,5 +1,5 @@
-// Makes updates count, in the round that placement.ts names. Whatever is said here is on the disk first, in one write for each update: that
-// record is the acknowledgement.
+// Accepts a node's update into the round chosen by placement.ts. A single durable write of the update's record is the
+// commit point, and happens before any acknowledgment.
 import type { Campaign } from '../campaign/campaign.ts'
 import type { Round } from '../campaign/round.ts'
 import { RequestError } from '../errors.ts'
@@ -13,8 +13,8 @@ export function closed(campaign: Campaign, round: Round, detail: string): Reques
 }
 
 /**
- * Makes an update count, if it still can. False when one of its node does: while its bytes were on the way, the sum of an edge
- * controller may have brought it.
+ * Accepts an update, or throws if it can no longer count. Returns false if the node already has one, for example from a
+ * zone sum that arrived during the upload.
  */
 export async function acceptUpdate(
   campaign: Campaign,
@@ -32,7 +32,7 @@ export async function acceptUpdate(
   })
 }
 
-/** Remembers, once a node, that it came too late for this round, so that the status can tell. */
+/** Records, once per node, that its update was too late for this round. Shown in the status. */
 export async function noteDropped(
   campaign: Campaign,
   round: Round,
@@ -40,7 +40,7 @@ export async function noteDropped(
 ): Promise<void> {
   const isNew = (participant: string): boolean =>
     !round.dropped.has(participant) && isLate(campaign, round, participant)
-  // One after another, so that a large zone does not hold up everybody else.
+  // Sequential, so that a large zone does not block other nodes.
   for (const participant of participants.filter(isNew)) {
     await changing(campaign, participant, async () => {
       if (!isNew(participant)) return false
@@ -51,8 +51,8 @@ export async function noteDropped(
 }
 
 /**
- * The same when the edge controller of the node says so, which ends its part of a round earlier. Until the round is over here the update
- * may come another way: it is told of while it does not count.
+ * Records a drop reported by an edge controller, whose deadline is earlier. The update may still arrive by another
+ * route; the status shows it as dropped only until then.
  */
 export async function noteDroppedBelow(campaign: Campaign, round: Round, participant: string): Promise<void> {
   await changing(campaign, participant, async () => {
@@ -63,7 +63,7 @@ export async function noteDroppedBelow(campaign: Campaign, round: Round, partici
   })
 }
 
-/** Remembers, once a node, that it sent other bytes than those that count, so that people are told. */
+/** Records, once per node, that it sent an update that differs from the accepted one. Shown in the status. */
 export async function noteConflict(
   campaign: Campaign,
   round: Round,
@@ -76,7 +76,7 @@ export async function noteConflict(
   })
 }
 
-/** @param change says whether it changed anything */
+/** @param change returns whether it changed anything */
 async function changing(campaign: Campaign, node: string, change: () => Promise<boolean>): Promise<boolean> {
   const isNew = await campaign.lockedFor(node, change)
   if (isNew) campaign.changedFor(node)

@@ -1,10 +1,9 @@
-// How large the numbers may be that a participant reports. Sums over a whole fleet stay finite below these, and no
-// data set or metric comes near them.
+// Upper bounds for numbers reported by participants. They keep fleet-wide sums finite and are far above any real value.
 
-/** Of an update or an evaluation. */
+/** Maximum samples in an update or evaluation. */
 export const MAXIMUM_SAMPLES = 1e9
 
-/** Optimiser steps behind an update. */
+/** Maximum optimizer steps in an update. */
 export const MAXIMUM_STEPS = 1e9
 
 /** Largest absolute value of a loss or metric. */

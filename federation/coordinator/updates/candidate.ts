@@ -1,5 +1,5 @@
-// What a request wants to make count: a node's update, or the sum of a zone's. Both arrive the same way; they differ in what is
-// said of them, in what is refused, and in whose updates count afterwards.
+// An upload awaiting acceptance: a node's update or a zone sum. Both are transferred the same way, but differ in their
+// headers, their validation and the nodes they count for.
 import type { IncomingHttpHeaders } from 'node:http'
 import { rm } from 'node:fs/promises'
 import type { UpdateCheck } from '#federation/aggregation/check-update.ts'
@@ -12,11 +12,11 @@ import type { Offered, Target } from './upload-target.ts'
 
 export interface Candidate {
   readonly announced: Transfer
-  /** Throws what can be said before a byte of the body is read. */
+  /** Runs the checks that need no body, and throws on failure. */
   refuseUnfit(): void
-  /** Why the whole update, which lies at this path, cannot be merged. */
+  /** Returns an error message if the complete file at `path` cannot be merged. */
   problemWith(path: string, kernels: Kernels): Promise<string | undefined>
-  /** Makes it count: to be called once its bytes are on the disk. Throws when other bytes have come to count meanwhile. */
+  /** Accepts the upload once its bytes are durable. Throws if a different update was accepted in the meantime. */
   accept(acceptedMs: number): Promise<void>
 }
 
@@ -45,7 +45,7 @@ function sumOf(target: Target, offered: Offered, headers: IncomingHttpHeaders): 
   return {
     announced,
     refuseUnfit: () => refuseUnfitSum(target, offered, announced),
-    // Its values were looked at while they arrived.
+    // A sum is float32, so its values were already checked during the upload.
     problemWith: async () => Promise.resolve(undefined),
     accept: async (acceptedMs) => {
       const members = [...offered.members]
@@ -60,13 +60,13 @@ function sumOf(target: Target, offered: Offered, headers: IncomingHttpHeaders): 
   }
 }
 
-/** The bytes that are on the disk, and the check that has seen them. */
+/** A spooled file and the streaming check that has processed its bytes. */
 export interface Spooled {
   readonly path: string
   readonly check: UpdateCheck
 }
 
-/** Judges the whole update, whose bytes are on the disk, and makes it count. */
+/** Validates a completely spooled update and accepts it. */
 export async function acceptSpooled(
   candidate: Candidate,
   { path, check }: Spooled,

@@ -28,8 +28,8 @@ afterEach(async () => rm(directory, { recursive: true, force: true }))
 const open = async (whole?: number): Promise<SpoolFile> => SpoolFile.open({ path, whole, spares })
 const names = async (): Promise<string[]> => readdir(folder)
 
-describe('an update that one request brings, where a file of its size is to be had', () => {
-  it('is written over it, and has its name once it is whole', async () => {
+describe('SpoolFile with a matching spare file', () => {
+  it('overwrites the spare and renames it once complete', async () => {
     const file = await open(SIZE)
     await file.handle.write(NEW, 0, SIZE, 0)
     expect([file.size, (await names()).includes('x.update')]).toEqual([0, false])
@@ -40,7 +40,7 @@ describe('an update that one request brings, where a file of its size is to be h
     expect(await readFile(path)).toEqual(NEW)
   })
 
-  it('that breaks off leaves what had arrived and nothing of the old file, and goes on from there', async () => {
+  it('truncates an interrupted upload to the bytes received, so that it can resume', async () => {
     const file = await open(SIZE)
     await file.handle.write(NEW, 0, 30_000, 0)
     await file.leave(30_000)
@@ -51,14 +51,14 @@ describe('an update that one request brings, where a file of its size is to be h
     await next.close()
   })
 
-  it('that fails leaves nothing', async () => {
+  it('leaves no file after a failure', async () => {
     const file = await open(SIZE)
     await file.handle.write(NEW, 0, 30_000, 0)
     await file.close()
     expect(await names()).toEqual([])
   })
 
-  it('does not count when the file is longer than the update', async () => {
+  it('fails to finish if the file is longer than the update', async () => {
     const file = await open(SIZE)
     await expect(file.finish(30_000)).rejects.toThrow('not 30000 bytes')
     await file.close()
@@ -66,10 +66,10 @@ describe('an update that one request brings, where a file of its size is to be h
   })
 })
 
-describe('an update gets a file of its own', () => {
+describe('SpoolFile without a usable spare file', () => {
   it.each([
-    { name: 'when more than one request brings it', whole: undefined },
-    { name: 'when none of its size is to be had', whole: SIZE + 1 },
+    { name: 'creates a new file for an upload in several requests', whole: undefined },
+    { name: 'creates a new file when no spare has the right size', whole: SIZE + 1 },
   ])('$name', async ({ whole }) => {
     const file = await open(whole)
     await file.name()
@@ -77,7 +77,7 @@ describe('an update gets a file of its own', () => {
     expect((await readFile(path)).length).toBe(0)
   })
 
-  it('which is the one that it has begun in', async () => {
+  it('reopens an existing partial upload', async () => {
     await writeFile(path, NEW.subarray(0, 10))
     const file = await open(SIZE)
     expect(file.size).toBe(10)

@@ -1,5 +1,5 @@
-// The file that an update arrives in. Its length says how far the update has arrived, also after a crash; a file that is written
-// over is longer than that, so it goes by a temporary name until it is whole or has been cut to what has arrived.
+// The file that an upload is written to. Its length is the resume offset, even after a crash. A recycled file is longer
+// than that, so it keeps a temporary name until it is complete or truncated to the bytes received.
 import { constants } from 'node:fs'
 import { open, rename, rm, type FileHandle } from 'node:fs/promises'
 import { dirname } from 'node:path'
@@ -9,14 +9,14 @@ import type { SpareFiles } from '../store/spares.ts'
 
 export interface SpoolPlace {
   readonly path: string
-  /** Bytes of the update, where this request brings all of them. */
+  /** Size of the update, if this request carries all of it. */
   readonly whole: number | undefined
   readonly spares: SpareFiles
 }
 
 export class SpoolFile {
   readonly handle: FileHandle
-  /** Bytes of the update that it held when it was opened. */
+  /** Bytes of the update already in the file when it was opened. */
   readonly size: number
   readonly #path: string
   #temporary: string | undefined
@@ -38,18 +38,18 @@ export class SpoolFile {
     this.#temporary = is.temporary
   }
 
-  /** Makes the name of a new file durable, which can be done while its bytes arrive. */
+  /** Fsyncs a new file's directory entry. Can run while the body is being received. */
   async name(): Promise<void> {
     if (this.size === 0 && this.#temporary === undefined) await sync(dirname(this.#path))
   }
 
-  /** Everything is durable afterwards. @param size bytes of the update that the file holds now */
+  /** Makes the file durable under its final name. @param size bytes of the update now in the file */
   async finish(size: number): Promise<void> {
     await syncOrEmpty(this.handle)
     await this.#rename(size)
   }
 
-  /** The bytes so far are found by the next request. @param size bytes of the update that the file holds now */
+  /** Keeps the partial upload for the next request. @param size bytes of the update now in the file */
   async leave(size: number): Promise<void> {
     if (this.#temporary === undefined) return
     await this.handle.truncate(size)

@@ -1,9 +1,9 @@
-// One piece of work at a time for a key, where the newest wins: it asks the one before it to stop, waits until that
-// one has let go, and only then begins.
+// Per-key lock in which the newest caller wins: it asks the current holder to stop and waits for it to finish before
+// starting.
 export class Takeover {
   readonly #holders = new Map<string, { stop: () => void; ended: Promise<unknown> }>()
 
-  /** @param stop makes this work end soon; called at most once, when another wants the key */
+  /** @param stop asks this work to end early; called at most once, when another caller wants the key */
   async run<T>(key: string, stop: () => void, work: () => Promise<T>): Promise<T> {
     const before = this.#holders.get(key)
     before?.stop()

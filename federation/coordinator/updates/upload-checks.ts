@@ -1,5 +1,5 @@
-// Checks of updates that have arrived in part. Each request brings a part, so what was seen of the parts before is kept
-// between requests; when it was not, after a restart or among very many uploads, the file's beginning is read again.
+// Caches the streaming checks of partial uploads between requests. On a miss, after a restart or an eviction, the check
+// is rebuilt by rereading the file.
 import type { FileHandle } from 'node:fs/promises'
 import { Float32Scan, UpdateCheck, type ValueScan } from '#federation/aggregation/check-update.ts'
 import type { Kernels } from '#kernels/kernels.ts'
@@ -9,12 +9,12 @@ import { catchUp } from '#federation/wire/body.ts'
 const MOST_KEPT = 4096
 
 interface Arrived {
-  /** Bytes of the file. */
+  /** Current size of the file. */
   readonly size: number
   readonly codec: UploadCodec['type']
 }
 
-/** Values that cannot be seen in passing: they are looked at when the update is whole (rounds/codec.ts). */
+/** No-op scan for encoded updates, whose values are checked once the file is complete (campaign/codec.ts). */
 const UNSEEN: ValueScan = { push: () => undefined, problem: undefined, squaredNorm: 0 }
 
 export function newCheck(codec: UploadCodec['type'], kernels: Kernels): UpdateCheck {
@@ -29,7 +29,7 @@ export class UploadChecks {
     this.#kernels = kernels
   }
 
-  /** The check that has seen the file's first `size` bytes. It belongs to the caller until it is kept again. */
+  /** Returns a check that has processed the file's first `size` bytes. The caller owns it until `put`. */
   async take(path: string, file: FileHandle, { size, codec }: Arrived): Promise<UpdateCheck> {
     const kept = this.#kept.get(path)
     this.#kept.delete(path)
@@ -39,7 +39,7 @@ export class UploadChecks {
     return check
   }
 
-  /** For the next request; the check must have seen exactly what the file holds. */
+  /** Caches a check for the next request. It must have processed exactly the file's content. */
   keep(path: string, check: UpdateCheck): void {
     this.#kept.set(path, check)
     const [oldest] = this.#kept.keys()

@@ -1,11 +1,11 @@
-// What an upload announces in its headers, checked before a byte of its body is read.
+// Parses and validates the headers of an upload before its body is read.
 import type { IncomingHttpHeaders } from 'node:http'
 import { isDigest } from '#federation/wire/digest.ts'
 import { MAXIMUM_BLOB_BYTES, MAXIMUM_CHUNK_BYTES, UPLOAD_HEADERS } from '#federation/wire/names.ts'
 import { MAXIMUM_METRIC, MAXIMUM_SAMPLES, MAXIMUM_STEPS } from './bounds.ts'
 import { RequestError, type ErrorKind } from '../errors.ts'
 
-/** Which bytes come. */
+/** Headers common to all uploads. */
 export interface Transfer {
   readonly offset: number
   readonly length: number
@@ -13,7 +13,7 @@ export interface Transfer {
   readonly parameters: string
 }
 
-/** Of a node's update; what stands behind a zone's sum its offer says. */
+/** Headers of a node's update. For a zone sum, the offer carries these statistics. */
 export interface Announcement extends Transfer {
   readonly samples: number
   readonly steps: number
@@ -27,7 +27,7 @@ export function readTransfer(headers: IncomingHttpHeaders): Transfer {
     throw new RequestError(
       'tooLarge',
       'UpdateTooLarge',
-      `the update has ${length} bytes; at most ${MAXIMUM_BLOB_BYTES} are taken`,
+      `the update has ${length} bytes; the maximum is ${MAXIMUM_BLOB_BYTES}`,
     )
   }
   const offset = integer(headers, UPLOAD_HEADERS.offset, { minimum: 0, maximum: length })
@@ -37,7 +37,7 @@ export function readTransfer(headers: IncomingHttpHeaders): Transfer {
     throw new RequestError(
       'tooLarge',
       'BodyTooLarge',
-      `the body has ${body} bytes; at most ${room} may follow here`,
+      `the body has ${body} bytes; at most ${room} are allowed at this offset`,
     )
   }
   return {
@@ -66,7 +66,7 @@ export function announcedDigest(headers: IncomingHttpHeaders): string {
   return digest(headers, UPLOAD_HEADERS.digest)
 }
 
-/** Digest of the offer whose members the update holds; undefined for a node's own update. */
+/** Digest of the offer that lists a sum's members. Undefined for a node's own update. */
 export function announcedMembers(headers: IncomingHttpHeaders): string | undefined {
   return headers[UPLOAD_HEADERS.members] === undefined ? undefined : digest(headers, UPLOAD_HEADERS.members)
 }
@@ -86,7 +86,7 @@ function integer(
   const value = text(headers, name)
   const number = /^[0-9]{1,16}$/.test(value) ? Number(value) : Number.NaN
   if (number >= bounds.minimum && number <= bounds.maximum) return number
-  throw bad(name, value, `a whole number from ${bounds.minimum} to ${bounds.maximum}`, kind)
+  throw bad(name, value, `an integer from ${bounds.minimum} to ${bounds.maximum}`, kind)
 }
 
 function finiteNumber(headers: IncomingHttpHeaders, name: string): number {

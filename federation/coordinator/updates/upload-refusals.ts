@@ -1,5 +1,4 @@
-// What can be refused of an update before a byte of its body is read, and why: who sends it, for which round, trained from
-// what, how long, and with which numbers.
+// Validates an upload before its body is read: sender, round, base parameters, size and reported statistics.
 import type { Strategy } from '#federation/aggregation/strategy.ts'
 import { UPLOAD_HEADERS } from '#federation/wire/names.ts'
 import { RequestError } from '../errors.ts'
@@ -13,7 +12,7 @@ import { acceptedOf, type Offered, type Target } from './upload-target.ts'
 
 type UpdateFacts = Pick<UpdateRecord, 'samples' | 'steps' | 'loss' | 'initialLoss'>
 
-/** True when these bytes count already, however they came. Other bytes for the same update are refused for good, and the status tells of them. */
+/** Whether this digest is already accepted, by any route. Records a conflict and throws if another digest is. */
 export async function alreadyAccepted(target: Target, digest: string, nowMs: number): Promise<boolean> {
   const { campaign, round, participant } = target
   const accepted = acceptedOf(target)
@@ -24,11 +23,11 @@ export async function alreadyAccepted(target: Target, digest: string, nowMs: num
   throw new RequestError(
     'conflict',
     'OtherBytesAccepted',
-    `the update of ${participant} in round ${round.number} was accepted with ${accepted.digest}; ${digest} is refused`,
+    `the update of ${participant} in round ${round.number} was accepted with ${accepted.digest}; ${digest} is rejected`,
   )
 }
 
-/** Everything that can be refused before a byte of the body is read. */
+/** Runs all checks on a node's update that need no body. */
 export function refuseUnfit({ campaign, round, participant }: Target, announcement: Announcement): void {
   const placing = placeBrought(campaign, round, participant)
   if ('refusal' in placing) throw closed(campaign, round, placing.refusal)
@@ -36,7 +35,7 @@ export function refuseUnfit({ campaign, round, participant }: Target, announceme
     throw new RequestError(
       'forbidden',
       'NotThisParticipant',
-      `${participant} was not chosen for round ${round.number}`,
+      `${participant} was not selected for round ${round.number}`,
     )
   }
   refuseOtherBase(round, announcement)
@@ -51,7 +50,7 @@ export function refuseUnfit({ campaign, round, participant }: Target, announceme
   if (problem !== undefined) throw refused(problem)
 }
 
-/** The same for a zone's sum. Its members were checked when they were offered, but may have come another way since. */
+/** Runs the checks for a zone sum. Members are rechecked, because some may have been accepted since the offer. */
 export function refuseUnfitSum(
   { campaign, round }: Target,
   { tier, members }: Offered,
@@ -71,13 +70,13 @@ function refuseOtherBase({ attempt: { base } }: Round, { parameters }: Transfer)
   throw refused(`training started from parameters ${parameters}; the round starts from ${base.digest}`)
 }
 
-/** What the strategy does not need must not leave the node. */
+/** Data that the strategy does not need must not leave the node. */
 function refuseUnasked({ type, needsInitialLoss }: Strategy, { initialLoss }: Announcement): void {
   if (initialLoss === undefined || needsInitialLoss) return
-  throw refused(`header ${UPLOAD_HEADERS.initialLoss} is not for ${type}`)
+  throw refused(`header ${UPLOAD_HEADERS.initialLoss} is not allowed with ${type}`)
 }
 
-/** What is recorded of an update beside its bytes. */
+/** The statistics stored in an update's record. */
 export function factsOf({ samples, steps, loss, initialLoss }: Announcement): UpdateFacts {
   return { samples, steps, loss, ...(initialLoss !== undefined && { initialLoss }) }
 }

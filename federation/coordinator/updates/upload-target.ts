@@ -1,5 +1,5 @@
-// What an upload is for: a node's update, or the sum that a zone has offered. Who may send it follows from the
-// identity of the caller, and from nothing that it says.
+// Resolves and authorizes the target of an upload: a node's update or an offered zone sum. Only the caller's identity
+// decides what it may send.
 import type { IncomingHttpHeaders } from 'node:http'
 import { RequestError } from '../errors.ts'
 import type { UpdateKey } from '../server/http.ts'
@@ -12,7 +12,7 @@ import type { MemberRecord } from '../store/records.ts'
 import { sumKey } from '../campaign/members.ts'
 import { announcedMembers } from './upload-headers.ts'
 
-/** Whose updates a zone's sum holds, and which edge controller sends it. */
+/** The members of a zone sum and the edge controller that sends it. */
 export interface Offered {
   readonly tier: string
   readonly epoch: number
@@ -26,9 +26,9 @@ export interface Target {
   readonly round: Round
   /** Name of the node, or of the zone. */
   readonly participant: string
-  /** Where its bytes are spooled. */
+  /** Directory in which the upload is spooled. */
   readonly directory: string
-  /** Set for the sum of a zone. */
+  /** Set for a zone sum. */
   readonly offered?: Offered
 }
 
@@ -37,7 +37,7 @@ export async function targetOf(
   identity: ReviewedIdentity,
   { key, headers }: { key: UpdateKey; headers: IncomingHttpHeaders },
 ): Promise<Target> {
-  if (!campaign) throw new RequestError('missing', 'UnknownRound', `there is no campaign ${key.campaign}`)
+  if (!campaign) throw new RequestError('missing', 'UnknownRound', `campaign ${key.campaign} not found`)
   const { participant } = key
   const offer = announcedMembers(headers)
   if (offer === undefined) {
@@ -56,18 +56,18 @@ export async function targetOf(
   return { campaign, round, participant, directory, offered: { tier: participant, epoch, offer, members } }
 }
 
-/** Throws when the round takes no updates, or does not yet. */
+/** Returns the round. Throws if it has been removed, is not open yet or is still surveying. */
 export function roundOf(campaign: Campaign, number: number): Round {
   const round = campaign.rounds.get(number)
   if (round && !round.attempt.surveys) return round
   const newest = campaign.current?.number ?? 0
   if (number < newest)
-    throw new RequestError('gone', 'RoundClosed', `round ${number} no longer takes updates`)
+    throw new RequestError('gone', 'RoundClosed', `round ${number} no longer accepts updates`)
   const detail = `round ${number} has not been opened; the newest is ${newest}`
   throw new RequestError('missing', 'UnknownRound', detail)
 }
 
-/** What counts under the target's key already. */
+/** The update or sum already accepted for this target, if any. */
 export function acceptedOf({
   round,
   participant,

@@ -1,6 +1,6 @@
-// Takes updates: resumable by offset, checked on their way to the disk, and acknowledged only once both the bytes and the
-// record that makes them count are durable. One request at a time writes an update; a newer one
-// takes over from one that hangs, because a connection that died half-open would else block its own successor.
+// HTTP handler for update uploads. Uploads are resumable, are checked while streaming to disk, and are acknowledged
+// only once the bytes and the acceptance record are durable. One request at a time writes an update. A newer request
+// preempts the older one, because a half-open connection would otherwise block its own retry.
 import { constants } from 'node:fs'
 import { open, type FileHandle } from 'node:fs/promises'
 import type { UpdateCheck } from '#federation/aggregation/check-update.ts'
@@ -71,8 +71,8 @@ export class Uploads {
   }
 
   /**
-   * Whoever asks sends nothing at present: a request that still holds the update ends first, so that nothing is accepted
-   * after the answer said that nothing was, except what is sent anew.
+   * Reports the resume offset. Any running request for this update is ended first, so it cannot be accepted after this
+   * response has reported it as incomplete.
    */
   async #head({ request, response }: Exchange, target: Target): Promise<string> {
     const digest = announcedDigest(request.headers)
@@ -99,7 +99,7 @@ export class Uploads {
       candidate.refuseUnfit()
       return await this.#take(exchange, target, candidate)
     } catch (error) {
-      // Members that count by now are offered again without them: these bytes are nobody's.
+      // The controller will offer a new sum without the members already counted, so this file is obsolete.
       const isOver =
         error instanceof RequestError && (error.kind === 'gone' || error.reason === MEMBERS_COUNTED)
       if (isOver) await this.#drop(target)
@@ -109,7 +109,7 @@ export class Uploads {
 
   async #drop(target: Target): Promise<void> {
     const { campaign, round, participant, offered } = target
-    // The merge has freed the disk already, and does not come back for what arrived after it.
+    // The cleanup after the merge has already run and would miss files that arrived later.
     const drop = async (): Promise<void> => dropUnaccepted(target.directory, acceptedOf(target)?.digest)
     if (round.result) await this.#takeover.run(keyOf(target), doNothing, drop)
     const nodes = offered ? offered.members.map(({ node }) => node) : [participant]
@@ -125,11 +125,11 @@ export class Uploads {
     const announcement = candidate.announced
     return this.#takeover.run(
       keyOf(target),
-      () => exchange.request.destroy(new Error('a newer request has taken over')),
+      () => exchange.request.destroy(new Error('preempted by a newer request')),
       async () => {
         if (await this.#isAccepted(target, announcement)) return this.#acknowledge(exchange, announcement)
         const wanted = { ...announcement, path: bytesIn(target.directory, announcement.digest) }
-        // Also while it is accepted: until then it would have to give way to others.
+        // Hold the reservation during acceptance too, or the file could be evicted as a partial upload.
         const size = await withRoom(this.#room, target.campaign, wanted, async () => {
           const spooled = await this.#spool(exchange, target, announcement)
           if (spooled.check.size < announcement.length) this.#checks.keep(spooled.path, spooled.check)
@@ -143,7 +143,7 @@ export class Uploads {
     )
   }
 
-  /** Writes the request's body to the disk; everything is durable afterwards. */
+  /** Writes the request body to disk durably. */
   async #spool({ request }: Exchange, target: Target, announcement: Transfer): Promise<Spooled> {
     await makeDirectory(target.directory)
     await dropUnaccepted(target.directory, announcement.digest)
@@ -174,9 +174,7 @@ export class Uploads {
     request: Exchange['request'],
     target: { file: FileHandle; check: UpdateCheck; room: number },
   ): Promise<BodyEnd> {
-    const idle = new IdleTimer(this.#context.idleMs, () =>
-      request.destroy(new Error('the upload stood still')),
-    )
+    const idle = new IdleTimer(this.#context.idleMs, () => request.destroy(new Error('the upload stalled')))
     const onBytes = (count: number): void => {
       idle.touch()
       this.#context.metrics.bytesReceived.inc(count)
@@ -204,12 +202,12 @@ function keyOf({ campaign, directory }: Target): string {
   return `${campaign.uid} ${directory}`
 }
 
-/** A sum is float32, whatever carried its members. */
+/** A sum is always float32, whatever the upload codec. */
 function codecOf({ campaign, offered }: Target): UploadCodec['type'] {
   return offered ? 'Float32' : campaign.codec.type
 }
 
-/** For work that ends by itself soon enough. */
+/** Stop callback for work that is too short to need preempting. */
 const doNothing = (): void => undefined
 
 function answerPartial({ response }: Exchange, offset: number): string {
@@ -218,7 +216,7 @@ function answerPartial({ response }: Exchange, offset: number): string {
   return 'Partial'
 }
 
-/** Bytes of a partial upload after making sure that they are on the disk. */
+/** Fsyncs a partial upload and returns its size. */
 async function durableSize(path: string): Promise<number> {
   const size = await sizeOf(path)
   if (size === undefined) return 0
@@ -232,14 +230,18 @@ async function durableSize(path: string): Promise<number> {
 }
 
 function interrupted(): RequestError {
-  return new RequestError('unavailable', 'UploadInterrupted', 'the connection ended before the body did')
+  return new RequestError(
+    'unavailable',
+    'UploadInterrupted',
+    'the connection closed before the body was complete',
+  )
 }
 
 function tooLarge(room: number): RequestError {
   return new RequestError(
     'tooLarge',
     'BodyTooLarge',
-    `the body is longer than the ${room} bytes that may follow here`,
+    `the body is longer than the ${room} bytes allowed at this offset`,
   )
 }
 
@@ -248,7 +250,7 @@ function offsetMismatch(announced: number, size: number): RequestError {
   return new RequestError(
     'conflict',
     'OffsetMismatch',
-    `the body starts at ${announced}; the next byte is ${size}`,
+    `the body starts at offset ${announced}; expected ${size}`,
     headers,
   )
 }

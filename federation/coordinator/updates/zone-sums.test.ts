@@ -54,7 +54,7 @@ async function accept(tier: string, nodes: string[]): Promise<void> {
 
 const counting = (): string[] => [...campaign.counted.of(1).keys()].sort()
 
-/** Whose own update counts before, and what is then said of east's. */
+/** Situations in which a sum from zone east must be rejected. */
 const cases: readonly {
   what: string
   before: () => Promise<unknown>
@@ -63,7 +63,7 @@ const cases: readonly {
   counts: string[]
 }[] = [
   {
-    what: 'one of them was accepted from its node',
+    what: 'a member was accepted directly',
     before: async () =>
       acceptUpdate(campaign, round, { participant: 'b', size: 16, ...own, acceptedMs: 1_500 }),
     nodes: ['a', 'b'],
@@ -71,28 +71,28 @@ const cases: readonly {
     counts: ['b'],
   },
   {
-    what: 'one of them came in an earlier sum of the tier',
+    what: 'a member was in an earlier sum',
     before: async () => accept('east', ['a']),
     nodes: ['a', 'b'],
     reason: 'MembersCounted',
     counts: ['a'],
   },
   {
-    what: 'one of them belongs to another tier',
+    what: 'a member belongs to another zone',
     before: async () => Promise.resolve(),
     nodes: ['a', 'c'],
     reason: 'MembersCounted',
     counts: [],
   },
   {
-    what: 'one of them has no pod in the campaign',
+    what: 'a member has no pod in the campaign',
     before: async () => Promise.resolve(),
     nodes: ['a', 'x'],
     reason: 'MembersCounted',
     counts: [],
   },
   {
-    what: 'the plan names a later controller',
+    what: 'the plan names a newer controller',
     before: async () => {
       const [east, west] = plan.tiers
       const tiers = [{ ...east!, epoch: 2, pod: 'pod-of-east-2' }, west!]
@@ -103,7 +103,7 @@ const cases: readonly {
     counts: [],
   },
   {
-    what: 'the set of updates is committed',
+    what: 'the round is committed',
     before: async () => round.save('commit', { closedMs: 1_900, updates: [] }),
     nodes: ['a', 'b'],
     reason: 'RoundClosed',
@@ -112,8 +112,8 @@ const cases: readonly {
 ]
 const own = { digest, samples: 3, steps: 2, loss: 0.5 }
 
-describe('the members of an intermediate update', () => {
-  it('count all at once, also after a restart', async () => {
+describe('acceptSum', () => {
+  it('counts all members at once and persists them', async () => {
     await accept('east', ['a', 'b'])
     expect(counting()).toEqual(['a', 'b'])
     const again = await Campaign.load(directory)
@@ -126,13 +126,13 @@ describe('the members of an intermediate update', () => {
     expect([...(again?.counted.of(1).keys() ?? [])].sort()).toEqual(['a', 'b'])
   })
 
-  it.each(cases)('do not count, none of them, when $what', async ({ before, nodes, reason, counts }) => {
+  it.each(cases)('counts no member of the sum when $what', async ({ before, nodes, reason, counts }) => {
     await before()
     await expect(accept('east', nodes)).rejects.toMatchObject({ reason })
     expect(counting()).toEqual(counts)
   })
 
-  it('count though the pod of one of them is gone, as another attempt did not draw it', async () => {
+  it('counts a member whose pod was removed because a later attempt did not select it', async () => {
     const { participants } = plan
     const others = participants.filter(({ node }) => node !== 'b')
     await campaign.applyPlan(checkCampaignPlan({ ...plan, participants: others }), 1_500)
@@ -141,7 +141,7 @@ describe('the members of an intermediate update', () => {
     expect(counting()).toEqual(['a', 'b'])
   })
 
-  it('count once, though the update of one of them was on its way from its node', async () => {
+  it('counts a member once when its direct upload arrives after the sum', async () => {
     await accept('east', ['a', 'b'])
     const update = { participant: 'b', size: 16, ...own, acceptedMs: 3_000 }
     expect(await acceptUpdate(campaign, round, update)).toBe(false)
@@ -149,7 +149,7 @@ describe('the members of an intermediate update', () => {
     for (const one of [round, again]) expect(one?.updates.get('b')?.through).toMatch(/^east\//)
   })
 
-  it('may come in several sums, none in two', async () => {
+  it('accepts several sums with disjoint members', async () => {
     await accept('east', ['a'])
     await accept('east', ['b'])
     await accept('west', ['c'])
@@ -157,8 +157,8 @@ describe('the members of an intermediate update', () => {
   })
 })
 
-describe('an offer', () => {
-  it('is written down when all members are wanted, and only then', async () => {
+describe('answerOffer', () => {
+  it('persists an offer only if no member is excluded', async () => {
     await accept('east', ['a'])
     const refused = await answerOffer(campaign, round, { tier: 'east', members: members('a', 'b') })
     expect(refused.counted).toEqual(['a'])
@@ -168,35 +168,35 @@ describe('an offer', () => {
     expect(await offeredMembers(round, 'east', taken.offer)).toEqual(members('b'))
   })
 
-  it('promises nothing', async () => {
+  it('does not count the offered members', async () => {
     const { offer } = await answerOffer(campaign, round, { tier: 'east', members: members('a') })
     expect(offer).toBe(offerDigest(members('a')))
     expect(counting()).toEqual([])
   })
 
-  it('is answered the same once it was delivered', async () => {
+  it('gives the same answer after the sum was delivered', async () => {
     await accept('east', ['a'])
     const { counted } = await answerOffer(campaign, round, { tier: 'east', members: members('a') })
     expect(counted).toEqual([])
   })
 
-  it('is refused after very many others whose bytes have not come', async () => {
+  it('rejects an offer when the zone has too many undelivered offers', async () => {
     const offer = async (node: string, samples: number): Promise<string[]> => {
       const list = members(node).map((member) => ({ ...member, samples }))
       return (await answerOffer(campaign, round, { tier: 'east', members: list })).counted
     }
     for (let samples = 1; samples <= 256; samples++) await offer('a', samples)
     expect(await offer('a', 1)).toEqual([])
-    const detail = 'the bytes of 256 offers of zone east to round 1 have not come'
+    const detail = 'zone east has 256 undelivered offers for round 1'
     await expect(offer('a', 257)).rejects.toThrow(detail)
-    // One that counts is out of the way: late sums of a large zone are many.
+    // Accepted offers do not count toward the limit, because a large zone sends many late sums.
     await accept('east', ['a'])
     expect(await offer('b', 1)).toEqual([])
   })
 })
 
-describe('in the last round, where late updates are carried over,', () => {
-  /** Round 1 is closed without anybody's update, round 2 collects, and there is no other. */
+describe('zone sums with lateUpdates: Carry', () => {
+  /** Round 1 is committed without updates. Round 2, the last, is collecting. */
   async function lastRound(): Promise<Round> {
     const { round: planned } = plan
     const last = { ...plan, lateUpdates: LateUpdates.CARRY, round: { ...planned!, round: 2, rounds: 2 } }
@@ -214,7 +214,7 @@ describe('in the last round, where late updates are carried over,', () => {
     return created
   }
 
-  it('a sum counts without the member whose late update stands there', async () => {
+  it('excludes a member whose late update already counts in the last round', async () => {
     const last = await lastRound()
     await accept('east', ['a'])
     round = last
@@ -225,7 +225,7 @@ describe('in the last round, where late updates are carried over,', () => {
     expect([...campaign.counted.of(2).keys()].sort()).toEqual(['a', 'b'])
   })
 
-  it('a late sum counts as soon as one of its members can, and others by themselves', async () => {
+  it('places a late sum in the earliest possible round and defers members that do not fit', async () => {
     const last = await lastRound()
     const late = round
     const update = { participant: 'a', size: 16, ...own, acceptedMs: 3_000 }
@@ -236,7 +236,7 @@ describe('in the last round, where late updates are carried over,', () => {
     const planned = { ...plan.round!, round: 3, rounds: 4 }
     const longer = { ...plan, tiers, lateUpdates: LateUpdates.CARRY, round: planned }
     await campaign.applyPlan(checkCampaignPlan(longer), 0)
-    // The update of c stands in the fourth round, that of d in the third.
+    // Node c counts in round 4 and node d in round 3.
     for (const [node, countsIn] of [
       ['c', 4],
       ['d', 3],
@@ -247,7 +247,7 @@ describe('in the last round, where late updates are carried over,', () => {
     }
     const offer = { tier: 'east', members: members('b', 'c', 'd') }
     expect(await answerOffer(campaign, late, offer)).toMatchObject({ counted: ['d'], apart: ['d'] })
-    // Between the offer and the bytes that may come to be so: then there is a round for all, or none.
+    // If slots are taken between offer and upload, the sum needs a round that fits all members.
     round = late
     await expect(accept('east', ['b', 'c', 'd'])).rejects.toMatchObject({ reason: 'MembersCounted' })
     await accept('east', ['b', 'c'])
@@ -258,7 +258,7 @@ describe('in the last round, where late updates are carried over,', () => {
     ])
   })
 
-  it('a late sum counts without the member that has its part already', async () => {
+  it('excludes from a late sum a member that already counts in the last round', async () => {
     const last = await lastRound()
     const late = round
     round = last

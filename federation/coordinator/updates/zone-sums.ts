@@ -1,5 +1,5 @@
-// What makes the members of a zone's sum count: all of them at once, by one record, or none. The edge controller that sends it was asked
-// before whose updates are wanted (`answerOffer`); what has changed since then is seen here again, under the campaign's lock.
+// Accepts a zone sum atomically: one record makes all its members count. The edge controller first offers the member
+// list (`answerOffer`). Acceptance repeats the checks under the campaign's lock.
 import { join } from 'node:path'
 import { fenced } from '../campaign/callers.ts'
 import type { Campaign } from '../campaign/campaign.ts'
@@ -12,12 +12,12 @@ import { listDirectory, readRecord, writeRecord } from '../store/files.ts'
 import { OfferRecord, type MemberRecord, type SumRecord } from '../store/records.ts'
 
 /**
- * Offers of one zone to one round whose bytes have not come: it makes another one only when an update came another way meanwhile. Those
- * that count are bounded by the nodes, as each has one at least.
+ * Limit on undelivered offers per zone and round. A zone re-offers only when a member arrived by another route.
+ * Accepted offers need no limit, because each contains at least one new node.
  */
 const MOST_OPEN_OFFERS = 256
 
-/** Reason of a refusal after which the sender offers the others. */
+/** Error reason that tells the sender to offer again without the members already counted. */
 export const MEMBERS_COUNTED = 'MembersCounted'
 
 interface Offer {
@@ -29,7 +29,7 @@ export interface Answer extends LeftOut {
   readonly offer: string
 }
 
-/** Says which members are not wanted; when all are, the offer is on the disk and its bytes may come. */
+/** Returns the members to exclude. If there are none, persists the offer so that the sum can be uploaded. */
 export async function answerOffer(campaign: Campaign, round: Round, record: Offer): Promise<Answer> {
   const offer = offerDigest(record.members)
   const key = sumKey(record.tier, offer)
@@ -47,13 +47,13 @@ async function saveOffer(round: Round, key: string, record: Offer): Promise<void
   const names = await listDirectory(join(round.offerDirectory(key), '..'))
   const open = names.map((name) => `${record.tier}/${name}`).filter((known) => !round.sums.has(known))
   if (open.length >= MOST_OPEN_OFFERS && !open.includes(key)) {
-    const detail = `the bytes of ${open.length} offers of zone ${record.tier} to round ${round.number} have not come`
+    const detail = `zone ${record.tier} has ${open.length} undelivered offers for round ${round.number}`
     throw new RequestError('tooLarge', 'TooManyOffers', detail)
   }
   await writeRecord(join(round.offerDirectory(key), 'offer.json'), record)
 }
 
-/** The members behind a digest that was answered. */
+/** Reads the member list of a persisted offer. */
 export async function offeredMembers(round: Round, zone: string, offer: string): Promise<MemberRecord[]> {
   const path = join(round.offerDirectory(sumKey(zone, offer)), 'offer.json')
   const record = await readRecord(path, OfferRecord)
@@ -62,7 +62,7 @@ export async function offeredMembers(round: Round, zone: string, offer: string):
   throw new RequestError('missing', 'OfferUnknown', detail)
 }
 
-/** Makes all members count, if all still can. The record on the disk is the acknowledgement. */
+/** Accepts all members or throws. Persisting the record is the commit point. */
 export async function acceptSum(
   campaign: Campaign,
   round: Round,
@@ -82,10 +82,10 @@ export async function acceptSum(
   campaign.changedFor(...update.members.map(({ node }) => node))
 }
 
-/** Members whose update counts already, or who do not belong to the zone any more; sorted. */
+/** Sorted members that are already accepted, unknown, or no longer in the zone. */
 export function unwanted(campaign: Campaign, round: Round, { tier: zone, members }: Offer): string[] {
   const belongs = zonesOf(campaign.plan).members(zone)
-  // The pod of a node that was asked may be gone by now.
+  // A selected node's pod may have been deleted since.
   const isKnown = (node: string): boolean => campaign.podOf(node) !== undefined || round.wasAsked(node)
   return members
     .map(({ node }) => node)
@@ -96,13 +96,13 @@ function withoutPlace(campaign: Campaign, round: Round, members: readonly Member
   const nodes = members.map(({ node }) => node)
   const leftOut = leftOutOf(campaign, round, nodes)
   if (leftOut) return leftOut
-  const detail = `round ${round.number} takes no more updates, nor does a later one take these`
+  const detail = `round ${round.number} no longer accepts updates, and no later round can accept these`
   throw new RequestError('gone', 'RoundClosed', detail)
 }
 
 /**
- * The round in which all members count. Since they were offered some may have got their part in the round of the others: then it is the
- * next one that has room for all, or they are offered again.
+ * Returns the first round with a free slot for every member; slots may have been taken since the offer. If there is
+ * none, throws so that the sender offers again.
  */
 export function placeTogether(campaign: Campaign, round: Round, members: readonly MemberRecord[]): number {
   const placing = placeOf(campaign, round, ...members.map(({ node }) => node))
@@ -116,6 +116,6 @@ export function membersCounted(counted: readonly string[]): RequestError {
   return new RequestError(
     'conflict',
     MEMBERS_COUNTED,
-    `${shown}${more} count already: offer again without them`,
+    `${shown}${more} already counted: offer again without them`,
   )
 }

@@ -1,5 +1,5 @@
-// The edge controllers' calls, as the hub answers them. Only the pod that the plan names speaks for a zone, and it is looked at again with
-// every message: a controller that was replaced says nothing any more.
+// The hub's gRPC service for edge controllers. Only the pod named in the plan may act for a zone. This is rechecked on
+// every message, so a replaced controller is fenced immediately.
 import type { ServerDuplexStream } from '@grpc/grpc-js'
 import type {
   AggregationServer,
@@ -60,7 +60,7 @@ async function answer(
   }
 }
 
-/** Those of the nodes whose update does not count will not count any more. */
+/** Records as dropped the zone's nodes whose update can no longer count. */
 async function noteLate(
   campaign: Campaign,
   round: Round,
@@ -74,5 +74,5 @@ async function noteLate(
 function campaignOf({ campaigns }: AggregationContext, uid: string): Campaign {
   const campaign = campaigns.get(uid)
   if (campaign) return campaign
-  throw new RequestError('missing', 'CampaignUnknown', `there is no campaign ${uid.slice(0, 64)}`)
+  throw new RequestError('missing', 'CampaignUnknown', `campaign ${uid.slice(0, 64)} not found`)
 }

@@ -10,10 +10,13 @@ const member = (node: string, changes: Partial<Member> = {}): Member => {
 }
 const offer = (members: Member[]): IntermediateOffer => ({ campaign: 'c', tier: 'east', round: 1, members })
 
-describe('an offer', () => {
+describe('validateOffer', () => {
   it.each([
     { members: [], says: 'it has 0 members; expected 1 to 20000' },
-    { members: [member('b'), member('a')], says: 'member "a": comes after b; members are sorted, each once' },
+    {
+      members: [member('b'), member('a')],
+      says: 'member "a": comes after b; members must be sorted and unique',
+    },
     { members: [member('a'), member('a')], says: 'member "a": comes after a' },
     {
       members: [member('a', { digest: 'sha256:0' })],
@@ -24,11 +27,11 @@ describe('an offer', () => {
     { members: [member('a', { steps: 0 })], says: 'steps is 0' },
     { members: [member('a', { loss: Number.NaN })], says: 'loss is NaN' },
     { members: [member('a', { loss: 1e13 })], says: 'loss is 10000000000000' },
-  ])('is refused: $says', ({ members, says }) => {
+  ])('rejects an offer with the error $says', ({ members, says }) => {
     expect(() => checkOffer(offer(members))).toThrow(says)
   })
 
-  it('of ten thousand nodes fits into a message', () => {
+  it('accepts an offer of 10,000 nodes, which fits in one message', () => {
     const nodes = Array.from(
       { length: 10_000 },
       (_, k) => `edge-${String(k).padStart(5, '0')}.district.city.example`,
@@ -38,7 +41,7 @@ describe('an offer', () => {
     expect(IntermediateOffer.encode(whole).finish().byteLength).toBeLessThan(MAXIMUM_MESSAGE_BYTES / 2)
   })
 
-  it('has the digest of its members, whatever else the message said', () => {
+  it('yields a digest that depends on every member field and nothing else', () => {
     const members = [member('a'), member('b')]
     expect(offerDigest(checkOffer(offer(members)).members)).toBe(offerDigest(members))
     for (const changed of [

@@ -1,4 +1,4 @@
-// A member list as it comes from an edge controller, held to the bounds that hold for every node's own update.
+// Validates an edge controller's member list against the same bounds as a node's own update.
 import { isDigest } from '../../wire/digest.ts'
 import type { IntermediateOffer, Member } from '../../wire/generated/tributary.ts'
 import { RequestError } from '../errors.ts'
@@ -7,7 +7,7 @@ import type { OfferRecord } from '../store/records.ts'
 
 const MOST_MEMBERS = 20_000
 
-/** Throws an error that names what is wrong with the first wrong member. */
+/** Throws an error that describes the first invalid member. */
 export function checkOffer({ tier, members }: IntermediateOffer): OfferRecord {
   if (members.length === 0 || members.length > MOST_MEMBERS) {
     throw invalid(`it has ${members.length} members; expected 1 to ${MOST_MEMBERS}`)
@@ -30,7 +30,7 @@ function problemWith(
   { node, digest, samples, steps, loss }: Member,
   before: Member | undefined,
 ): string | undefined {
-  if (before && before.node >= node) return `comes after ${before.node}; members are sorted, each once`
+  if (before && before.node >= node) return `comes after ${before.node}; members must be sorted and unique`
   if (!isDigest(digest)) return `digest is "${digest.slice(0, 100)}"; expected sha256:<64 hex>`
   const count = (value: number, most: number): boolean =>
     Number.isSafeInteger(value) && value >= 1 && value <= most
@@ -41,5 +41,5 @@ function problemWith(
 }
 
 function invalid(detail: string): RequestError {
-  return new RequestError('invalid', 'OfferInvalid', `the offer cannot be taken: ${detail}`)
+  return new RequestError('invalid', 'OfferInvalid', `invalid offer: ${detail}`)
 }

@@ -1,5 +1,5 @@
-// What an edge controller should do now: its part of the campaign, and all that it needs from the hub to go through a round
-// by itself. Pure; sent again whenever it changes.
+// Computes an edge controller's assignment: its part of the campaign and everything it needs to run a round on its own.
+// Pure; resent whenever it changes.
 import type {
   CampaignPlan,
   CampaignStart,
@@ -15,7 +15,7 @@ import type { StartRecord } from '../store/records.ts'
 import type { PlannedZone } from '../plan/zones.ts'
 import { zonesOf } from '../plan/zone-map.ts'
 
-/** @param left how much of the round's time was left when the controller first heard of it, from 0 to 1 */
+/** @param left fraction (0 to 1) of the round's time that remained when the controller was first assigned it */
 export function zonePlanOf(
   campaign: Campaign,
   zone: PlannedZone,
@@ -34,10 +34,10 @@ export function zonePlanOf(
   }
 }
 
-/** The round that takes updates now, as it was opened: whatever the plan says since, it stays what it is. */
+/** The round that is collecting now. Later plan changes do not alter its settings. */
 function roundToCollect({ current, plan, failure }: Campaign): Round | undefined {
   if (!current?.isCollecting() || current.attempt.pausedMs !== undefined) return undefined
-  // The hub asks the nodes itself what their data look like.
+  // The hub runs the survey itself.
   if (current.attempt.surveys) return undefined
   return plan.finished || failure ? undefined : current
 }
@@ -55,7 +55,7 @@ function partOf(
     attempt: attempt.attempt,
     participants,
     minimumUpdates: Math.min(zone.minimumUpdates, participants.length),
-    // Who takes over in the middle has less time, or its sum would come when the round is closed.
+    // A controller that starts mid-round gets less time, or its sum would arrive after the round closes.
     deadlineSeconds: Math.max(1, Math.ceil(zone.deadlineSeconds * left)),
     rounds: Math.max(attempt.round, plan.round?.rounds ?? 0),
     population: attempt.population,
@@ -77,7 +77,7 @@ function basisOf(campaign: Campaign, round: Round, members: ReadonlySet<string>)
   const { counted: updates, rounds } = campaign
   const { base, learningRate, population } = round.attempt
   const counted = [...updates.of(round.number).keys()].filter((node) => members.has(node)).sort()
-  // All others say it to the controller themselves.
+  // Only nodes connected to the hub; the others report failures to the controller directly.
   const failed = [...round.failedInTraining()]
     .filter((node) => members.has(node) && campaign.presence.whereabouts(node).to === 'here')
     .sort()

@@ -1,5 +1,5 @@
-// The stream of one edge controller: it introduces itself, is told its part of the campaign now and at each change, and passes on
-// what its training pods say.
+// The hub's side of one edge controller's stream. The controller sends a hello, receives its assignment immediately and
+// on every change, and forwards its training pods' reports.
 import type { ServerDuplexStream } from '@grpc/grpc-js'
 import { X509Certificate } from 'node:crypto'
 import type {
@@ -28,9 +28,9 @@ export interface AggregationContext extends CallContext {
   readonly campaigns: CampaignsByUid
   readonly clock: Clock
   readonly metrics: HubMetrics
-  /** Keys of the cluster's service-account tokens; rejects when they cannot be had now. */
+  /** Returns the public keys for service account tokens. Rejects if they are currently unavailable. */
   readonly tokenKeys: () => Promise<TokenKeys>
-  /** Who may fetch models from controllers. */
+  /** The user that may fetch models from edge controllers. */
   readonly agentUsername: string
 }
 
@@ -41,7 +41,7 @@ export interface SessionParts {
   readonly campaign: Campaign
 }
 
-/** Keys change seldom, and old ones stay good for as long as tokens that they signed. */
+/** Keys rotate rarely, and old keys stay valid as long as the tokens they signed. */
 const KEYS_AGAIN_MS = 10 * 60_000
 const KEYS_RETRY_MS = 10_000
 const MOST_ADDRESS = 300
@@ -54,7 +54,7 @@ export class ControllerSession implements Listener<AggregatorMessage> {
   #keys: TokenKeys | undefined
   #keysTimer: NodeJS.Timeout | undefined
   #sent = ''
-  /** Of the attempt that the controller was told last: the same each time, as the controller's clock runs by itself. */
+  /** Remaining share of the current attempt. Fixed once sent, because the controller runs its own timer. */
   #left = { attempt: '', share: 1 }
   #closed = false
 
@@ -137,19 +137,19 @@ export class ControllerSession implements Listener<AggregatorMessage> {
         again(KEYS_AGAIN_MS)
       })
       .catch((error: unknown) => {
-        logger.warn({ err: error, zone: this.#name }, 'keys of tokens cannot be read now')
+        logger.warn({ err: error, zone: this.#name }, 'failed to fetch token keys; retrying')
         again(KEYS_RETRY_MS)
       })
   }
 
-  /** Sends the current assignment unless it is what was sent last. */
+  /** Sends the current assignment if it has changed. */
   #send(): void {
     const { call, campaign } = this.#parts
     if (this.#closed || isCancelled(call)) return
     try {
-      // A controller that was told that all is over, and that it is of no more use, ends by itself.
+      // No error if the controller is no longer needed: it exits when it receives that plan.
       if (campaign.signal.aborted && hasControllers(campaign.plan)) {
-        throw new RequestError('unavailable', 'CampaignGone', 'the campaign or the hub is going away')
+        throw new RequestError('unavailable', 'CampaignGone', 'the campaign or the hub is shutting down')
       }
       const assignment = this.#assignment(this.#zone())
       const text = JSON.stringify(assignment)
@@ -168,7 +168,7 @@ export class ControllerSession implements Listener<AggregatorMessage> {
     return { kind: { $case: 'plan', value } }
   }
 
-  /** How much of the round's time was left when this controller was first told of the attempt. */
+  /** Fraction of the round's time that remained when this controller was first assigned the attempt. */
   #shareLeft(): number {
     const { context, campaign } = this.#parts
     const { current } = campaign
@@ -189,7 +189,7 @@ function introductionOf({ address, certificate }: AggregatorHello): Introduction
     throw invalid('address', address, '<host>:<port>')
   }
   if (certificate.length > MOST_CERTIFICATE || !isCertificate(certificate)) {
-    throw invalid('certificate', certificate, 'one certificate as PEM')
+    throw invalid('certificate', certificate, 'one PEM certificate')
   }
   return { address, certificate }
 }
