@@ -1,4 +1,4 @@
-// The program's commands and their flags. What each of them does is program.ts's to say.
+// Declares the commands and flags of the edge program. program.ts implements them.
 import { Command } from 'commander'
 
 import { OWNERS_COMMANDS, type OwnersCommand } from './agent/owners-commands.ts'
@@ -65,23 +65,27 @@ export interface Actions {
 
 const TOKEN_FILE = [
   '--token-file <path>',
-  "the pod's token for the hub, read anew for each call",
+  "file with the pod's token for the hub; reread on every call",
   '/var/run/secrets/tributary/token',
 ] as const
 const MODELS_FOLDER = [
   '--state-folder <path>',
-  'folder that keeps the models over restarts',
+  'directory that stores the models across restarts',
   '/var/lib/tributary',
 ] as const
-const HOST = ['--host <address>', 'address to listen on; all of this machine unless given'] as const
-const PORT = ['--port <number>', 'port of the Open Inference Protocol, health and metrics', '8000'] as const
+const HOST = ['--host <address>', 'address to listen on (default: all interfaces)'] as const
+const PORT = [
+  '--port <number>',
+  'port for the Open Inference Protocol, health checks and metrics',
+  '8000',
+] as const
 const TLS_FOLDER = [
   '--tls-folder <path>',
-  'folder with tls.crt and tls.key; plain HTTP unless given',
+  'directory with tls.crt and tls.key (default: plain HTTP)',
 ] as const
 const TOKENS_FOLDER = [
   '--tokens-folder <path>',
-  'folder with the files inference and feedback, one bearer token per line; no authentication unless given',
+  'directory with the files "inference" and "feedback", one bearer token per line (default: no authentication)',
 ] as const
 
 export function commands(version: string, actions: Actions): Command {
@@ -90,7 +94,7 @@ export function commands(version: string, actions: Actions): Command {
   addAgentCommands(edge, actions)
   addCollectCommand(edge, actions)
   for (const command of edge.commands) {
-    command.option('--termination-log <file>', 'takes the reason of a failure', TERMINATION_LOG)
+    command.option('--termination-log <file>', 'file to write the failure reason to', TERMINATION_LOG)
   }
   addOwnersCommands(edge, actions)
   return edge
@@ -101,35 +105,41 @@ function addCampaignCommands(edge: Command, { train, prepare, aggregate }: Actio
     .command('train')
     .description("train on this node's data for one campaign, then exit")
     .option(...TOKEN_FILE)
-    .option('--data-folder <path>', 'folder that the data set lies in', '/data')
+    .option('--data-folder <path>', 'directory that contains the data set', '/data')
     .option(
       '--work-folder <path>',
-      'folder for downloads, the finished update and what the strategy keeps',
+      'directory for downloads, the finished update and strategy state',
       '/work',
     )
     .action(train)
   edge
     .command('prepare-folder')
-    .description("make the campaign's folder on the node before training, as root, and remove unused ones")
-    .option('--folder <path>', 'prepare this folder, and nothing else')
-    .option('--campaigns-folder <path>', 'folder that holds a folder for each campaign', '/campaigns')
-    .requiredOption('--owner <number>', 'user and group that training runs as')
-    .option('--keep-days <number>', 'folders of other campaigns that were not used for so long go', '30')
+    .description(
+      "create the campaign's directory on the node and remove unused ones (runs as root before training)",
+    )
+    .option('--folder <path>', 'prepare only this directory')
+    .option('--campaigns-folder <path>', 'parent directory of the per-campaign directories', '/campaigns')
+    .requiredOption('--owner <number>', 'user and group ID that training runs as')
+    .option(
+      '--keep-days <number>',
+      "remove other campaigns' directories that have been unused for this many days",
+      '30',
+    )
     .action(prepare)
   edge
     .command('aggregate')
-    .description("take a zone's updates for one campaign and send their sum to the hub")
+    .description("aggregate a zone's updates for one campaign and send the result to the hub")
     .option(...TOKEN_FILE)
-    .option('--state-folder <path>', 'folder that keeps all that was accepted', '/var/lib/tributary')
+    .option('--state-folder <path>', 'directory that stores the accepted updates', '/var/lib/tributary')
     .option(...HOST)
-    .option('--health-port <number>', 'port of health and metrics on 127.0.0.1; none unless given')
+    .option('--health-port <number>', 'port for health checks and metrics on 127.0.0.1 (default: disabled)')
     .action(aggregate)
 }
 
 function addAgentCommands(edge: Command, { serve, fetch, agent }: Actions): void {
   edge
     .command('serve')
-    .description('serve the models in a folder of the node, and those that `fetch` brings there')
+    .description('serve the models in the state directory, including those that `fetch` downloads')
     .option(...MODELS_FOLDER)
     .option(...HOST)
     .option(...PORT)
@@ -138,13 +148,13 @@ function addAgentCommands(edge: Command, { serve, fetch, agent }: Actions): void
     .action(serve)
   edge
     .command('fetch')
-    .description('fetch the models that the hub distributes for `serve`, and report what that one has loaded')
+    .description('download models from the hub for `serve`, and report the loaded versions to the hub')
     .option(...TOKEN_FILE)
     .option(...MODELS_FOLDER)
     .action(fetch)
   edge
     .command('agent')
-    .description('`serve` and `fetch` in one process')
+    .description('run `serve` and `fetch` in one process')
     .option(...TOKEN_FILE)
     .option(...MODELS_FOLDER)
     .option(...HOST)
@@ -157,26 +167,26 @@ function addAgentCommands(edge: Command, { serve, fetch, agent }: Actions): void
 function addCollectCommand(edge: Command, { collect }: Actions): void {
   edge
     .command('collect')
-    .description('hear the devices of a DeviceProfile and keep what they say, for training on this node')
+    .description("collect and store the readings of a DeviceProfile's sensors for training on this node")
     .option(...TOKEN_FILE)
-    .option('--readings-folder <path>', 'folder that keeps a database for each sensor', '/readings')
-    .option('--secrets-folder <path>', 'folder that holds a folder for each Secret', '/secrets')
-    .option('--certificates-folder <path>', 'folder that keeps the key for OPC UA', '/certificates')
+    .option('--readings-folder <path>', 'directory that stores one database per sensor', '/readings')
+    .option('--secrets-folder <path>', 'directory with one subdirectory per Secret', '/secrets')
+    .option('--certificates-folder <path>', 'directory that stores the OPC UA client key', '/certificates')
     .action(collect)
 }
 
-/** People run them beside `serve`: how they end is no news of the pod. */
+/** Users run these next to `serve`, so they must not write the pod's termination log. */
 function addOwnersCommands(edge: Command, { own }: Actions): void {
   const descriptions: Record<OwnersCommand, string> = {
-    hold: 'keep the loaded version of a model on this node, whatever the hub wants',
-    release: 'let further versions take over again',
-    confirm: 'let the version take over that waits for it',
+    hold: 'keep the loaded version of a model on this node, overriding the hub',
+    release: 'remove the hold so that new versions can become active',
+    confirm: 'allow the version that is awaiting confirmation to become active',
   }
   for (const command of OWNERS_COMMANDS) {
     edge
       .command(command)
       .description(descriptions[command])
-      .argument('<namespace>/<name>', 'the model, by its EdgeModel')
+      .argument('<namespace>/<name>', 'namespace and name of the EdgeModel')
       .option(...MODELS_FOLDER)
       .action(async (model: string, flags: OwnerFlags) => await own(command, model, flags))
   }

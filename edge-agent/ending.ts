@@ -1,5 +1,5 @@
-// How the edge program ends: with its command, by a signal, with the parent that holds a channel to it, or for a token that only another
-// start renews. The last words of a failure go into a file that becomes a part of the pod's status.
+// Exits the process when its command finishes, a signal arrives, the parent's IPC channel closes, or the token expires
+// and only a restart can renew it. A failure is written to the termination log, which appears in the pod's status.
 import { once } from 'node:events'
 import { writeFileSync } from 'node:fs'
 import { setTimeout as delay } from 'node:timers/promises'
@@ -10,9 +10,9 @@ import { SettingsError } from './environment.ts'
 import { causeWithoutData } from './train/causes.ts'
 
 const EXIT_SETTINGS = 2
-/** As a shell reports SIGTERM: not a success, so a training pod that a reboot ends is started again. */
+/** 128 + SIGTERM. Nonzero, so that a training pod stopped by a reboot is restarted. */
 const EXIT_STOPPED = 143
-/** After a signal, what is under way gets this long to end. */
+/** Grace period for running work after a signal. */
 const GRACE_MS = 2_000
 /** Kubernetes' default terminationMessagePath. */
 export const TERMINATION_LOG = '/dev/termination-log'
@@ -26,7 +26,7 @@ class ParentEnded extends Error {
   override readonly name = 'ParentEnded'
 }
 
-/** Ends the process: with status 0 when the command is done, and another one for anything else. */
+/** Runs the command and exits the process: with status 0 if the command completes, nonzero otherwise. */
 export async function endWith(
   command: (ending: AbortController) => Promise<unknown>,
   { log, terminationLog }: { log: Logger; terminationLog: string },
@@ -42,7 +42,7 @@ export async function endWith(
   } catch (error) {
     if (signal.aborted && !(signal.reason instanceof TokenExpired)) {
       log.info({ reason: String(signal.reason) }, 'stopped')
-      // An exit waits for threads that compute, and nobody is left who would end them.
+      // process.exit() waits for busy threads, and there is no parent left to kill this process.
       if (signal.reason instanceof ParentEnded) process.kill(process.pid, 'SIGKILL')
       process.exit(EXIT_STOPPED)
     }
@@ -61,7 +61,7 @@ function listen(ending: AbortController): void {
   }
   if (process.send === undefined) return
   const end = () => {
-    ending.abort(new ParentEnded('the process that started this one has ended'))
+    ending.abort(new ParentEnded('the parent process exited'))
   }
   if (process.connected) process.once('disconnect', end)
   else end()
@@ -73,22 +73,22 @@ async function graceAfter(signal: AbortSignal): Promise<never> {
   throw signal.reason
 }
 
-/** The kubelet makes the file at the default path; any other is made here. */
+/** The kubelet creates the file at the default path; any other path is created here. */
 function checkTerminationLog(path: string): void {
   if (path === TERMINATION_LOG) return
   try {
     writeFileSync(path, '')
   } catch (error) {
     const problem = error instanceof Error ? error.message : String(error)
-    throw new SettingsError(`--termination-log ${path}: expected a file that can be written: ${problem}`)
+    throw new SettingsError(`--termination-log ${path}: expected a writable file: ${problem}`)
   }
 }
 
-/** It leaves the node. This thread never sees the data set. */
+/** The message leaves the node. That is safe because this thread never reads the data set. */
 function leaveMessage(error: unknown, path: string): void {
   try {
     writeFileSync(path, causeWithoutData(error).slice(0, MESSAGE_CHARACTERS), { flag: 'r+' })
   } catch {
-    // Not in a pod.
+    // Not running in a pod.
   }
 }

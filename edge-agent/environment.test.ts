@@ -35,7 +35,7 @@ function publicPem(type: 'ed25519' | 'x25519'): string {
 }
 
 describe('readSettings', () => {
-  it('reads what a pod is given', () => {
+  it("parses a pod's environment", () => {
     expect(readSettings(TrainSettings, environment)).toMatchObject({
       TRIBUTARY_HUB_ADDRESS: { host: '192.0.2.1', port: 30_843 },
       TRIBUTARY_NODE_NAME: 'edge-a',
@@ -47,7 +47,7 @@ describe('readSettings', () => {
     })
   })
 
-  it('names everything that is missing, at once', () => {
+  it('reports all missing variables together', () => {
     expect(() => readSettings(TrainSettings, {})).toThrow(
       'environment: TRIBUTARY_HUB_ADDRESS: is not set; TRIBUTARY_HUB_CA: is not set; TRIBUTARY_CAMPAIGN: is not set; ' +
         'TRIBUTARY_NODE_NAME: is not set; TRIBUTARY_DATASET: is not set',
@@ -69,29 +69,32 @@ describe('readSettings', () => {
     {
       name: 'TRIBUTARY_BYTES_PER_SECOND',
       value: '1000',
-      want: /TRIBUTARY_BYTES_PER_SECOND: expected bytes a second, from 1024/,
+      want: /TRIBUTARY_BYTES_PER_SECOND: expected bytes per second, at least 1024/,
     },
     {
       name: 'TRIBUTARY_BYTES_PER_SECOND',
       value: '1Mi',
-      want: /TRIBUTARY_BYTES_PER_SECOND: expected bytes a second/,
+      want: /TRIBUTARY_BYTES_PER_SECOND: expected bytes per second/,
     },
-  ])('refuses $name $value', ({ name, value, want }) => {
+  ])('rejects $name $value', ({ name, value, want }) => {
     expect(() => readSettings(TrainSettings, { ...environment, [name]: value })).toThrow(want)
   })
 })
 
 describe('readPublicKeys', () => {
-  it('reads several keys, one after another', () => {
+  it('parses several concatenated keys', () => {
     expect(readPublicKeys(`${publicPem('ed25519')}\n${publicPem('ed25519')}`)).toHaveLength(2)
   })
 
   it.each([
     { name: 'nothing', pem: '' },
-    { name: 'a key that cannot sign', pem: publicPem('x25519') },
-    { name: 'a key that is cut', pem: publicPem('ed25519').slice(0, 50) },
-    { name: 'a block that is none', pem: '-----BEGIN PUBLIC KEY-----\nAAAA\n-----END PUBLIC KEY-----' },
-  ])('refuses $name', ({ pem }) => {
+    { name: 'a key that is not a signing key', pem: publicPem('x25519') },
+    { name: 'a truncated key', pem: publicPem('ed25519').slice(0, 50) },
+    {
+      name: 'a PEM block that holds no key',
+      pem: '-----BEGIN PUBLIC KEY-----\nAAAA\n-----END PUBLIC KEY-----',
+    },
+  ])('rejects $name', ({ pem }) => {
     expect(() => readPublicKeys(pem)).toThrow('expected Ed25519 public keys in PEM')
   })
 })
@@ -99,7 +102,7 @@ describe('readPublicKeys', () => {
 describe('readProxy', () => {
   const HTTPS_PROXY = 'http://proxy:3128'
 
-  it('reads the proxy on the way to the hub', () => {
+  it('returns HTTPS_PROXY unless NO_PROXY matches the hub', () => {
     expect(readProxy({ host: 'hub.example', port: 443 }, { HTTPS_PROXY })?.host).toBe('proxy:3128')
     expect(
       readProxy({ host: 'hub.example', port: 443 }, { HTTPS_PROXY, NO_PROXY: 'example' }),
@@ -111,9 +114,9 @@ describe('readProxy', () => {
     {
       host: '2001:db8::1',
       proxy: HTTPS_PROXY,
-      message: 'expected a name or an IPv4 address, not 2001:db8::1',
+      message: 'expected a host name or an IPv4 address, not 2001:db8::1',
     },
-  ])('refuses $proxy to $host', ({ host, proxy, message }) => {
+  ])('rejects proxy $proxy for host $host', ({ host, proxy, message }) => {
     expect(() => readProxy({ host, port: 443 }, { HTTPS_PROXY: proxy })).toThrow(message)
   })
 })

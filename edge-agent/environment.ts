@@ -1,5 +1,5 @@
-// The settings of the commands, read from the environment that a pod gives. A missing or wrong one is named together
-// with what would be right; all of them are reported at once.
+// Reads each command's settings from environment variables. All missing or invalid variables are reported together,
+// each with its expected format.
 import { type KeyObject, X509Certificate, createPublicKey } from 'node:crypto'
 import { isIP } from 'node:net'
 
@@ -9,9 +9,7 @@ import { LEAST_BYTES_PER_SECOND } from '#federation/wire/pacer.ts'
 import { parseHubAddress } from '#federation/wire/endpoint.ts'
 import { proxyFor } from '#federation/wire/proxy.ts'
 
-const authority = z
-  .string()
-  .refine(isAuthority, "expected the X.509 certificate of the hub's authority, in PEM")
+const authority = z.string().refine(isAuthority, "expected the X.509 certificate of the hub's CA, in PEM")
 
 const podUid = z.string().min(1).max(64).optional()
 
@@ -25,13 +23,13 @@ export const HubSettings = z.object({
     }
   }),
   TRIBUTARY_HUB_CA: authority,
-  /** Where it is given, tokens of other pods are told apart. */
+  /** If set, used to detect a token that belongs to another pod. */
   TRIBUTARY_POD_UID: podUid,
 })
 
-const expectedRate = `expected bytes a second, from ${LEAST_BYTES_PER_SECOND}`
+const expectedRate = `expected bytes per second, at least ${LEAST_BYTES_PER_SECOND}`
 
-/** What transfers over the node's link may take of it. */
+/** Bandwidth limit for transfers over the node's link. */
 const LinkSettings = z.object({
   TRIBUTARY_BYTES_PER_SECOND: z
     .string()
@@ -46,13 +44,10 @@ export const CampaignSettings = z.object({
 })
 
 export const PrepareSettings = CampaignSettings.extend({
-  /** Whose folders are removed. */
+  /** Deleted campaigns whose directories should be removed. */
   TRIBUTARY_DELETED_CAMPAIGNS: z
     .string()
-    .regex(
-      /^[A-Za-z0-9-]{1,64}(,[A-Za-z0-9-]{1,64})*$/,
-      'expected UIDs of FederatedRounds, with commas between',
-    )
+    .regex(/^[A-Za-z0-9-]{1,64}(,[A-Za-z0-9-]{1,64})*$/, 'expected comma-separated UIDs of FederatedRounds')
     .transform((value) => value.split(','))
     .optional(),
 })
@@ -61,7 +56,7 @@ export const TrainSettings = HubSettings.extend(CampaignSettings.shape)
   .extend(LinkSettings.shape)
   .extend({
     TRIBUTARY_NODE_NAME: z.string().min(1).max(253),
-    /** Checked when the data set is read, so that a mistake reaches the hub as a reason. */
+    /** Validated only when the data set is read, so that an error is reported to the hub as a failure reason. */
     TRIBUTARY_DATASET: z
       .string()
       .min(1)
@@ -71,7 +66,7 @@ export type TrainSettings = z.infer<typeof TrainSettings>
 
 const nodeAddress = z.string().refine((value) => isIP(value) !== 0, 'expected an IP address')
 
-/** 0: any free one. */
+/** 0 selects any free port. */
 const port = z
   .string()
   .regex(/^[0-9]{1,5}$/, 'expected a port from 0 to 65535')
@@ -81,10 +76,10 @@ const port = z
 export const CollectSettings = HubSettings.extend({
   TRIBUTARY_PROFILE: z.string().regex(/^[A-Za-z0-9-]{1,64}$/, 'expected the UID of a DeviceProfile'),
   TRIBUTARY_NODE_NAME: z.string().min(1).max(253),
-  /** Where the node's agent answers. */
+  /** Address of the node's agent. */
   TRIBUTARY_NODE_ADDRESS: nodeAddress,
   TRIBUTARY_AGENT_PORT: port,
-  /** JSON: collect/configuration.ts. */
+  /** JSON; the collector's configuration module defines the schema. */
   TRIBUTARY_COLLECTION: z
     .string()
     .min(1)
@@ -93,7 +88,7 @@ export const CollectSettings = HubSettings.extend({
 export type CollectSettings = z.infer<typeof CollectSettings>
 
 export const ServingSettings = z.object({
-  /** Ed25519 public key in PEM, or several one after another while keys are being changed. */
+  /** Ed25519 public key in PEM. Several keys are concatenated during key rotation. */
   TRIBUTARY_SIGNING_PUBLIC_KEY: z
     .string()
     .min(1)
@@ -115,7 +110,7 @@ export const AggregateSettings = HubSettings.extend(CampaignSettings.shape)
         /^[A-Za-z0-9]([A-Za-z0-9_.-]{0,61}[A-Za-z0-9])?$/,
         'expected the name of a zone: the value of a node label',
       ),
-    /** Where the zone's training pods and agents reach the node. */
+    /** Address at which the zone's training pods and agents reach this node. */
     TRIBUTARY_NODE_ADDRESS: nodeAddress,
     TRIBUTARY_PORT: port,
   })
@@ -140,7 +135,7 @@ export function readSettings<Schema extends z.ZodType>(
   throw new SettingsError(`environment: ${problems.join('; ')}`)
 }
 
-/** The proxy on the way to the hub; edge controllers of the zone are reached without it. */
+/** Returns the proxy for hub connections. Connections to the zone's edge controllers bypass it. */
 export function readProxy(hub: { host: string; port: number }, environment: Environment): URL | undefined {
   try {
     const proxy = proxyFor(hub, environment)
@@ -148,15 +143,15 @@ export function readProxy(hub: { host: string; port: number }, environment: Envi
   } catch (error) {
     throw new SettingsError(`environment: ${error instanceof Error ? error.message : String(error)}`)
   }
-  // gRPC asks the proxy for it without the brackets, which no proxy understands.
+  // gRPC sends an IPv6 address to the proxy without brackets, which proxies cannot parse.
   throw new SettingsError(
-    `environment: TRIBUTARY_HUB_ADDRESS: through a proxy expected a name or an IPv4 address, not ${hub.host}`,
+    `environment: TRIBUTARY_HUB_ADDRESS: with a proxy, expected a host name or an IPv4 address, not ${hub.host}`,
   )
 }
 
 const PUBLIC_KEY = /-----BEGIN PUBLIC KEY-----[^-]+-----END PUBLIC KEY-----/g
 
-/** The Ed25519 public keys in a PEM text. */
+/** Parses the Ed25519 public keys in a PEM string. */
 export function readPublicKeys(pem: string): KeyObject[] {
   const keys = (pem.match(PUBLIC_KEY) ?? []).map(readKey)
   const good = keys.filter((key) => key?.asymmetricKeyType === 'ed25519') as KeyObject[]

@@ -1,4 +1,4 @@
-// Both commands as they run in a pod: processes that are killed at any moment and started again.
+// Runs the commands as real processes, as in a pod, and kills and restarts them at arbitrary points.
 import { spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdir, mkdtemp, readFile, readdir, rm, writeFile } from 'node:fs/promises'
@@ -60,7 +60,7 @@ describe('train', () => {
 
   const accepted = () => campaign.hub.uploads.get(updatePath(CAMPAIGN, 1, 'edge-a'))?.accepted === true
 
-  it('sends the update of a killed pod from the pod after it, and ends with status 0', async () => {
+  it("uploads a killed pod's finished update after a restart, then exits with status 0", async () => {
     campaign.assignTraining()
     campaign.hub.verdict = { status: 503, title: 'Busy', detail: 'not now' }
     const first = await startPod()
@@ -74,8 +74,8 @@ describe('train', () => {
     expect(await second.exited).toBe(0)
   })
 
-  it('ends when its token has expired and is refused, so that another start brings the current one', async () => {
-    // Good for a second, wherever the clock of this machine stands.
+  it('exits when the hub rejects its expired token, so that a restart picks up a fresh one', async () => {
+    // The token is valid for one second, regardless of this machine's clock.
     const inAYear = Math.floor(Date.now() / 1000) + 31_536_000
     const token = new UnsecuredJWT({}).setAudience('tributary-hub').setIssuedAt(inAYear - 1)
     campaign.hub.endpoint = {
@@ -88,7 +88,7 @@ describe('train', () => {
     expect(pod.log()).toContain('was not renewed, and the hub refuses it; this program ends')
   })
 
-  it('tells the hub of training that has ended it twice, and does not begin it again', async () => {
+  it('reports a training job that crashed the process twice and does not retry it', async () => {
     campaign.assignTraining({ training: { ...LOCAL, epochs: 1_000_000 } })
     for (let death = 1; death <= 2; death++) {
       campaign.messages.length = 0
@@ -103,7 +103,7 @@ describe('train', () => {
       .toEqual([{ round: 1, reason: 'TrainerKilled', message }])
   })
 
-  it('takes the proxy of its environment to the hub, and none to an edge controller', async () => {
+  it('uses HTTPS_PROXY for the hub but not for an edge controller', async () => {
     const controller = await ScriptedCampaign.start(
       { type: 'Plain' },
       undefined,
@@ -124,7 +124,7 @@ describe('train', () => {
     }
   })
 
-  it('trains with several threads, which start from the same program', async () => {
+  it('trains with several worker threads started from the same entry file', async () => {
     campaign.hub.close()
     campaign = await ScriptedCampaign.start({ type: 'Plain' }, undefined, undefined, 3)
     expect(campaign.compiled.manifest.shards).toBe(3)
@@ -135,7 +135,7 @@ describe('train', () => {
     expect(await pod.exited).toBe(0)
   })
 
-  it('has its folder for itself, and leaves it to the next pod when it is killed', async () => {
+  it('locks its work directory, and the next pod acquires the lock after a kill', async () => {
     const first = await startPod()
     await expect.poll(() => campaign.said('hello').length).toBe(1)
     const second = await startPod()
@@ -148,7 +148,7 @@ describe('train', () => {
     expect(await readdir(join(folder, 'work'))).toEqual(['lock'])
   })
 
-  it('makes the folder of its campaign before training, and says why it cannot', async () => {
+  it("prepare-folder creates the campaign's directory and rejects an invalid owner", async () => {
     const prepare = (owner: string, ...more: string[]) => {
       const args = [PROGRAM, 'prepare-folder', '--campaigns-folder', folder, `--owner=${owner}`, ...more]
       const environment = { TRIBUTARY_CAMPAIGN: CAMPAIGN, TRIBUTARY_DELETED_CAMPAIGNS: 'deleted-1,deleted-2' }
@@ -166,13 +166,13 @@ describe('train', () => {
     })
   })
 
-  it('ends at once, and not with success, when it is told to', async () => {
+  it('exits promptly with status 143 on SIGTERM', async () => {
     const pod = await startPod()
     await expect.poll(() => campaign.said('hello').length).toBe(1)
     expect(await pod.kill('SIGTERM')).toBe(143)
   })
 
-  it('says which settings are missing, also in the file for the status of its pod', async () => {
+  it('reports missing settings in the log and in the termination log', async () => {
     const file = join(folder, 'termination-log')
     await writeFile(file, 'x'.repeat(2000))
     const flags = ['train', '--termination-log', file]
@@ -183,9 +183,9 @@ describe('train', () => {
   })
 
   it.each([
-    { args: ['train', '--termination-log', '/nowhere/file'], problem: 'expected a file that can be written' },
+    { args: ['train', '--termination-log', '/nowhere/file'], problem: 'expected a writable file' },
     { args: ['agent', '--host', 'localhost'], problem: 'expected an IP address of this machine' },
-  ])('refuses $args', ({ args, problem }) => {
+  ])('rejects $args', ({ args, problem }) => {
     const { status, stdout } = spawnSync(process.execPath, [PROGRAM, ...args], {
       env: {
         ...SIGNING,
@@ -201,7 +201,7 @@ describe('train', () => {
   })
 })
 
-it('aggregate listens at the address that it is given alone', async () => {
+it('aggregate listens only on the address given by --host', async () => {
   const hub = await TestHub.start()
   try {
     const environment = {
@@ -257,7 +257,7 @@ describe('agent', () => {
 
   const reported = () => distribution.reported?.version
 
-  it('serves a whole verified version after every kill, and never an older one', async () => {
+  it('serves a complete, verified version after every kill and never downgrades', async () => {
     const port = await lastingPort()
     want(1)
     let agent = await startAgent(port)
@@ -275,7 +275,7 @@ describe('agent', () => {
     }
   })
 
-  it('serves without a hub, comes back to it, and ends at once when told to', async () => {
+  it('exits promptly on SIGTERM, serves without the hub, and reconnects to it', async () => {
     const port = await lastingPort()
     want(1)
     const first = await startAgent(port)
@@ -300,7 +300,7 @@ describe('agent', () => {
     await expect.poll(async () => await versionAnswering(port)).toBe(2)
   })
 
-  it('takes models from the edge controller that is named, and nothing wrong from it', async () => {
+  it('downloads models from the edge controller and falls back to the hub for a corrupt one', async () => {
     const controller = await TestHub.start({}, await selfSignedCertificate())
     try {
       const mirror = controller.parent('north', 1)
@@ -313,19 +313,19 @@ describe('agent', () => {
       await expect.poll(reported).toBe(1)
       expect(hub.requests).toEqual([])
 
-      // The signed manifest is right; the model's bytes are others, of the same length.
+      // The signed manifest is valid; the model has the right length but different bytes.
       controller.blobs.set(blobPath(second.manifest.model.digest), Buffer.from(second.model).fill(1, 20, 30))
       for (const bytes of [second.envelope, second.model]) hub.addBlob(bytes)
       distribution.desire([{ ...second.wanted, mirror }])
       await expect.poll(async () => await versionAnswering(port)).toBe(2)
       expect(hub.requests.map(({ path }) => path)).toContain(blobPath(second.manifest.model.digest))
-      expect(agent.log()).toContain('fetching from the hub what the edge controller did not bring')
+      expect(agent.log()).toContain('download from edge controller failed; falling back to the hub')
     } finally {
       controller.close()
     }
   })
 
-  it('keeps its version and says why when a wrong one is wanted', async () => {
+  it('keeps its version and reports VersionRollback when the hub requests an older one', async () => {
     const port = await lastingPort()
     want(2)
     await startAgent(port)

@@ -1,6 +1,6 @@
-// The edge side's entry file, from which its threads and processes start, too. This file alone reads the environment, the clock and
-// randomness. What only one of them needs is loaded by that one: a pod that waits for its round holds neither ONNX Runtime nor the agent's
-// server.
+// Entry point of the edge program and of its worker threads and child processes. Injects the environment, clock and
+// random source. Modules load lazily, so a pod that is waiting for its round holds neither ONNX Runtime nor the model
+// server in memory.
 import { runOwnRole } from '#federation/process/role.ts'
 
 import { EDGE_ROLES } from './roles.ts'

@@ -1,5 +1,5 @@
-// The edge side's one program: `train` in training pods, `serve` and `fetch` in the two pods of an agent, or `agent` for both in one
-// process, `aggregate` in edge controllers. It ends the process. Each command loads what it alone needs.
+// Implements the edge commands: `train` for training pods, `serve` and `fetch` for an agent's two pods (`agent` runs
+// both), `aggregate` for edge controllers and `collect` for collectors. Each command imports its modules lazily.
 import { mkdir } from 'node:fs/promises'
 import { isIP } from 'node:net'
 import { join } from 'node:path'
@@ -39,9 +39,9 @@ import {
 } from './environment.ts'
 import type { TrainOptions } from './train/train.ts'
 
-/** What an entry file knows. */
+/** Process-level dependencies that the entry file injects. */
 export interface Surroundings {
-  /** The entry file itself: it runs EDGE_ROLES in the threads and processes that start from it. */
+  /** The entry file. Worker threads and child processes start from it and run one of EDGE_ROLES. */
   readonly entry: URL
   readonly environment: Readonly<Record<string, string | undefined>>
   readonly now: () => number
@@ -49,18 +49,17 @@ export interface Surroundings {
   readonly random: () => number
 }
 
-/** What each command gets. */
 interface Context extends Surroundings {
   readonly log: Logger
-  /** Ends what the process does: a signal, say, or a token that nothing but another start renews. */
+  /** Aborted to shut the process down, for example on a signal or an expired token. */
   readonly ending: AbortController
 }
 
 const softwareVersion = packageDescription.version
 
-/** @param args as on a command line, without the program's name */
+/** @param args command-line arguments, without the program name */
 export async function runEdgeProgram(args: readonly string[], surroundings: Surroundings): Promise<void> {
-  // Each line is written at once: a process that is killed, also by itself, would lose its last ones.
+  // Log synchronously: a killed process would otherwise lose its last lines.
   const log = pino({ ...LOG_FORMAT, name: 'tributary-edge' }, destination({ sync: true }))
   const ends =
     <Flags extends CommonFlags>(command: (flags: Flags, context: Context) => Promise<unknown>) =>
@@ -99,7 +98,7 @@ function hubEndpoint(
     proxy: readProxy(address, environment),
     readToken: async () => await token.read(),
     onRefused: () => {
-      onRefused().catch((error: unknown) => log.warn({ error: String(error) }, 'the token cannot be read'))
+      onRefused().catch((error: unknown) => log.warn({ error: String(error) }, 'failed to read the token'))
     },
   }
 }
@@ -234,7 +233,7 @@ async function collect(flags: CollectFlags, context: Context): Promise<never> {
   return await inOwnFolder(readingsFolder, { log, signal, now }, async () => await runCollection(options))
 }
 
-/** Says what holds from now on, or what is wrong. */
+/** Applies a local override and prints the resulting state or the error. */
 async function own(
   [command, path, { stateFolder }]: Parameters<Actions['own']>,
   { now }: Surroundings,

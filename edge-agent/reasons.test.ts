@@ -1,4 +1,4 @@
-// docs/api.md promises a complete list of reasons; it is the same as the code's.
+// Checks that the lists of reasons in docs/api.md match the code.
 import { readFileSync } from 'node:fs'
 
 import { describe, expect, it } from 'vitest'
@@ -12,7 +12,7 @@ describe('docs/api.md', () => {
   it.each([
     { part: 'Reasons of a training pod', reasons: FAILURE_REASONS },
     { part: 'Reasons of an agent', reasons: REFUSAL_REASONS },
-  ])('lists every reason of "$part" with its meaning, and no other', ({ part, reasons }) => {
+  ])('lists exactly the reasons and descriptions from the code under "$part"', ({ part, reasons }) => {
     const section = page.split(/^### /m).find((text) => text.startsWith(part)) ?? ''
     const rows = [...section.matchAll(/^\| `(\w+)` \| (.+) \|$/gm)].map(([, reason, meaning]) => [
       reason,

@@ -1,4 +1,4 @@
-// What the threads and processes that the edge program starts may be there for.
+// Maps each worker thread and child process role of the edge program to the module that implements it.
 import type { Roles } from '#federation/process/role.ts'
 
 export const EDGE_ROLES: Roles = {

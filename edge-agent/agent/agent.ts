@@ -1,5 +1,5 @@
-// The agent of one node in one process: serves what is installed at once, then follows the hub. Losing the hub changes
-// nothing for those who ask this node for predictions.
+// Runs the server and the fetcher in one process: serves the installed models first, then follows the hub. Losing the
+// hub connection does not affect inference.
 import type { HubEndpoint } from '#federation/wire/endpoint.ts'
 
 import { type BlobSource, blobSource } from './blob-source.ts'
@@ -18,7 +18,7 @@ export interface AgentOptions extends ServingOptions {
   readonly random: () => number
 }
 
-/** Rejects with the signal's reason, or when the port or the state folder cannot be used. */
+/** Rejects with the signal's reason, or if the port or the state directory is unusable. */
 export async function runAgent(options: AgentOptions): Promise<never> {
   const source = blobSource(options, downloadFolderOf(options.stateFolder))
   try {

@@ -18,8 +18,8 @@ function counting(now?: () => number): AnswerCounts {
   return counts
 }
 
-describe('what the hub hears of the answers', () => {
-  it('adds up by version and metric, the version that was loaded last first', () => {
+describe('InferenceStats', () => {
+  it('sums counts by version and metric, most recently loaded version first', () => {
     const counts = counting()
     counts.add(version(1), 'errorRate', { bad: 0, total: 1 })
     counts.begin(version(2))
@@ -31,7 +31,7 @@ describe('what the hub hears of the answers', () => {
     ])
   })
 
-  it('goes on where a version is loaded again, and begins anew with other bytes', () => {
+  it('keeps the counts when a version is reloaded and resets them when its digest changes', () => {
     const counts = counting()
     counts.add(version(1), 'errorRate', one)
     counts.begin(version(1))
@@ -41,7 +41,7 @@ describe('what the hub hears of the answers', () => {
     expect(counts.report(MODEL)).toEqual([])
   })
 
-  it('has at most eight pairs of version and metric', () => {
+  it('reports at most eight version and metric pairs', () => {
     const counts = counting()
     for (const number of [1, 2, 3]) {
       counts.begin(version(number))
@@ -51,7 +51,7 @@ describe('what the hub hears of the answers', () => {
     expect(counts.report(MODEL).map(({ version }) => version)).toEqual([3, 3, 3, 3, 2, 2, 2, 2])
   })
 
-  it('is nothing where the hub has no rules, and nothing of a model that went', () => {
+  it('reports nothing for a model that has no rules or was removed', () => {
     const counts = counting()
     counts.add(version(1), 'errorRate', one)
     counts.follow(MODEL, undefined)
@@ -64,15 +64,20 @@ describe('what the hub hears of the answers', () => {
   })
 })
 
-describe('slow answers', () => {
+describe('latency counts', () => {
   const failed = async (): Promise<never> => Promise.reject(new Error('failed'))
   const answered = async () => Promise.resolve()
 
   it.each([
-    { name: 'an answer in time', infer: answered, ms: 50, want: [{ bad: 0, total: 1 }] },
-    { name: 'a slow answer', infer: answered, ms: 51, want: [{ bad: 1, total: 1 }] },
-    { name: 'a slow failure', infer: failed, ms: 51, want: [{ bad: 1, total: 1 }] },
-    { name: 'a failure at once, which was not fast', infer: failed, ms: 1, want: [] },
+    {
+      name: 'counts a response within the threshold as good',
+      infer: answered,
+      ms: 50,
+      want: [{ bad: 0, total: 1 }],
+    },
+    { name: 'counts a slow response as bad', infer: answered, ms: 51, want: [{ bad: 1, total: 1 }] },
+    { name: 'counts a slow failure as bad', infer: failed, ms: 51, want: [{ bad: 1, total: 1 }] },
+    { name: 'does not count a quick failure', infer: failed, ms: 1, want: [] },
   ])('$name', async ({ infer, ms, want }) => {
     const times = [0, ms]
     const counts = counting(() => times.shift() ?? NaN)
@@ -82,7 +87,7 @@ describe('slow answers', () => {
     )
   })
 
-  it('are counted anew for another limit, and not at all without one', async () => {
+  it('resets when the threshold changes and counts nothing without a threshold', async () => {
     const counts = counting()
     counts.add(version(1), 'latencyP95Seconds', one)
     counts.follow(MODEL, RULES)

@@ -1,5 +1,5 @@
-// How the versions of each model answer, as numbers alone: bad answers of all, by metric. They begin when a version is
-// loaded, go on when it is loaded again, and end with the process. Nothing of a request or an answer is kept here.
+// Counts bad and total inferences per model version and metric. Counts live in memory, survive a reload of the same
+// version, and hold no request or response data.
 import type { AnswerCount, SwitchRules } from '#federation/wire/generated/tributary.ts'
 
 import type { ModelVersionManifest } from '#federation/artefact/manifest.ts'
@@ -9,30 +9,30 @@ import { type ModelName, keyOf } from './verify.ts'
 
 export type Metric = 'errorRate' | 'latencyP95Seconds' | 'agreement' | 'accuracy'
 
-/** A version is the same one only with the same bytes: an EdgeModel that is made anew begins at version 1 again. */
+/** Identity includes the digest, because a recreated EdgeModel starts again at version 1. */
 type Version = Pick<ModelVersionManifest, 'namespace' | 'name' | 'version' | 'model'>
 
-/** What the hub wants to know of a model. */
+/** The measurements that the hub requests for a model. */
 export type CountingRules = Pick<SwitchRules, 'slowerThanSeconds' | 'comparedPercent' | 'shadowPercent'>
 
 interface VersionCounts {
   readonly version: number
   readonly digest: string
   readonly metrics: Map<Metric, Share>
-  /** errorRate since the last healthy stretch. */
+  /** errorRate counts since the last healthy window. */
   recent: Share
 }
 
 interface ModelCounts {
   rules?: CountingRules | undefined
-  /** The one that was loaded last comes first. */
+  /** Most recently loaded first. */
   versions: readonly VersionCounts[]
 }
 
-/** The loaded version and those before it, one of which the hub may compare it with. */
+/** The loaded version and its predecessors, one of which the hub may use as a baseline. */
 const KEPT_VERSIONS = 4
 const MAXIMUM_REPORTED = 8
-/** Fewer requests are too small a sample. */
+/** Minimum sample size for evaluating the recent error rate. */
 const RECENT_REQUESTS = 20
 const NONE: Share = { bad: 0, total: 0 }
 
@@ -40,12 +40,12 @@ export class AnswerCounts {
   readonly #models = new Map<string, ModelCounts>()
   readonly #now: () => number
 
-  /** @param now milliseconds of a clock that does not jump */
+  /** @param now monotonic clock, in milliseconds */
   constructor(now: () => number = () => performance.now()) {
     this.#now = now
   }
 
-  /** What the hub wants to know of this model from now on. Slow answers are counted anew for another limit. */
+  /** Sets the hub's rules for a model. A changed latency threshold resets the latency counts. */
   follow(model: ModelName, rules: CountingRules | undefined): void {
     const counts = this.#of(model)
     if (rules?.slowerThanSeconds !== counts.rules?.slowerThanSeconds)
@@ -57,7 +57,7 @@ export class AnswerCounts {
     return this.#models.get(keyOf(model))?.rules
   }
 
-  /** This version answers from now on. */
+  /** Starts or resumes counting for a version. */
   begin(version: Version): void {
     const counts = this.#of(version)
     const same = counts.versions.find((known) => isSame(known, version))
@@ -71,7 +71,7 @@ export class AnswerCounts {
     counts.versions = [begun, ...others].slice(0, KEPT_VERSIONS)
   }
 
-  /** Counts nothing for a version that was forgotten meanwhile. */
+  /** Ignores a version that is no longer tracked. */
   add(version: Version, metric: Metric, { bad, total }: Share): void {
     const counts = this.#find(version)
     if (!counts) return
@@ -86,7 +86,7 @@ export class AnswerCounts {
     return this.#find(version)?.metrics.get(metric) ?? NONE
   }
 
-  /** The counts of the latest requests, if the version failed most of them. A long healthy past does not hide that. */
+  /** Returns the recent counts if most recent requests failed, even after a long healthy history. */
   recentFailures(version: Version): Share | undefined {
     const recent = this.#find(version)?.recent
     return recent && recent.total >= RECENT_REQUESTS ? recent : undefined
@@ -102,7 +102,7 @@ export class AnswerCounts {
     this.restartRecent(version)
   }
 
-  /** Counts whether an inference was slow, its waiting included. One that fails at once was not fast. */
+  /** Runs an inference and counts whether it was slow, including queue time. A quick failure is not counted. */
   async timed<Outcome>(version: Version, infer: () => Promise<Outcome>): Promise<Outcome> {
     const limit = this.rules(version)?.slowerThanSeconds ?? 0
     if (limit === 0) return await infer()
@@ -122,7 +122,7 @@ export class AnswerCounts {
     this.#models.delete(keyOf(model))
   }
 
-  /** What the hub is told: nothing unless it has rules for the model. */
+  /** Returns the counts to report to the hub; empty unless the hub set rules for the model. */
   report(model: ModelName): AnswerCount[] {
     const { rules, versions = [] } = this.#models.get(keyOf(model)) ?? {}
     if (!rules) return []

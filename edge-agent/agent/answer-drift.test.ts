@@ -39,7 +39,7 @@ const output = (kind: Prediction['kind'], values: number[], name = 'y'): Predict
   ...{ name, kind, width: 1, values: Float64Array.from(values) },
 })
 
-/** Answers of the classes 0 and 1, the first so many of ten. */
+/** Predictions of classes 0 and 1; the first `zeros` of every ten are class 0. */
 function classes(count: number, zeros: number): Prediction {
   return output(
     'class',
@@ -47,14 +47,14 @@ function classes(count: number, zeros: number): Prediction {
   )
 }
 
-/** One that ends a day, as it comes after it. */
+/** Adds the predictions, advances the clock by a day, and adds one more to close that day. */
 function answerForADay(said: Prediction, manifest = V1): void {
   drift.add({ manifest, predictions: [said], classOutput: undefined })
   nowMs += DAY
   drift.add({ manifest, predictions: [{ ...said, values: said.values.slice(0, 1) }], classOutput: undefined })
 }
 
-it('says how much the classes of a day differ from those of the first one', () => {
+it("measures how far a day's class distribution differs from the first day's", () => {
   answerForADay(classes(1000, 5))
   expect(drift.of(V1)).toBeUndefined()
   answerForADay(classes(1000, 7))
@@ -63,7 +63,7 @@ it('says how much the classes of a day differ from those of the first one', () =
   expect(drift.of(V1)).toBeCloseTo(0, 2)
 })
 
-it('compares numbers by the tenths of the first day', () => {
+it("bins numeric predictions by the first day's deciles", () => {
   const numbers = Array.from({ length: 1000 }, (_, index) => index / 10)
   answerForADay(output('number', numbers))
   answerForADay(output('number', numbers))
@@ -72,7 +72,7 @@ it('compares numbers by the tenths of the first day', () => {
   expect(drift.of(V1)).toBeGreaterThan(1)
 })
 
-it('waits for 1,000 answers, however many days that takes', () => {
+it('extends a day until it has 1,000 predictions', () => {
   for (let day = 0; day < 3; day += 1) answerForADay(classes(400, 5))
   for (let day = 0; day < 2; day += 1) answerForADay(classes(400, 0))
   expect(drift.of(V1)).toBeUndefined()
@@ -80,7 +80,7 @@ it('waits for 1,000 answers, however many days that takes', () => {
   expect(drift.of(V1)).toBeGreaterThan(0.2)
 })
 
-it('judges nothing before a day is over, however many answers there are', () => {
+it('computes no index before a day has passed, regardless of the number of predictions', () => {
   for (let hour = 0; hour < 23; hour += 1) {
     drift.add({ manifest: V1, predictions: [classes(2000, hour % 10)], classOutput: undefined })
     nowMs += DAY / 24
@@ -88,7 +88,7 @@ it('judges nothing before a day is over, however many answers there are', () => 
   expect(drift.of(V1)).toBeUndefined()
 })
 
-it('goes on after a restart, and begins anew with another version', async () => {
+it('resumes after a restart and starts over for a new version', async () => {
   answerForADay(classes(1000, 5))
   await drift.save([V1])
   drift = await open()
@@ -99,7 +99,7 @@ it('goes on after a restart, and begins anew with another version', async () => 
   expect(drift.of(V1)).toBeUndefined()
 })
 
-it('keeps nothing of models that went, and does without a damaged file', async () => {
+it('drops the counts of removed models and tolerates a corrupt file', async () => {
   answerForADay(classes(1000, 5))
   await drift.save([])
   expect(await readFile(join(folder, 'drift.json'), 'utf8')).toBe('{}\n')
@@ -109,18 +109,18 @@ it('keeps nothing of models that went, and does without a damaged file', async (
   expect(drift.of(V1)).toBeUndefined()
 })
 
-it('looks at one output: that of the classes, where there is one', () => {
+it('monitors only the class output when the model has one', () => {
   const said = (zeros: number) => [output('number', [1, 2]), { ...classes(1000, zeros), name: 'label' }]
   for (const zeros of [5, 5, 0, 0]) {
     drift.add({ manifest: V1, predictions: said(zeros), classOutput: 'label' })
-    // A client may have asked for the other one alone.
+    // A client may request only the other output.
     drift.add({ manifest: V1, predictions: said(zeros).slice(0, 1), classOutput: undefined })
     nowMs += DAY
   }
   expect(drift.of(V1)).toBeGreaterThan(0.2)
 })
 
-it('is one number in what the hub is told, once it is known', () => {
+it('includes the drift index in the hub report once it is known', () => {
   const indexes: number[] = []
   const catalogue = new Catalogue({ of: () => indexes[0] })
   const thread = { alive: true } as Partial<ModelThread> as ModelThread

@@ -1,5 +1,5 @@
-// How much the answers of each loaded version differ from those of its first day: one number, once a day. The answers are counted here,
-// and neither they nor their counts leave the node. A day is longer where fewer than 1,000 answers were given in it.
+// Measures how far each loaded version's predictions drift from its first day, as one index per day. Predictions and
+// their counts never leave the node. A day is extended until it has at least 1,000 predictions.
 import { z } from 'zod'
 
 import { writeRecord } from '#federation/coordinator/store/files.ts'
@@ -15,39 +15,39 @@ import { type ModelName, keyOf } from './verify.ts'
 
 const DAY_MS = 86_400_000
 const ENOUGH = 1_000
-/** Of a text. */
+/** String predictions are truncated to this length. */
 const LONGEST_ANSWER = 64
 
 const AnswerOf = z.union([z.number(), z.string()])
 
 const Watch = z.object({
-  /** Of the model's file. */
+  /** Digest of the model file. */
   digest: z.string(),
-  /** The output that is watched. */
+  /** Name of the monitored output. */
   output: z.string(),
   isOrdered: z.boolean(),
   sinceMs: z.number(),
-  /** Answers since then. */
+  /** Number of predictions since `sinceMs`. */
   total: z.int(),
-  /** Some of the first day's answers, while it lasts. */
+  /** Random sample of the first day's predictions; cleared when that day ends. */
   sample: z.array(AnswerOf).max(ENOUGH),
-  /** Once it is over. */
+  /** Histogram bins, fixed at the end of the first day. */
   groups: z.array(AnswerOf).optional(),
   reference: z.array(z.number()),
   counts: z.array(z.number()),
-  /** Of the last whole day. */
+  /** Stability index of the last complete day. */
   index: z.number().optional(),
 })
 type Watch = z.infer<typeof Watch>
 
-/** Keys of models have a slash, so none collides with the version marker. */
+/** Model keys contain a slash, so they cannot collide with `formatVersion`. */
 const DriftRecord = z
   .looseObject({ formatVersion })
   .transform((record) => Object.entries(record).filter(([key]) => key !== 'formatVersion'))
   .pipe(z.array(z.tuple([z.string(), Watch])))
 
 export interface AnswerDriftOptions {
-  /** What was counted outlives the process here. */
+  /** File that persists the counts across restarts. */
   readonly file: string
   /** Milliseconds since the epoch. */
   readonly now?: () => number
@@ -63,12 +63,12 @@ export class AnswerDrift {
     this.#options = { now: Date.now, random: Math.random, ...options }
   }
 
-  /** A damaged file is no reason to serve nothing: the first day begins anew. */
+  /** A corrupt file must not prevent serving; the first day then starts over. */
   async load(log?: WarningLog): Promise<void> {
     this.#watches = new Map(await readExpendableRecord(this.#options.file, DriftRecord, log))
   }
 
-  /** @param models that the node has; what was counted of others is forgotten */
+  /** @param models the models on this node; counts for all others are dropped */
   async save(models: readonly ModelName[]): Promise<void> {
     const kept = new Set(models.map(keyOf))
     for (const key of this.#watches.keys()) if (!kept.has(key)) this.#watches.delete(key)
@@ -83,11 +83,11 @@ export class AnswerDrift {
     if (!watch || !said) return
     for (const value of said.values) this.#count(watch, answerOf(value, watch.isOrdered))
     const nowMs = this.#options.now()
-    // A clock that is set right may jump either way.
+    // A clock correction can jump in either direction.
     if (watch.total >= ENOUGH && Math.abs(nowMs - watch.sinceMs) >= DAY_MS) endDay(watch, nowMs)
   }
 
-  /** Undefined until a day after the first one is over. */
+  /** Returns the drift index, or undefined until the second day has ended. */
   of({ model, ...name }: Pick<ModelVersionManifest, 'namespace' | 'name' | 'model'>): number | undefined {
     const watch = this.#watches.get(keyOf(name))
     return watch?.digest === model.digest ? watch.index : undefined
@@ -108,7 +108,7 @@ export class AnswerDrift {
     return begun
   }
 
-  /** Of the first day a sample stays in which each answer is as likely as any other. */
+  /** Counts a prediction in its bin. On the first day, adds it to a uniform reservoir sample instead. */
   #count(watch: Watch, answer: Answer): void {
     const { groups, isOrdered, sample, counts } = watch
     watch.total += 1
@@ -136,7 +136,7 @@ function endDay(watch: Watch, nowMs: number): void {
   watch.sinceMs = nowMs
 }
 
-/** What is not finite is above all numbers: a file could not hold it. */
+/** Maps non-finite numbers to the largest finite one, because JSON cannot store them. */
 function answerOf(value: number | string, isOrdered: boolean): Answer {
   if (!isOrdered) return String(value).slice(0, LONGEST_ANSWER)
   return Number.isFinite(value) ? Number(value) : Number.MAX_VALUE

@@ -1,5 +1,5 @@
-// Applies the hub's rollout rules to a wanted version. A higher attempt clears everything that the node holds against the
-// version. A version that is wanted outright, and not as a canary, overrides a local rollback.
+// Applies the hub's rollout rules to a desired version. A higher attempt number clears all failures recorded for the
+// version. Requesting the version outright, not as a canary, overrides a local rollback.
 import type { ModelVersionManifest } from '#federation/artefact/manifest.ts'
 import type { SwitchRules } from '#federation/wire/generated/tributary.ts'
 
@@ -7,7 +7,7 @@ import type { LoadingContext } from './loading.ts'
 import { ModelRefused } from './refusals.ts'
 import { readRolloutState, writeRolloutState } from './rollout-record.ts'
 
-/** @throws ModelRefused while a local rollback of the version stands */
+/** @throws ModelRejectedError while a local rollback of the version is in effect */
 export async function applyRolloutRules(
   context: LoadingContext,
   manifest: ModelVersionManifest,

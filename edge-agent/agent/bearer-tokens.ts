@@ -1,5 +1,5 @@
-// Bearer tokens for the agent's port, from the files of a mounted Secret. No change of the files removes a protection while the process
-// runs: an emptied, broken or deleted file locks its routes.
+// Loads the server's bearer tokens from a mounted Secret. Fails closed: emptying, corrupting or deleting a file while
+// the process runs never disables authentication for its routes.
 import { createHash, timingSafeEqual } from 'node:crypto'
 import { readdir } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -19,9 +19,9 @@ const TOKEN = /^[!-~]+$/
 export class BearerTokens {
   readonly #folder: string
   readonly #log: Logger
-  /** SHA-256 of each token: equal lengths can be compared in constant time. */
+  /** SHA-256 of each token, so that equal-length values can be compared in constant time. */
   readonly #digests = new Map<Scope, readonly Buffer[]>()
-  /** What was read last, so that only changes are logged. */
+  /** Last observed state of each file, so that only changes are logged. */
   readonly #states = new Map<Scope, string>()
 
   private constructor(folder: string, log: Logger) {
@@ -33,11 +33,12 @@ export class BearerTokens {
     const tokens = new BearerTokens(folder, log)
     await tokens.reload().catch(() => undefined)
     if (tokens.#digests.size > 0) return tokens
-    const expected = 'expected a folder with a file inference or feedback, with one bearer token per line'
+    const expected =
+      'expected a directory with a file named inference or feedback, with one bearer token per line'
     throw new SettingsError(`--tokens-folder ${folder}: ${expected}`)
   }
 
-  /** @param authorization the request's header */
+  /** @param authorization the request's Authorization header */
   allows(scope: Scope, authorization = ''): boolean {
     const accepted = this.#digests.get(scope) ?? this.#digests.get('inference')
     if (!accepted) return true
@@ -45,7 +46,7 @@ export class BearerTokens {
     return accepted.filter((digest) => timingSafeEqual(digest, given)).length > 0
   }
 
-  /** Rejects, and changes nothing, if the folder cannot be listed. */
+  /** Rejects, and keeps the current tokens, if the directory cannot be listed. */
   async reload(): Promise<void> {
     const names = await readdir(this.#folder)
     for (const scope of SCOPES) {
@@ -59,7 +60,7 @@ export class BearerTokens {
     try {
       text = Buffer.from(await readBounded(join(this.#folder, scope), MAXIMUM_FILE_BYTES)).toString()
     } catch (error) {
-      // This also happens for a moment while the kubelet swaps the files.
+      // This also happens briefly while the kubelet swaps the files.
       this.#digests.set(scope, this.#digests.get(scope) ?? [])
       if (this.#hasChanged(scope, 'unreadable'))
         this.#log.error(

@@ -19,16 +19,16 @@ describe('binary tensors', () => {
     { type: 'uint64', hex: 'ffffffffffffffff', want: BigUint64Array.of(2n ** 64n - 1n) },
     { type: 'bool', hex: '0100', want: Uint8Array.of(1, 0) },
     { type: 'string', hex: '02000000c3a900000000', want: ['é', ''] },
-  ])('are $type in little-endian order, both ways', ({ type, hex, want }) => {
+  ])('decodes and encodes $type in little-endian order', ({ type, hex, want }) => {
     const bytes = Buffer.from(hex, 'hex')
-    // Behind JSON, elements begin anywhere.
+    // Binary data follows the JSON header, so it may be unaligned.
     const behind = Buffer.concat([Buffer.alloc(1), bytes]).subarray(1)
     const data = read(type, behind, [want.length])
     expect(data).toEqual(want)
     expect(Buffer.from(toBinary({ data })).toString('hex')).toBe(hex)
   })
 
-  it('are read as they were written, whatever the strings', () => {
+  it('round-trips arbitrary strings', () => {
     fc.assert(
       fc.property(fc.array(fc.string({ unit: 'grapheme' }), { minLength: 1 }), (strings) => {
         expect(read('string', toBinary({ data: strings }), [strings.length])).toEqual(strings)
@@ -44,10 +44,22 @@ describe('binary tensors', () => {
       count: 2,
       want: 'input x: 4 bytes given, 8 expected for FP32 of shape [2]',
     },
-    { name: 'a truth value of 2', type: 'bool', hex: '02', count: 1, want: 'neither 0 nor 1' },
-    { name: 'half a length', type: 'string', hex: '0100', count: 1, want: 'element 0 is not a length' },
-    { name: 'half a string', type: 'string', hex: '0200000041', count: 1, want: 'element 0 is not a length' },
-    { name: 'no UTF-8', type: 'string', hex: '01000000ff', count: 1, want: 'so many bytes of UTF-8' },
+    { name: 'a boolean with value 2', type: 'bool', hex: '02', count: 1, want: 'neither 0 nor 1' },
+    {
+      name: 'a truncated length prefix',
+      type: 'string',
+      hex: '0100',
+      count: 1,
+      want: 'element 0 is not a 4-byte length',
+    },
+    {
+      name: 'a truncated string',
+      type: 'string',
+      hex: '0200000041',
+      count: 1,
+      want: 'element 0 is not a 4-byte length',
+    },
+    { name: 'invalid UTF-8', type: 'string', hex: '01000000ff', count: 1, want: 'that many bytes of UTF-8' },
     {
       name: 'too few strings',
       type: 'string',
@@ -55,7 +67,7 @@ describe('binary tensors', () => {
       count: 2,
       want: '1 strings given, 2 expected',
     },
-  ])('with $name are refused', ({ type, hex, count, want }) => {
+  ])('rejects $name', ({ type, hex, count, want }) => {
     expect(() => read(type, Buffer.from(hex, 'hex'), [count])).toThrow(want)
   })
 })

@@ -1,5 +1,5 @@
-// Tensors in binary, as the protocol's extension "binary_tensor_data" has them: little-endian, row-major and without gaps; a
-// truth value is a byte, and a string has its length in four bytes before it. Every value can be said, NaN included.
+// Encodes and decodes tensors for the protocol's "binary_tensor_data" extension: little-endian, row-major, unpadded. A
+// boolean is one byte, and a string has a 4-byte length prefix. Unlike JSON, the format can represent NaN.
 import { isUtf8 } from 'node:buffer'
 
 import { ELEMENT_ARRAYS, type TensorData, type TensorDescription, type TensorValue } from './model-jobs.ts'
@@ -9,7 +9,7 @@ export interface BinaryTensor extends Omit<JsonTensor, 'data'> {
   readonly data: Uint8Array
 }
 
-/** Checks a given tensor against the model's input and makes it what the session takes. */
+/** Validates a request tensor against the model's input and converts it for the session. */
 export function fromBinary(given: BinaryTensor, expected: TensorDescription): TensorValue {
   assertFits(given, expected)
   const { name, type } = expected
@@ -23,8 +23,8 @@ export function fromBinary(given: BinaryTensor, expected: TensorDescription): Te
     throw new BadTensor(`input ${name}: ${bytes.byteLength} bytes given, ${wanted}`)
   }
   if (type === 'bool' && bytes.some((byte) => byte > 1))
-    throw new BadTensor(`input ${name}: a byte is neither 0 nor 1; expected truth values`)
-  // A copy begins where elements of every size may begin.
+    throw new BadTensor(`input ${name}: a byte is neither 0 nor 1; expected booleans`)
+  // Copy, so that the buffer is aligned for any element size.
   return { name, type, shape, data: new Elements(new Uint8Array(bytes).buffer) }
 }
 
@@ -53,7 +53,7 @@ function readStrings(bytes: Uint8Array, count: number, name: string): string[] {
     const text = view.subarray(start, end)
     if (end > view.byteLength || !isUtf8(text))
       throw new BadTensor(
-        `input ${name}: element ${strings.length} is not a length in 4 bytes and so many bytes of UTF-8`,
+        `input ${name}: element ${strings.length} is not a 4-byte length followed by that many bytes of UTF-8`,
       )
     strings.push(text.toString('utf8'))
     offset = end

@@ -1,5 +1,5 @@
-// An agent's downloads from an edge controller and the hub, over real TLS: whoever brings the bytes, they are the announced ones, and
-// an edge controller that lies, stalls or is gone costs time and nothing else.
+// Downloads from an edge controller and the hub over real TLS. An edge controller that sends wrong bytes, stalls or is
+// down only delays the download.
 import { mkdtemp, readFile, rm, stat } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -38,7 +38,7 @@ beforeEach(async () => {
   source = startSource()
 })
 
-/** @param baseMs how long the edge controller is waited for  @param hubMs how long the hub */
+/** @param baseMs timeout for the edge controller  @param hubMs timeout for the hub */
 function startSource(baseMs = 60_000, hubMs = 60_000): BlobSource {
   return new BlobSource({
     hub: hub.endpoint,
@@ -59,7 +59,7 @@ afterEach(async () => {
   await rm(folder, { recursive: true })
 })
 
-/** The bytes that are handed out, and how often each side was asked. */
+/** Fetches the blob. Returns whether it is intact, and the request counts of controller and hub. */
 async function fetched(
   from: Parent | undefined = mirror,
 ): Promise<{ whole: boolean; asked: [number, number] }> {
@@ -68,19 +68,19 @@ async function fetched(
   return { whole, asked: [controller.requests.length, hub.requests.length] }
 }
 
-/** What has arrived of the blob. */
+/** Size of the partial download. */
 async function bytesOnDisk(): Promise<number> {
   const partial = await stat(`${blobFile(folder, blob)}.partial`).catch(() => undefined)
   return partial?.size ?? 0
 }
 
-describe('a blob', () => {
-  it("comes from the edge controller alone, with the agent's token", async () => {
+describe('BlobSource', () => {
+  it("downloads from the edge controller only, using the agent's token", async () => {
     expect(await fetched()).toEqual({ whole: true, asked: [1, 0] })
     expect(controller.requests[0]?.token).toBe('a-token')
   })
 
-  it('comes from the hub when none is named', async () => {
+  it('downloads from the hub when there is no mirror', async () => {
     const path = await source.fetch(blob, undefined, never)
     expect(BYTES.equals(await readFile(path))).toBe(true)
     expect(controller.requests).toEqual([])
@@ -91,43 +91,43 @@ describe('a blob', () => {
     return Promise.resolve()
   }
   it.each([
-    { name: 'sends other bytes', spoil: lying({ flipByte: 70_000 }) },
-    { name: 'sends more than was announced', spoil: lying({ extraBytes: 5 }) },
+    { name: 'sends corrupt bytes', spoil: lying({ flipByte: 70_000 }) },
+    { name: 'sends more bytes than expected', spoil: lying({ extraBytes: 5 }) },
     {
-      name: 'sends more than was announced, without saying so',
+      name: 'sends more bytes than expected without a Content-Length',
       spoil: lying({ extraBytes: 5, hideLength: true }),
     },
     {
-      name: 'does not have it',
+      name: 'does not have the blob',
       spoil: async () => {
         controller.blobs.clear()
         return Promise.resolve()
       },
     },
-    { name: 'answers nothing at all', spoil: lying({ silent: true }) },
+    { name: 'never responds', spoil: lying({ silent: true }) },
     { name: 'is overloaded', spoil: lying({ status: 503 }) },
-    { name: 'cuts every connection', spoil: lying({ cutResponseAfter: 0 }) },
+    { name: 'drops every connection', spoil: lying({ cutResponseAfter: 0 }) },
     {
-      name: 'is gone',
+      name: 'is down',
       spoil: async () => {
         controller.close()
         return Promise.resolve()
       },
     },
     {
-      name: 'shows another certificate',
+      name: 'presents a different certificate',
       spoil: async () => {
         mirror = { ...mirror, certificate: (await selfSignedCertificate()).certificate }
       },
     },
     {
-      name: 'was named with a certificate that is none',
+      name: 'is configured with an invalid certificate',
       spoil: async () => {
         mirror = { ...mirror, certificate: 'none' }
         return Promise.resolve()
       },
     },
-  ])('comes from the hub when the edge controller $name', async ({ spoil }) => {
+  ])('falls back to the hub when the edge controller $name', async ({ spoil }) => {
     source.destroy()
     source = startSource(3_000)
     await spoil()
@@ -136,7 +136,7 @@ describe('a blob', () => {
     expect(asked[1]).toBeGreaterThan(0)
   })
 
-  it('comes from the hub for what the edge controller did not bring, and no byte twice', async () => {
+  it("resumes the edge controller's partial download from the hub", async () => {
     controller.faults = [{ silentAfter: 60_000 }]
     const fetching = fetched()
     await expect.poll(bytesOnDisk).toBe(60_000)
@@ -146,12 +146,12 @@ describe('a blob', () => {
     expect(hub.requests.map(({ range }) => range)).toEqual(['bytes=60000-'])
   })
 
-  it('is waited for while the edge controller fetches it itself', async () => {
+  it('retries while the edge controller is still downloading the blob', async () => {
     controller.faults = [{ status: 503 }, { status: 503 }]
     expect(await fetched()).toEqual({ whole: true, asked: [3, 0] })
   })
 
-  it('is not asked of an edge controller that failed before a pause, unless it comes back as another', async () => {
+  it('skips a failed edge controller until its cooldown has passed', async () => {
     await lying({ status: 404 })()
     await fetched()
     await rm(folder, { recursive: true })
@@ -163,11 +163,11 @@ describe('a blob', () => {
     expect((await fetched()).asked[0]).toBe(1)
   })
 
-  it('is given up when the hub sends next to nothing, and goes on from there the next time', async () => {
+  it('times out on a stalled hub and resumes on the next attempt', async () => {
     source.destroy()
     source = startSource(60_000, 500)
     hub.faults = [{ silentAfter: 60_000 }]
-    await expect(source.fetch(blob, undefined, never)).rejects.toThrow(/slower than \d+ bytes a second/)
+    await expect(source.fetch(blob, undefined, never)).rejects.toThrow(/slower than \d+ bytes per second/)
     expect(await bytesOnDisk()).toBe(60_000)
     source.destroy()
     source = startSource()
@@ -175,13 +175,13 @@ describe('a blob', () => {
     expect(hub.requests.map(({ range }) => range)).toEqual([undefined, 'bytes=60000-'])
   })
 
-  it('ends with the signal, whichever is asked', async () => {
+  it('stops on abort without falling back to the hub', async () => {
     await lying({ silent: true })()
     const stop = new AbortController()
     const fetching = source.fetch(blob, mirror, stop.signal)
     await expect.poll(() => controller.requests.length).toBe(1)
-    stop.abort(new Error('something newer is wanted'))
-    await expect(fetching).rejects.toThrow('something newer is wanted')
+    stop.abort(new Error('desired state changed'))
+    await expect(fetching).rejects.toThrow('desired state changed')
     expect(hub.requests).toEqual([])
   })
 })

@@ -1,6 +1,6 @@
-// Where the bytes of published models come from: first from the edge controller that the hub names, so that a model crosses the
-// uplink of a zone once, and from the hub when that has not brought them within a bounded time. Whoever brings them, they have
-// the announced size and digest or are not taken. What has arrived is not fetched again.
+// Downloads the blobs of published models. Tries the mirror (an edge controller named by the hub) first, so that a
+// model crosses a zone's uplink only once, and falls back to the hub after a timeout. Size and digest are verified for
+// both sources, and partial downloads resume.
 import type { Logger } from 'pino'
 
 import { type BlobReference, DownloadRefused, downloadBlob } from '#federation/wire/download.ts'
@@ -9,11 +9,11 @@ import type { Parent } from '#federation/wire/generated/tributary.ts'
 import { HubHttp } from '#federation/wire/http.ts'
 import { LEAST_BYTES_PER_SECOND } from '#federation/wire/pacer.ts'
 
-/** A pass over the models comes again: a single download need not be patient. */
+/** Few retries per download, because the whole sync is retried later. */
 const FRUITLESS_ATTEMPTS = 3
 /**
- * How long a mirror may take for a blob: it may have to fetch it first, over a link of which it may take but a share. Whoever is less
- * patient has the zone's uplink carry the blob a second time.
+ * Generous, because a mirror may first have to download the blob itself over a rate-limited link. A shorter timeout
+ * would send the blob over the zone's uplink a second time.
  */
 export const MIRROR_PATIENCE: MirrorPatience = {
   baseMs: 60_000,
@@ -21,20 +21,20 @@ export const MIRROR_PATIENCE: MirrorPatience = {
   pauseMs: 120_000,
 }
 /**
- * How long the hub may take. Whoever sends a few bytes now and then would hold a transfer for ever; what has arrived is kept, and the
- * next pass goes on from there.
+ * Without a deadline, a server that trickles bytes could stall a transfer forever. The next sync resumes the partial
+ * download.
  */
 const HUB_PATIENCE = { baseMs: 600_000, bytesPerSecond: LEAST_BYTES_PER_SECOND }
-/** Edge controllers whose connections are kept: those of several campaigns may have models for this node. */
+/** Maximum cached mirror connections. Edge controllers of several campaigns may have models for this node. */
 const MAXIMUM_MIRRORS = 8
-/** Attempts in a row that bring no byte, with pauses that add up to less than what `baseMs` leaves room for. */
+/** Consecutive attempts without progress. Their backoff delays add up to less than `baseMs`. */
 const MIRROR_ATTEMPTS = 6
 
 export interface MirrorPatience {
   readonly baseMs: number
-  /** What it must bring beyond that. */
+  /** Minimum transfer rate: the timeout is `baseMs` plus the blob's transfer time at this rate. */
   readonly bytesPerSecond: number
-  /** How long a mirror that failed is not asked again. */
+  /** How long a mirror is skipped after a failure. */
   readonly pauseMs: number
 }
 
@@ -45,13 +45,13 @@ export interface BlobSourceOptions {
   readonly log: Logger
   /** Uniform in [0, 1). */
   readonly random: () => number
-  /** Milliseconds of a clock that does not jump. */
+  /** Monotonic clock, in milliseconds. */
   readonly now: () => number
   readonly patience?: MirrorPatience
   readonly hubPatience?: Omit<MirrorPatience, 'pauseMs'>
 }
 
-/** Of an agent. The caller destroys it. */
+/** Creates a source with real HTTP clients. The caller must destroy it. */
 export function blobSource(
   agent: Pick<BlobSourceOptions, 'hub' | 'log' | 'random'>,
   folder: string,
@@ -66,11 +66,11 @@ interface Mirror {
   notBeforeMs: number
 }
 
-/** The caller destroys it. */
+/** The caller must call destroy(). */
 export class BlobSource {
   readonly #options: BlobSourceOptions
   readonly #hub: HubHttp
-  /** The one that was asked last comes last. */
+  /** Least recently used first. */
   readonly #mirrors = new Map<string, Mirror>()
 
   constructor(options: BlobSourceOptions) {
@@ -78,7 +78,7 @@ export class BlobSource {
     this.#hub = options.connect(options.hub)
   }
 
-  /** One download of a blob at a time. @returns the path of the verified file */
+  /** Must not be called concurrently for the same blob. @returns the path of the verified file */
   async fetch(blob: BlobReference, mirror: Parent | undefined, signal: AbortSignal): Promise<string> {
     const near = mirror && this.#connectTo(mirror)
     if (near && near.notBeforeMs <= this.#options.now()) {
@@ -103,19 +103,19 @@ export class BlobSource {
         random,
         maximumFruitlessAttempts: FRUITLESS_ATTEMPTS,
         onRetry: (error, waitMs) =>
-          log.warn({ error: error.message, waitMs }, 'fetching a blob: trying again'),
+          log.warn({ error: error.message, waitMs }, 'blob download failed; retrying'),
       })
     } catch (error) {
       signal.throwIfAborted()
       if (!patient.aborted) throw error
-      const slow = `slower than ${hubPatience.bytesPerSecond} bytes a second`
-      throw new Error(`blob ${blob.digest} comes ${slow}; what has arrived is kept for the next try`, {
+      const slow = `slower than ${hubPatience.bytesPerSecond} bytes per second`
+      throw new Error(`download of blob ${blob.digest} is ${slow}; the next attempt resumes it`, {
         cause: error,
       })
     }
   }
 
-  /** Undefined when the hub must be asked. */
+  /** Returns undefined if the caller should fall back to the hub. */
   async #fetchNear(blob: BlobReference, near: Mirror, signal: AbortSignal): Promise<string | undefined> {
     const { folder, random, log, now, patience = MIRROR_PATIENCE } = this.#options
     const patient = patienceFor(blob, patience)
@@ -133,13 +133,13 @@ export class BlobSource {
       const why = error instanceof Error ? error.message : String(error)
       log.warn(
         { digest: blob.digest, error: why },
-        'fetching from the hub what the edge controller did not bring',
+        'download from edge controller failed; falling back to the hub',
       )
       return undefined
     }
   }
 
-  /** Undefined when what was introduced cannot be an edge controller. */
+  /** Returns undefined if the edge controller's address or certificate is invalid. */
   #connectTo(parent: Parent): Mirror | undefined {
     const { hub, connect, log } = this.#options
     const name = JSON.stringify([parent.address, parent.certificate])
@@ -154,10 +154,7 @@ export class BlobSource {
       this.#forgetOldest()
       return mirror
     } catch (error) {
-      log.error(
-        { tier: parent.tier, error: String(error) },
-        'an edge controller was named that cannot be one',
-      )
+      log.error({ tier: parent.tier, error: String(error) }, 'ignoring invalid edge controller endpoint')
       return undefined
     }
   }

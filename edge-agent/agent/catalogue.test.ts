@@ -23,17 +23,20 @@ it.each([
     want: 'one of city.traffic, port.traffic',
   },
   { loaded: ['port/traffic'], expected: ['city/traffic'], path: 'city.traffic', want: 'loading: ' },
-])('$path among $loaded and $expected: $want', ({ loaded, expected = [], path, want }) => {
-  const catalogue = new Catalogue()
-  catalogue.expect([...loaded, ...expected].map(modelOf))
-  for (const model of loaded)
-    catalogue.serve({
-      manifest: publish(modelOf(model)).manifest,
-      manifestDigest: '',
-      thread: {} as unknown as ModelThread,
-    })
-  const lookup = catalogue.find(path)
-  const found =
-    lookup.kind === 'found' && `${lookup.serving.manifest.namespace}/${lookup.serving.manifest.name}`
-  expect(lookup.kind === 'found' ? found : `${lookup.kind}: ${lookup.message}`).toContain(want)
-})
+])(
+  'resolves $path to "$want" with $loaded loaded and $expected pending',
+  ({ loaded, expected = [], path, want }) => {
+    const catalogue = new Catalogue()
+    catalogue.expect([...loaded, ...expected].map(modelOf))
+    for (const model of loaded)
+      catalogue.serve({
+        manifest: publish(modelOf(model)).manifest,
+        manifestDigest: '',
+        thread: {} as unknown as ModelThread,
+      })
+    const lookup = catalogue.find(path)
+    const found =
+      lookup.kind === 'found' && `${lookup.serving.manifest.namespace}/${lookup.serving.manifest.name}`
+    expect(lookup.kind === 'found' ? found : `${lookup.kind}: ${lookup.message}`).toContain(want)
+  },
+)

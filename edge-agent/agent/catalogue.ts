@@ -1,5 +1,5 @@
-// The models that this node serves, and why a wanted one is not served. Lookups see one version or the next, never a
-// state in between; the version that is replaced answers the requests that it has begun.
+// Tracks the models that this node serves, and why a desired version is not loaded. Switching versions is atomic for
+// lookups, and the replaced version finishes its in-flight requests.
 import { qualifiedName } from '#federation/model-name.ts'
 import type { ServedDetails, ServedModel } from '#federation/wire/generated/tributary.ts'
 
@@ -13,7 +13,7 @@ import { type ModelIdentity, type ModelName, keyOf } from './verify.ts'
 
 export interface Serving {
   readonly manifest: ModelVersionManifest
-  /** Of the signed envelope. */
+  /** Digest of the signed envelope. */
   readonly manifestDigest: string
   readonly thread: ModelThread
 }
@@ -58,17 +58,17 @@ export class Catalogue {
     return this.#sorted().flatMap(({ serving }) => serving ?? [])
   }
 
-  /** Every model that is wanted or was installed has a version that answers. */
+  /** True if every known model has a live version. */
   get complete(): boolean {
     return this.#sorted().every(({ serving }) => serving?.thread.alive === true)
   }
 
-  /** The models that are installed or wanted, loaded or not. Their names are taken already, and clients can wait for them. */
+  /** Registers installed or desired models before they load, so that their names resolve and clients can wait. */
   expect(models: readonly ModelName[]): void {
     this.#expected = models
   }
 
-  /** From now on this answers; returns what answered before, for the caller to retire. */
+  /** Makes this version active. Returns the previous one, which the caller must retire. */
   serve(serving: Serving): Serving | undefined {
     const entry = this.#entry(serving.manifest)
     const before = entry.serving
@@ -79,18 +79,18 @@ export class Catalogue {
     return before
   }
 
-  /** The wanted version is not loaded; what is loaded goes on answering. */
+  /** Records that the desired version was rejected. The loaded version keeps serving. */
   refuse({ version, ...model }: ModelIdentity, refusal: ModelRefused): void {
     this.#entry(model).failure = { version, refusal }
   }
 
-  /** The wanted version is loaded. @param preparedVersion, or it was tried and waits until it may take over */
+  /** Clears the model's failure. @param preparedVersion a version that is staged and awaiting activation */
   settle(model: ModelName, preparedVersion = 0): void {
     delete this.#entry(model).failure
     this.note(model, { preparedVersion })
   }
 
-  /** What the hub is told beside it. */
+  /** Updates the details that are reported to the hub with the model. */
   note(model: ModelName, news: Partial<Notes>): void {
     const key = keyOf(model)
     this.#notes.set(key, { ...(this.#notes.get(key) ?? NOTHING), ...news })
@@ -104,7 +104,7 @@ export class Catalogue {
     return entry?.serving
   }
 
-  /** @param path `<namespace>.<name>`, or `<name>` where only one namespace has it */
+  /** @param path `<namespace>.<name>`, or `<name>` if it is unique across namespaces */
   find(path: string): Lookup {
     const matches = this.#matching(path)
     const [model] = matches
@@ -113,7 +113,7 @@ export class Catalogue {
       const choices = matches.map(qualifiedName).sort().join(', ')
       return {
         kind: 'missing',
-        message: `several namespaces have a model ${path}; ask for one of ${choices}`,
+        message: `several namespaces have a model ${path}; use one of ${choices}`,
       }
     }
     const { serving, failure } = this.#entries.get(keyOf(model)) ?? {}
@@ -124,7 +124,7 @@ export class Catalogue {
     return { kind, message: `model ${path} has no version loaded: ${reason}: ${message}` }
   }
 
-  /** Namespaces have no dots, so a path with a dot names one, and matches nothing outside it. */
+  /** Namespaces contain no dots, so a path with a dot starts with a namespace and only matches within it. */
   #matching(path: string): ModelName[] {
     const unloaded = this.#expected.filter((model) => !this.#entries.has(keyOf(model)))
     const known = [...this.names(), ...unloaded]
@@ -134,7 +134,7 @@ export class Catalogue {
     return path.includes('.') ? named.filter(({ namespace }) => path.startsWith(`${namespace}.`)) : named
   }
 
-  /** What the hub is told. */
+  /** Builds the report for the hub. */
   report(): ServedModel[] {
     return this.#sorted().map((entry) => {
       const notes = this.#notes.get(keyOf(entry.model)) ?? NOTHING

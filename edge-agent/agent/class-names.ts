@@ -1,4 +1,4 @@
-// The name of the best class of each sample, for whoever asks for the output that scikit-learn's users know: predict.
+// Provides the virtual output `predict`, named after scikit-learn's method: the name of each sample's top class.
 import type { DataDescription } from '#training/data/data-description.ts'
 
 import type { ModelDescription, TensorValue } from './model-jobs.ts'
@@ -6,14 +6,14 @@ import { BadOutput, BadTensor } from './tensors.ts'
 
 export const PREDICT = 'predict'
 
-/** Whether a request can ask for it. An output of the model's own goes before. */
+/** Whether `predict` is available. A real model output with that name takes precedence. */
 export function hasClassNames({ data, outputs }: Pick<ModelDescription, 'data' | 'outputs'>): boolean {
   return data?.classes !== undefined && !outputs.some(({ name }) => name === PREDICT)
 }
 
 /**
- * The outputs that were asked for, in that order.
- * @param outputs all of the model's
+ * Returns the requested outputs in request order, including `predict`.
+ * @param outputs all outputs of the model
  */
 export function withClassNames(
   outputs: readonly TensorValue[],
@@ -24,7 +24,7 @@ export function withClassNames(
   return names.flatMap((name) => all.filter((output) => output.name === name))
 }
 
-/** The first output that has a number for each class, or the probability of the second of two. */
+/** Finds the first output with one score per class, or with the positive-class probability of a binary classifier. */
 export function outputOfClasses(
   outputs: readonly TensorValue[],
   { classes = [], threshold }: DataDescription,
@@ -42,15 +42,14 @@ function classNames(outputs: readonly TensorValue[], data: DataDescription): Ten
   if (!found) {
     const one = 'or one that ends in Sigmoid for two classes'
     throw new BadTensor(
-      `${PREDICT} needs an output with a number for each of the ${classes.length} classes, ${one}`,
+      `${PREDICT} needs an output with a score for each of the ${classes.length} classes, ${one}`,
     )
   }
   const numbers = found.data as Float32Array
   const [samples = 0, width = 1] = found.shape
   const names = Array.from({ length: samples }, (_, sample) => {
     const row = numbers.subarray(sample * width, (sample + 1) * width)
-    if (row.some(Number.isNaN))
-      throw new BadOutput(`output ${found.name} is not a number for sample ${sample}`)
+    if (row.some(Number.isNaN)) throw new BadOutput(`output ${found.name} is NaN for sample ${sample}`)
     const best = width === 1 ? Number((row[0] ?? 0) > (threshold ?? 0)) : row.indexOf(Math.max(...row))
     return classes[best] ?? ''
   })

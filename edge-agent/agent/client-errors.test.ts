@@ -1,4 +1,4 @@
-// What clients do wrong is answered with a status of its own, frees its memory, and never counts against the version.
+// Client errors get a specific status, release their memory reservation, and never count against the model version.
 import { mkdtemp, readFile, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -28,7 +28,7 @@ beforeAll(async () => {
     traffic: publish().model,
     digits: await readFile(new URL('../../examples/digits/model.onnx', import.meta.url)),
     sum: modelBytes({ nodes: [node('Add', ['x', 'z'], 'y')], inputs: [x('n'), { ...x('n'), name: 'z' }] }),
-    // Declares a batch of any size, and runs with 32 only.
+    // Declares a dynamic batch size but only runs with 32.
     fixed: modelBytes({
       nodes: [node('Reshape', ['x', 's'], 'y')],
       initializers: { s: int64Tensor([32]) },
@@ -77,12 +77,12 @@ it.each<{ name: string; model?: string; init: RequestInit; status: number; text:
     ...{ status: 400, text: 'nested 20002 levels deep' },
   },
   {
-    name: 'JSON that unfolds in memory',
+    name: 'JSON that is too large once parsed',
     init: { body: gzipSync(`{"inputs":[${'{},'.repeat(3e5)}{}]}`), headers: { 'Content-Encoding': 'gzip' } },
     ...{ status: 413, text: 'raise agent.resources.limits.memory' },
   },
   {
-    name: 'a batch that unfolds in the model',
+    name: 'a batch that needs too much working memory',
     model: 'digits',
     init: { body: Buffer.alloc(800 * 784 * 4), headers: { 'Inference-Header-Content-Length': '0' } },
     ...{ status: 413, text: 'send a smaller batch' },
@@ -97,7 +97,7 @@ it.each<{ name: string; model?: string; init: RequestInit; status: number; text:
     ...{ status: 400, text: 'expected a finite number within' },
   },
   {
-    name: 'infinity, answered in binary',
+    name: 'infinity with binary output',
     init: binary([Infinity, 1, 1], { binary_data_output: true }),
     status: 200,
     text: 'outputs',
@@ -109,27 +109,30 @@ it.each<{ name: string; model?: string; init: RequestInit; status: number; text:
     ...{ status: 400, text: 'different batch sizes: 2, 3' },
   },
   {
-    name: 'another batch size than the one in the graph',
+    name: 'a batch size other than the fixed one in the graph',
     model: 'fixed',
     init: { body: JSON.stringify({ inputs: [zeros('x', 1)] }) },
     ...{ status: 400, text: '[32]' },
   },
   {
-    name: 'a client that has left',
+    name: 'a disconnected client',
     init: { ...binary([1, 1, 1]), signal: AbortSignal.abort() },
     status: 400,
     text: 'closed',
   },
-])('$name gets $status, and is not counted', async ({ model = 'traffic', init, status, text }) => {
-  const response = await app.request(`/v2/models/city.${model}/infer`, { method: 'POST', ...init })
-  expect([response.status, await response.text()]).toEqual([status, expect.stringContaining(text)])
-  expect(catalogue.all().map(({ manifest }) => catalogue.counts.of(manifest, 'errorRate').total)).toEqual([
-    0, 0, 0, 0,
-  ])
-  expect(budget.reservedBytes).toBe(0)
-})
+])(
+  'responds to $name with $status and does not count it against the model',
+  async ({ model = 'traffic', init, status, text }) => {
+    const response = await app.request(`/v2/models/city.${model}/infer`, { method: 'POST', ...init })
+    expect([response.status, await response.text()]).toEqual([status, expect.stringContaining(text)])
+    expect(catalogue.all().map(({ manifest }) => catalogue.counts.of(manifest, 'errorRate').total)).toEqual([
+      0, 0, 0, 0,
+    ])
+    expect(budget.reservedBytes).toBe(0)
+  },
+)
 
-it('an agent that is still loading answers 503', async () => {
+it('responds with 503 while models are still loading', async () => {
   const statusOf = async (started: boolean, name: string) => {
     const loading = new Catalogue()
     loading.expect([{ namespace: 'city', name: 'wanted' }])

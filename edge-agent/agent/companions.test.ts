@@ -1,4 +1,4 @@
-// Two versions of which one turns the other's order of classes around, over real sessions.
+// Uses real sessions. Version 2 reverses the class order of versions 1 and 3, so their predictions disagree.
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -109,7 +109,7 @@ const agreement = ({ catalogue }: ServingContext) =>
   catalogue.counts.report(MODEL).filter(({ metric }) => metric === 'agreement')
 const alive = () => threads.map((thread) => thread.alive)
 
-it('the version before answers the same requests, unseen, also after a restart', async () => {
+it('mirrors requests to the previous version, also after a restart', async () => {
   const context = start()
   await want(context, 1)
   await ask(context)
@@ -126,7 +126,7 @@ it('the version before answers the same requests, unseen, also after a restart',
   await expect.poll(() => agreement(restarted)).toEqual([share])
 })
 
-it('it goes when the hub has heard enough, and when a further version needs the memory', async () => {
+it('unloads the shadow model when comparison ends or a new version is installed', async () => {
   const context = start()
   await want(context, 1)
   await want(context, 2)
@@ -140,18 +140,20 @@ it('it goes when the hub has heard enough, and when a further version needs the 
   expect(alive()).toEqual([false, false, false, false, true])
 })
 
-it('without the memory for it agreement is not counted, and the log says why', async () => {
+it('skips the comparison and logs the reason when memory is insufficient', async () => {
   const context = start(0)
   await want(context, 1)
   await want(context, 2)
   await want(context, 2)
   expect(threads).toHaveLength(2)
-  expect(logged.match(/needs 1 MiB of memory, and 0 MiB are left; give agents more/g)).toHaveLength(1)
+  expect(
+    logged.match(/needs 1 MiB of memory, but only 0 MiB are free; raise agent\.resources/g),
+  ).toHaveLength(1)
 })
 
 const answering = ({ catalogue }: ServingContext) => catalogue.serving(MODEL)?.manifest.version
 
-it('the next version takes over once it has answered a hundred requests unseen', async () => {
+it('activates the next version after it has handled 100 shadow requests', async () => {
   const context = start()
   await want(context, 1)
   const shadow = { shadowPercent: 100 }
@@ -166,7 +168,7 @@ it('the next version takes over once it has answered a hundred requests unseen',
   expect(answering(context)).toBe(2)
 })
 
-it('the next version is refused when it fails the requests that it answers unseen', async () => {
+it('rejects the next version when it fails most shadow requests', async () => {
   const context = start()
   await want(context, 1)
   await want(context, 2, { shadowPercent: 100 })
@@ -178,12 +180,12 @@ it('the next version is refused when it fails the requests that it answers unsee
       version: 1,
       failedVersion: 2,
       failureReason: 'ModelUnusable',
-      failureMessage: 'it failed 51 of 100 requests that it answered unseen',
+      failureMessage: 'the version failed 51 of 100 shadow requests',
     },
   ])
 })
 
-it('the next version takes over without a trial where there is no memory for both', async () => {
+it('skips the shadow trial when both versions do not fit in memory', async () => {
   const context = start(0)
   await want(context, 1)
   await want(context, 2, { shadowPercent: 100 })
@@ -195,7 +197,7 @@ it('the next version takes over without a trial where there is no memory for bot
 const { manifest: second } = versions[1] as (typeof versions)[number]
 const CANARY = { candidate: true }
 
-it('a version that failed its shadow trial gets another one with a higher attempt', async () => {
+it('repeats a failed shadow trial when the attempt number increases', async () => {
   const context = start()
   const shadow = { shadowPercent: 100, ...CANARY }
   await want(context, 1)
@@ -212,13 +214,13 @@ it('a version that failed its shadow trial gets another one with a higher attemp
   expect(answering(context)).toBe(2)
 })
 
-describe('a canary', () => {
+describe('local canary rollback', () => {
   const ROLLED_BACK = {
     ...{ version: 1, failedVersion: 2, failureReason: 'ModelFailing' },
     failureMessage: expect.stringContaining('failed 11 of its last 20 requests') as string,
   }
 
-  /** It has worked for long, and the agent has restarted without the hub. */
+  /** Sets up a canary with a long healthy history that starts failing after a restart without the hub. */
   async function failing({ rules = CANARY, bad = 11, total = 20, silentSeconds = 30, isHeld = false } = {}) {
     const before = start()
     await want(before, 1)
@@ -233,7 +235,7 @@ describe('a canary', () => {
     return context
   }
 
-  it('that is cut off and fails most requests is rolled back, also after a restart', async () => {
+  it('rolls back a canary that fails most requests while offline, and persists the rollback', async () => {
     expect((await failing()).catalogue.report()).toMatchObject([ROLLED_BACK])
     const restarted = start()
     await restoreModels(restarted)
@@ -243,12 +245,12 @@ describe('a canary', () => {
   })
 
   it.each([
-    { name: 'the hub is in reach', silentSeconds: 0 },
-    { name: 'it fails only half', bad: 10 },
-    { name: 'it had few requests', total: 19 },
-    { name: 'it is rolled out already', rules: { candidate: false } },
-    { name: 'the node is held', isHeld: true },
-  ])('stays when $name', async (circumstances) => {
+    { name: 'the hub is reachable', silentSeconds: 0 },
+    { name: 'only half of the requests fail', bad: 10 },
+    { name: 'there were too few requests', total: 19 },
+    { name: 'the rollout is already complete', rules: { candidate: false } },
+    { name: 'the model is on hold', isHeld: true },
+  ])('does not roll back when $name', async (circumstances) => {
     expect((await failing(circumstances)).catalogue.report()).toMatchObject([
       { version: 2, failureReason: '' },
     ])
@@ -257,7 +259,7 @@ describe('a canary', () => {
   it.each([
     { name: 'a retry', rules: { candidate: true, attempt: 1 } },
     { name: 'a pin', rules: { candidate: false } },
-  ])('comes back with $name, and without its old counts', async ({ rules }) => {
+  ])('restores the canary with fresh counts after $name', async ({ rules }) => {
     const context = await failing()
     expect(await want(context, 2, rules)).toBe(true)
     await rollBackFailingCanaries(context)
@@ -266,7 +268,7 @@ describe('a canary', () => {
     ])
   })
 
-  it('goes through its shadow trial again when it is retried', async () => {
+  it('repeats the shadow trial when the canary is retried', async () => {
     const context = await failing()
     const retry = { ...CANARY, attempt: 1, shadowPercent: 100 }
     await want(context, 2, retry)

@@ -1,5 +1,5 @@
-// Keeps another version in memory beside the loaded one for as long as the hub wants to know how often they agree: the one before, or the
-// next one until it takes over. It comes from the node's disk, also after a restart, and gives its memory back before a version is loaded.
+// Keeps a shadow model loaded next to the active version while the hub wants their agreement measured: either the
+// previous version, or the next one until it becomes active. Shadows load from disk and are unloaded before an install.
 import type { SerialQueue } from '#federation/serial-queue.ts'
 import { digestOf } from '#federation/wire/digest.ts'
 
@@ -15,11 +15,11 @@ import { checkManifest, checkModel, keyOf } from './verify.ts'
 export interface ServingContext extends LoadingContext {
   readonly shadow: Shadow
   readonly silence: HubSilence
-  /** Whatever changes which versions are loaded takes turns here. */
+  /** Serializes all operations that change which versions are loaded. */
   readonly passes: SerialQueue
 }
 
-/** One pass over everything that is wanted, as the installer does it. */
+/** Runs one install pass over the desired models, then loads their shadow models. */
 export async function installAndCompare(
   context: ServingContext & InstallerContext,
   wanted: readonly WantedModel[],
@@ -49,7 +49,10 @@ async function companionsOf(context: ServingContext, wanted: readonly WantedMode
       if (companion) companions.push(companion)
     } catch (error) {
       const { namespace, name } = model
-      context.log.warn({ namespace, name, detail: String(error) }, 'a version on the disk cannot be read')
+      context.log.warn(
+        { namespace, name, detail: String(error) },
+        'failed to read stored version for shadow comparison',
+      )
     }
   }
   return companions
@@ -82,7 +85,7 @@ async function nextVersion(context: ServingContext, model: WantedModel): Promise
   return { manifest, percent, isNext: true, load: begin }
 }
 
-/** Noted under a key of its own: the node may have to serve this version alone. */
+/** Journaled under a separate key: a version that crashes as a shadow may still fit in memory on its own. */
 async function load(
   { loader, store }: ServingContext,
   stored: StoredFolder,

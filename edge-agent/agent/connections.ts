@@ -1,5 +1,5 @@
-// Bounds the number of client connections. At the limit the connection that has been idle or half-sent the longest gets a 503 and is
-// closed. Turning the newest away instead would let stalled clients lock out everyone, the kubelet's probes included.
+// Limits the number of client connections. At the limit, the one that has been idle or half-sent the longest gets a 503
+// and is closed. Rejecting the newest instead would let stalled clients lock out everyone, even kubelet probes.
 import type { IncomingMessage, Server } from 'node:http'
 import type { Socket } from 'node:net'
 import { Server as TlsServer } from 'node:tls'
@@ -24,7 +24,7 @@ interface Connection {
 }
 
 export function limitConnections(server: Server, maximum: number, onEvicted: () => void): void {
-  /** The least recently used comes first. */
+  /** Least recently used first. */
   const connections = new Map<string, Connection>()
   const touch = (key: string, change: Partial<Connection>) => {
     const connection = connections.get(key)
@@ -57,7 +57,7 @@ export function limitConnections(server: Server, maximum: number, onEvicted: () 
   })
 }
 
-/** The same for a TCP socket and the TLS socket around it. */
+/** The key is the same for a TCP socket and the TLS socket that wraps it. */
 function keyOf({ localAddress, remoteAddress, remotePort }: Socket): string {
   return `${localAddress} ${remoteAddress} ${remotePort}`
 }

@@ -1,4 +1,4 @@
-// What a client may send and get where the model knows its columns and classes.
+// Tests requests and responses for models that carry column and class metadata.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 
 import { describedModel, type PlannedData } from '#training/data/described-model.ts'
@@ -31,7 +31,7 @@ beforeAll(async () => {
 
 const matrix = (name: string, width: number) => ({ ...x('batch', width), name })
 
-/** Gives back what the model sees, twice. */
+/** A model that returns twice its input, which reveals the preprocessed values. */
 const doubling = (width: number): ModelParts => ({
   nodes: [node('Add', ['x', 'x'], 'y')],
   inputs: [x('batch', width)],
@@ -39,28 +39,28 @@ const doubling = (width: number): ModelParts => ({
 
 afterAll(async () => await models.close())
 
-describe('a missing value', () => {
+describe('missing values', () => {
   const rows = (...data: unknown[]) => ({ inputs: [{ name: 'x', shape: [2, 3], datatype: 'FP32', data }] })
 
-  it('is null, where the model fills it in', async () => {
+  it('accepts null in an optional column and substitutes its default', async () => {
     expect(await ask('weather', rows(1, null, 2, 3, 4, 5))).toMatchObject({
       status: 200,
       body: { outputs: [{ data: [2, 14, 4, 6, 8, 10] }] },
     })
   })
 
-  it('is refused by the name of its column elsewhere', async () => {
+  it('rejects null in a required column and names the column', async () => {
     const error =
-      'input x: element 3, of column "temperature", is null; the model fills in nothing there, so send a number'
+      'input x: element 3, of column "temperature", is null; the column is not optional, so send a number'
     expect(await ask('weather', rows(1, 2, 3, null, 4, 5))).toEqual({ status: 400, body: { error } })
   })
 })
 
-describe('a missing value in a window', () => {
+describe('missing values in a window', () => {
   it.each([
     { order: 'RowsFirst' as const, status: 200 },
     { order: 'ColumnsFirst' as const, status: 400 },
-  ])('is that of its column, with $order', async ({ order, status }) => {
+  ])('maps a null element to its column in $order order', async ({ order, status }) => {
     const plain = modelBytes({ nodes: [node('Add', ['x', 'x'], 'y')], inputs: [x('batch', 2, 2)] })
     const columns = [{ name: 'a' }, { name: 'b', optional: true, substitute: 0 }]
     await serve(`gaps-${order}`, { columns, window: { rows: 2, order } }, plain)
@@ -69,7 +69,7 @@ describe('a missing value in a window', () => {
   })
 })
 
-describe('a table', () => {
+describe('table requests', () => {
   const column = (name: string, data: unknown[], changes: object = {}) => ({
     ...{ name, shape: [data.length, 1], datatype: 'FP64', data },
     ...changes,
@@ -78,7 +78,7 @@ describe('a table', () => {
     column('sky', data, { datatype: 'BYTES', ...changes })
   const clear = [0, 2, 0, 0, 0]
 
-  it('is a tensor a column, in any order and of any type of number', async () => {
+  it('accepts one tensor per column, in any order and with any numeric type', async () => {
     const inputs = [
       column('rain', [1, 2], { datatype: 'INT64', shape: [2] }),
       column('wind', [null, 0.1]),
@@ -92,11 +92,15 @@ describe('a table', () => {
   })
 
   it.each([
-    { what: 'a text', given: sky(['clear']), seen: clear },
+    { what: 'a string', given: sky(['clear']), seen: clear },
     { what: 'none', given: sky([null]), seen: [0, 0, 0, 0, 0] },
-    { what: 'a truth value', given: sky([true], { datatype: 'BOOL' }), seen: [0, 0, 2, 0, 0] },
-    { what: 'a number that is a text there', given: sky([7], { datatype: 'INT8' }), seen: [0, 0, 0, 0, 2] },
-  ])('has $what for a category', async ({ given, seen }) => {
+    { what: 'a boolean', given: sky([true], { datatype: 'BOOL' }), seen: [0, 0, 2, 0, 0] },
+    {
+      what: 'a number that matches a category name',
+      given: sky([7], { datatype: 'INT8' }),
+      seen: [0, 0, 0, 0, 2],
+    },
+  ])('accepts $what in a categorical column', async ({ given, seen }) => {
     expect(await ask('sky', { inputs: [given, column('rain', [0])] })).toMatchObject({
       status: 200,
       body: { outputs: [{ data: seen }] },
@@ -106,51 +110,51 @@ describe('a table', () => {
   it.each([
     { what: 'a missing column', inputs: [column('rain', [1])], says: 'columns are missing: sky' },
     {
-      what: 'an unknown one',
+      what: 'an unknown column',
       inputs: [column('rain', [1]), column('snow', [1])],
-      says: "input snow is neither the model's own nor one of its columns; expected x, or the columns rain, sky",
+      says: 'input snow is neither a model input nor a column; expected x, or the columns rain, sky',
     },
     {
-      what: 'one given twice',
+      what: 'a duplicate column',
       inputs: [column('rain', [1]), column('rain', [1])],
       says: 'input rain is given twice',
     },
     {
-      what: 'columns of several lengths',
+      what: 'columns of different lengths',
       inputs: [column('rain', [1, 2]), sky(['clear'])],
       says: 'column "sky" has 1 values, "rain" has 2',
     },
     {
-      what: 'a text that is no category',
+      what: 'an unknown category',
       inputs: [column('rain', [1]), sky(['dark'])],
       says: 'column "sky": element 0 is "dark", expected one of clear, True, False, 7',
     },
     {
-      what: 'a text for a number',
+      what: 'a string in a numeric column',
       inputs: [column('rain', ['1'], { datatype: 'BYTES' }), sky(['clear'])],
       says: 'column "rain": element 0 is "1", expected a number',
     },
     {
-      what: 'a gap that nothing fills',
+      what: 'a missing value in a required column',
       inputs: [column('rain', [null]), sky(['clear'])],
-      says: 'column "rain": element 0 is missing, and the model fills in nothing there',
+      says: 'column "rain": element 0 is missing, but the column is not optional',
     },
     {
-      what: 'a type that nobody serves',
+      what: 'an unsupported datatype',
       inputs: [column('rain', [1], { datatype: 'FP16' }), sky(['clear'])],
       says: 'input rain: datatype FP16 given, FP32',
     },
     {
-      what: 'an index of no category',
+      what: 'an out-of-range category index',
       inputs: [column('x', [[1, 4]], { datatype: 'FP32', shape: [1, 2] })],
       says: 'input x: element 1, of column "sky", is 4; expected the index of one of its categories, from 0 to 3',
     },
-  ])('is refused with $what', async ({ inputs, says }) => {
+  ])('rejects $what', async ({ inputs, says }) => {
     const error = expect.stringContaining(says) as string
     expect(await ask('sky', { inputs })).toEqual({ status: 400, body: { error } })
   })
 
-  it('feeds several inputs, which have their columns side by side', async () => {
+  it('distributes the columns over several model inputs', async () => {
     const inputs = [column('b', [2, 5]), column('a', [1, 4]), column('c', [3, 6])]
     expect(await ask('several', { inputs })).toMatchObject({
       status: 200,
@@ -161,7 +165,7 @@ describe('a table', () => {
   it.each([
     { order: 'RowsFirst' as const, seen: [1, 5, 2, 6, 3, 7, 4, 8] },
     { order: 'ColumnsFirst' as const, seen: [1, 2, 5, 6, 3, 4, 7, 8] },
-  ])('has the rows of a window one after another, with $order', async ({ order, seen }) => {
+  ])('groups consecutive rows into windows in $order order', async ({ order, seen }) => {
     const plain = modelBytes({ nodes: [node('Add', ['x', 'x'], 'y')], inputs: [x('batch', 2, 2)] })
     const columns = [{ name: 'a' }, { name: 'b' }]
     await serve(order, { columns, window: { rows: 2, order } }, plain)
@@ -173,7 +177,7 @@ describe('a table', () => {
     expect(await ask(order, { inputs: odd })).toEqual({ status: 400, body: { error } })
   })
 
-  it('is what the description of the model tells of', async () => {
+  it('lists the columns in the model metadata', async () => {
     const described = (await (await models.app.request('/v2/models/sky')).json()) as object
     const categories = ['clear', 'True', 'False', '7']
     expect(described).toMatchObject({
@@ -187,7 +191,7 @@ describe('a table', () => {
   })
 })
 
-describe('the name of the best class', () => {
+describe('the predict output', () => {
   const given = (...rows: number[][]) => ({
     inputs: [{ name: 'x', shape: [rows.length, rows[0]?.length], datatype: 'FP32', data: rows }],
   })
@@ -195,7 +199,7 @@ describe('the name of the best class', () => {
     ...{ name: 'predict', datatype: 'BYTES', shape: [data.length, 1], data },
   })
 
-  it('is given to whoever asks for it, beside what else they ask for', async () => {
+  it('returns class names only on request, along with other requested outputs', async () => {
     const request = given([1, 3, 2], [5, 4, 3])
     const own = { name: 'y', datatype: 'FP32', shape: [2, 3], data: [2, 6, 4, 10, 8, 6] }
     const answers = [[], [{ name: 'predict' }], [{ name: 'predict' }, { name: 'y' }]].map(async (outputs) => {
@@ -209,18 +213,18 @@ describe('the name of the best class', () => {
     ])
   })
 
-  it('is known of one probability, too', async () => {
+  it('derives the class from a single probability', async () => {
     const { body } = await ask('alarm', { ...given([-1], [1]), outputs: [{ name: 'predict' }] })
     expect(body).toMatchObject({ outputs: [named(['quiet', 'loud'])] })
   })
 
-  it('is refused where the numbers do not tell it', async () => {
+  it('is rejected if no output has class scores', async () => {
     const error = expect.stringContaining('one that ends in Sigmoid') as string
     const answer = await ask('open-ended', { ...given([1]), outputs: [{ name: 'predict' }] })
     expect(answer).toEqual({ status: 400, body: { error } })
   })
 
-  it('is no output of a model that knows no classes', async () => {
+  it('is rejected for a model without classes', async () => {
     const answer = await ask('weather', { ...given([1, 2, 3]), outputs: [{ name: 'predict' }] })
     expect(answer).toEqual({ status: 400, body: { error: "output predict is not one of the model's: y" } })
   })

@@ -1,4 +1,4 @@
-// Reads the records that the agent can serve without. One that is damaged, or of a newer release, is logged and treated as absent.
+// Reads non-essential state files. A corrupt file, or one from a newer release, is logged and treated as absent.
 import type { Logger } from 'pino'
 import type { z } from 'zod'
 

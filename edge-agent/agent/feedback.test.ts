@@ -17,7 +17,7 @@ beforeAll(async () => {
 })
 afterAll(async () => await models.close())
 
-/** Two samples: the last class is the best of the first, the first class that of the second. */
+/** Two samples: the first predicts the last class, the second predicts the first class. */
 const TRAFFIC = { name: 'x', shape: [2, 3], datatype: 'FP32', data: [0, 1, 2, 2, 1, 0] }
 const ONE = { name: 'x', shape: [1, 1], datatype: 'FP32', data: [10] }
 const label = (datatype: string, shape: number[], data: unknown[], name = 'y') => ({
@@ -50,15 +50,15 @@ it.each([
     bad: 1,
   },
   {
-    truth: 'the name of one of two',
+    truth: 'a binary class name',
     model: 'alarm',
     given: label('BYTES', [1], ['loud'], 'predict'),
     bad: 0,
   },
-  { truth: 'one of two as a number', model: 'alarm', given: label('FP32', [1, 1], [0]), bad: 1 },
-  { truth: 'a number that is near', model: 'level', given: label('FP64', [1, 1], [-10.4]), bad: 0 },
-  { truth: 'a number that is far', model: 'level', given: label('FP64', [1, 1], [10]), bad: 1 },
-])('$truth tell how many samples of $model were wrong: $bad', async ({ model, given, bad }) => {
+  { truth: 'a binary class index', model: 'alarm', given: label('FP32', [1, 1], [0]), bad: 1 },
+  { truth: 'a number within tolerance', model: 'level', given: label('FP64', [1, 1], [-10.4]), bad: 0 },
+  { truth: 'a number outside tolerance', model: 'level', given: label('FP64', [1, 1], [10]), bad: 1 },
+])('scores feedback given as $truth for model $model: $bad wrong', async ({ model, given, bad }) => {
   const id = await answered(model)
   const total = given.shape[0]
   expect(await models.ask(model, { id, outputs: [given] }, 'feedback')).toEqual({
@@ -67,7 +67,7 @@ it.each([
   })
 })
 
-it('a label counts once, and for the model that answered', async () => {
+it('accepts feedback only once, and only for the model that served the request', async () => {
   const id = await answered('traffic', ['predict'])
   const outputs = [label('BYTES', [2], ['jammed', 'free'], 'predict')]
   const statuses = ['alarm', 'traffic', 'traffic'].map(
@@ -77,31 +77,39 @@ it('a label counts once, and for the model that answered', async () => {
 })
 
 it.each([
-  { name: 'no label', outputs: [], want: 'outputs: ' },
+  { name: 'an empty label list', outputs: [], want: 'outputs: ' },
   {
-    name: 'another output',
+    name: 'an unknown output',
     outputs: [label('FP32', [1], [1], 'z')],
-    want: 'is z; the answer had y, predict',
+    want: 'is z; the response had the outputs y, predict',
   },
   {
     name: 'an unknown class',
     outputs: [label('BYTES', [2], ['free', 'closed'], 'predict')],
-    want: 'outputs.0.data: element 1 is no class; expected one of free, slow, jammed',
+    want: 'outputs.0.data: element 1 is not a known class; expected one of free, slow, jammed',
   },
   {
-    name: 'a shape that is not that of the data',
+    name: 'a shape that does not match the data',
     outputs: [label('INT64', [3], [1, 2])],
     want: 'outputs.0.data has 2 elements, 3 expected for shape [3]',
   },
   {
     name: 'too few labels',
     outputs: [label('INT64', [1], [1])],
-    want: 'has 1 elements; expected for output y: 2, one a sample, or 6',
+    want: 'has 1 elements; expected for output y: 2 (one per sample) or 6',
   },
-  { name: 'text for numbers', outputs: [label('BYTES', [2], ['1', '2'])], want: 'output y has numbers' },
-  { name: 'numbers as text', outputs: [label('INT64', [2], ['1', '2'])], want: 'element 0 is no number' },
+  {
+    name: 'strings for a numeric output',
+    outputs: [label('BYTES', [2], ['1', '2'])],
+    want: 'output y has numbers',
+  },
+  {
+    name: 'strings in a numeric tensor',
+    outputs: [label('INT64', [2], ['1', '2'])],
+    want: 'element 0 is not a number',
+  },
   { name: 'an unknown datatype', outputs: [label('FLOAT', [2], [1, 2])], want: 'outputs.0.datatype: ' },
-])('$name is refused, and the answer stays known', async ({ outputs, want }) => {
+])('rejects $name and keeps the cached prediction', async ({ outputs, want }) => {
   const id = await answered('traffic')
   expect(await models.ask('traffic', { id, outputs }, 'feedback')).toEqual({
     status: 400,
@@ -111,9 +119,11 @@ it.each([
   expect((await models.ask('traffic', { id, outputs: right }, 'feedback')).status).toBe(200)
 })
 
-it('an unknown identifier is told with what is kept', async () => {
+it('responds with 404 to an unknown request ID', async () => {
   const outputs = [label('INT64', [2], [2, 0])]
   const { status, body } = await models.ask('traffic', { id: 'x-1', outputs }, 'feedback')
   expect(status).toBe(404)
-  expect(body).toEqual({ error: expect.stringContaining('no answer to a request "x-1" is known') as string })
+  expect(body).toEqual({
+    error: expect.stringContaining('no prediction is cached for request "x-1"') as string,
+  })
 })

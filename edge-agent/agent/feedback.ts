@@ -1,5 +1,5 @@
-// Labels that come later: which of a remembered answer's samples were wrong. A label is the true class's name where the EdgeModel
-// declares classes, or what the output should have been. What does not fit is refused with the field and a remedy.
+// Scores a cached prediction against ground-truth labels that arrive later. A label is either the true class name, if
+// the EdgeModel declares classes, or the expected output. Errors name the invalid field and the remedy.
 import { z } from 'zod'
 
 import { PREDICT } from './class-names.ts'
@@ -24,7 +24,7 @@ export const Feedback = z.object({
 })
 export type Feedback = z.infer<typeof Feedback>
 
-/** @throws Refusal */
+/** Counts the wrongly predicted samples. @throws HttpError */
 export function judge(answer: RememberedAnswer, { outputs }: Feedback): Share {
   const labels = outputs.map((label, index) => {
     const field = `outputs.${index}`
@@ -33,7 +33,7 @@ export function judge(answer: RememberedAnswer, { outputs }: Feedback): Share {
     const prediction = answer.predictions.find(({ name }) => name === label.name)
     if (prediction) return truthOf(data, prediction, field)
     const known = [...answer.predictions.map(({ name }) => name), ...(answer.classes ? [PREDICT] : [])]
-    throw new Refusal(400, `${field}.name is ${label.name}; the answer had ${known.join(', ')}`)
+    throw new Refusal(400, `${field}.name is ${label.name}; the response had the outputs ${known.join(', ')}`)
   })
   const named = labels.map(({ name }) => name)
   return differences(
@@ -44,7 +44,7 @@ export function judge(answer: RememberedAnswer, { outputs }: Feedback): Share {
 
 type Element = string | number
 
-/** Flat, whether or not they came so. */
+/** Flattens and validates the label's elements. */
 function elementsOf({ shape, datatype, data }: Label, field: string): Element[] {
   const elements: unknown[] = data.flat(16)
   const count = shape.reduce((product, size) => product * size, 1)
@@ -56,29 +56,31 @@ function elementsOf({ shape, datatype, data }: Label, field: string): Element[] 
   const wanted = datatype === DATATYPES.string ? 'string' : datatype === DATATYPES.bool ? 'boolean' : 'number'
   const wrong = elements.findIndex((element) => typeof element !== wanted)
   if (wrong >= 0)
-    throw new Refusal(400, `${field}.data: element ${wrong} is no ${wanted}, as ${datatype} has`)
+    throw new Refusal(400, `${field}.data: element ${wrong} is not a ${wanted}, which ${datatype} requires`)
   return elements.map((element) => (typeof element === 'string' ? element : Number(element)))
 }
 
-/** From the names of the true classes. */
+/** Converts true class names to the expected prediction. */
 function classesOf(names: readonly Element[], answer: RememberedAnswer, field: string): Prediction {
   const { classes = [], classOutput, predictions } = answer
   const prediction = predictions.find(({ name }) => name === classOutput)
-  if (!prediction)
-    throw new Refusal(400, `${field}.name is ${PREDICT}, but the answer had no number for each class`)
+  if (!prediction) throw new Refusal(400, `${field}.name is ${PREDICT}, but the response had no class scores`)
   const indices = names.map((name) => classes.indexOf(String(name)))
   const unknown = indices.indexOf(-1)
   if (unknown < 0) return truthOf(indices, prediction, field)
-  throw new Refusal(400, `${field}.data: element ${unknown} is no class; expected one of ${listed(classes)}`)
+  throw new Refusal(
+    400,
+    `${field}.data: element ${unknown} is not a known class; expected one of ${listed(classes)}`,
+  )
 }
 
-/** From one value a sample, or from as many as the output has. */
+/** Converts labels to the expected prediction. Accepts one value per sample, or the output's full shape. */
 function truthOf(data: readonly Element[], prediction: Prediction, field: string): Prediction {
   const { name, kind, width, values } = prediction
   const samples = values.length
   const isText = kind === 'text'
   if (data.some((element) => (typeof element === 'string') !== isText))
-    throw new Refusal(400, `${field}.datatype: output ${name} has ${isText ? 'texts' : 'numbers'}`)
+    throw new Refusal(400, `${field}.datatype: output ${name} has ${isText ? 'strings' : 'numbers'}`)
   const elements = isText ? data.map(String) : Float64Array.from(data, Number)
   if (data.length === samples) return { ...prediction, values: elements }
   if (data.length === samples * width) {
@@ -88,7 +90,7 @@ function truthOf(data: readonly Element[], prediction: Prediction, field: string
       values: predictionOf({ name, type, shape: [samples, width], data: elements }).values,
     }
   }
-  const expected = width === 1 ? samples : `${samples}, one a sample, or ${samples * width}`
+  const expected = width === 1 ? samples : `${samples} (one per sample) or ${samples * width}`
   throw new Refusal(
     400,
     `${field}.data has ${data.length} elements; expected for output ${name}: ${expected}`,

@@ -1,5 +1,5 @@
-// The agent's fetching process: follows the hub with the pod's token, fetches what the serving process lacks, and reports
-// what that one has loaded. It ends and starts again without those noticing who ask for predictions.
+// The fetcher process: follows the hub using the pod's token, downloads the blobs that the server needs, and reports
+// the server's loaded versions. Restarting it does not affect inference.
 import type { Logger } from 'pino'
 
 import type { HubEndpoint } from '#federation/wire/endpoint.ts'
@@ -12,7 +12,7 @@ import { VersionUploads } from './version-uploads.ts'
 
 export interface FetchingOptions {
   readonly hub: HubEndpoint
-  /** That of the serving process. */
+  /** The server's state directory. */
   readonly stateFolder: string
   readonly softwareVersion: string
   readonly log: Logger
@@ -31,7 +31,7 @@ export async function runFetching(options: FetchingOptions): Promise<never> {
     log,
   })
   try {
-    // Until then an agent of another release may serve here, and be the one that the hub hears.
+    // Connect only once the server is up: until then, an agent of another release may be reporting for this node.
     await node.ready(signal)
     return await new Follower({ ...options, node, uploads: new VersionUploads(options) }).run()
   } finally {

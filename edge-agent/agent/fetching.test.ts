@@ -7,12 +7,12 @@ import type { PassOutcome } from './messages.ts'
 
 const never = new AbortController().signal
 
-/** A node that wants these blobs, with transfers that end when the test says so. */
+/** A fake node whose transfers complete only when the test resolves them. */
 class Node {
   readonly there = new Set<string>()
   readonly transfers = new Map<string, PromiseWithResolvers<string>>()
   readonly refused: string[] = []
-  /** Whether transfers of these bring a file that is not found afterwards. */
+  /** If true, completed downloads are not visible to the install pass. */
   isBlind = false
 
   install(wanted: readonly string[], signal = never): Promise<boolean> {
@@ -41,7 +41,7 @@ class Node {
   underWay = () => [...this.transfers.keys()]
 }
 
-it('a transfer that never ends holds up no other model', async () => {
+it('keeps downloading other blobs while one transfer hangs', async () => {
   const node = new Node()
   const stop = new AbortController()
   const installing = node.install(['slow', 'a', 'b', 'c', 'd'], stop.signal)
@@ -52,12 +52,12 @@ it('a transfer that never ends holds up no other model', async () => {
   await expect.poll(node.underWay).toEqual(['slow', 'd'])
   node.bring('d')
   await expect.poll(node.underWay).toEqual(['slow'])
-  stop.abort(new Error('something newer is wanted'))
-  await expect(installing).rejects.toThrow('something newer is wanted')
+  stop.abort(new Error('desired state changed'))
+  await expect(installing).rejects.toThrow('desired state changed')
   expect(node.underWay()).toEqual([])
 })
 
-it('everything that can be had is installed, and what cannot be had has its reason', async () => {
+it('installs the available blobs and reports why the others failed', async () => {
   const node = new Node()
   const installing = node.install(['a', 'b'])
   await expect.poll(node.underWay).toEqual(['a', 'b'])
@@ -71,12 +71,12 @@ it('everything that can be had is installed, and what cannot be had has its reas
   expect(await again).toBe(true)
 })
 
-it('a blob that is not found once it was fetched is not fetched for ever', async () => {
+it('fails instead of looping when a downloaded blob is still missing', async () => {
   const node = new Node()
   node.isBlind = true
   const installing = node.install(['a'])
   await expect.poll(node.underWay).toEqual(['a'])
   node.bring('a')
   expect(await installing).toBe(false)
-  expect(node.refused).toEqual([expect.stringContaining('do both have the same folder?')])
+  expect(node.refused).toEqual([expect.stringContaining('check that both use the same state directory')])
 })

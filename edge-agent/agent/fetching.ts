@@ -1,12 +1,12 @@
-// Fetches what an installation lacks, several blobs at a time, and goes on with each model as soon as its own blobs are there: a slow
-// transfer holds up no other model.
+// Downloads missing blobs concurrently and installs each model as soon as its own blobs are complete, so that a slow
+// transfer does not block other models.
 import { sleep } from '#federation/wire/backoff.ts'
 import { DownloadRefused } from '#federation/wire/download.ts'
 
 import type { InstallerContext } from './installation.ts'
 import type { PassOutcome, Wish } from './messages.ts'
 
-/** More would take the link from each other. */
+/** More transfers would only compete for bandwidth. */
 const MAXIMUM_TRANSFERS = 3
 const LOOK_INTERVAL_MS = 30_000
 
@@ -14,8 +14,8 @@ type Missing = PassOutcome['missing'][number]
 type Failures = Wish['failures']
 
 /**
- * Resolves with whether everything wanted is installed, or was tried and waits. Rejects with the signal's reason.
- * @param pass installs what is there, and says what is missing
+ * Resolves to true if every desired version is active or staged. Rejects with the signal's reason.
+ * @param pass installs from the downloaded blobs and returns the missing ones
  */
 export async function installWhileFetching(
   pass: (failures: Failures) => Promise<PassOutcome>,
@@ -45,13 +45,13 @@ export async function installWhileFetching(
       if (transfers.size > 0) await anyOrAWhile([...transfers.values()], signal)
     }
   } finally {
-    // A blob has one transfer at a time: the next installation may want it, too.
+    // Wait for the transfers to stop: the next install may need the same blob, and downloads must not overlap.
     ending.abort()
     await Promise.all(transfers.values())
   }
 }
 
-/** Meanwhile a window may open for a version that waits. */
+/** Waits for any transfer or the poll interval, because a staged version's activation window may open meanwhile. */
 async function anyOrAWhile(transfers: readonly Promise<void>[], signal: AbortSignal): Promise<void> {
   const enough = new AbortController()
   const pause = sleep(LOOK_INTERVAL_MS, AbortSignal.any([signal, enough.signal])).catch(() => undefined)
@@ -70,9 +70,9 @@ async function failureOf(transfer: Promise<string>): Promise<Omit<Failures[numbe
   }
 }
 
-/** Fetched, and still missing: asking again would not end. */
+/** The failure for a blob that is still missing after its download. Retrying would loop forever. */
 function lost(): Omit<Failures[number], 'digest'> {
   const message =
-    'it was fetched, and the process that serves does not find it: do both have the same folder?'
+    'the blob was downloaded but the server cannot find it; check that both use the same state directory'
   return { reason: 'DownloadFailed', message }
 }

@@ -19,13 +19,13 @@ afterEach(async () => {
   await rm(folder, { recursive: true })
 })
 
-/** A process that has just started. */
+/** Simulates a newly started process. */
 const start = (circumstances = 'a pod') => new FirstMinutes({ store: new ModelStore(folder), circumstances })
 
 type Life = (infer: InferenceObserver, process: FirstMinutes) => unknown
 const crashInInference: Life = (infer) => infer()
 
-/** Processes that serve the version and end, one after the other. */
+/** Simulates consecutive processes that each serve the version and then exit. */
 async function live(times: number, life = crashInInference): Promise<void> {
   for (let count = 0; count < times; count++) {
     const process = start()
@@ -34,11 +34,11 @@ async function live(times: number, life = crashInInference): Promise<void> {
   }
 }
 
-it('a new version that has crashed the process in three inferences is set aside, and stays so', async () => {
+it('quarantines a new version after three crashes during inference, across restarts', async () => {
   await live(3)
   const refusal = {
     reason: 'ModelSetAside',
-    message: expect.stringContaining('ended the serving process 3 times in its first inferences') as string,
+    message: expect.stringContaining('crashed the server 3 times during its first inferences') as string,
   }
   await expect(start().admit(TRAFFIC, NEW)).rejects.toMatchObject(refusal)
   const later = start()
@@ -48,16 +48,16 @@ it('a new version that has crashed the process in three inferences is set aside,
 })
 
 it.each([
-  { name: 'another pod serves', then: async () => await start('another pod').admit(TRAFFIC, NEW) },
-  { name: 'it ended the process only twice', deaths: 2, then: async () => await start().admit(TRAFFIC, NEW) },
+  { name: 'a different pod loads it', then: async () => await start('another pod').admit(TRAFFIC, NEW) },
+  { name: 'it has crashed only twice', deaths: 2, then: async () => await start().admit(TRAFFIC, NEW) },
   {
-    name: 'a person retries it',
+    name: 'a user retries it',
     then: async () => {
       await start().forget(TRAFFIC, NEW)
       await start().admit(TRAFFIC, NEW)
     },
   },
-])('it is tried again when $name', async ({ deaths = 3, then }) => {
+])('allows the version when $name', async ({ deaths = 3, then }) => {
   await live(deaths)
   await expect(then()).resolves.toBeUndefined()
 })
@@ -66,25 +66,25 @@ it.each<{ name: string; life: Life }>([
   { name: 'is killed before any request', life: () => undefined },
   { name: 'is killed between two inferences', life: (infer) => infer()?.() },
   {
-    name: 'is stopped during an inference',
+    name: 'shuts down gracefully during an inference',
     life: (infer, process) => {
       infer()
       process.close()
     },
   },
   {
-    name: 'crashes on one request after it has answered ten',
+    name: 'crashes after ten successful inferences',
     life: (infer) => {
       for (let count = 0; count < 10; count++) infer()?.()
       infer()
     },
   },
-])('a process that $name is no evidence against the version', async ({ life }) => {
+])('does not blame the version when the process $name', async ({ life }) => {
   await live(5, life)
   await expect(start().admit(TRAFFIC, NEW)).resolves.toBeUndefined()
 })
 
-it('a version that has survived ten inferences is watched no more, nor one that was there before', async () => {
+it('does not watch a version that has completed ten inferences or was already installed', async () => {
   await live(10, (infer) => infer()?.())
   const notes = async () => await readdir(join(folder, 'city/traffic'))
   expect(await notes()).toEqual([])

@@ -1,7 +1,7 @@
-// Watches the first inferences of a new version. One that crashes the serving process three times before it has survived ten is
-// quarantined, so that the version before answers, with no hub in reach. A crash counts only while the version computes a request of
-// ordinary size: a restart at any other time, an oversized request, or a crash of a version that has proven to work is no evidence.
-// The journal covers crashes during loading.
+// Guards against crash loops. A new version that crashes the server three times before completing ten inferences is
+// quarantined, and the previous version serves instead, even without the hub. Only crashes during a normal-sized
+// inference count; other restarts, oversized requests and crashes of a proven version do not. The journal covers
+// crashes during loading.
 import { rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 
@@ -22,16 +22,16 @@ const INFERENCES_WATCHED = 10
 
 const Note = z.object({
   formatVersion,
-  /** Of the model's file. */
+  /** Digest of the model file. */
   digest: z.string(),
-  /** The pod, its memory and its software: another one tries again. */
+  /** Fingerprint of pod, memory limit and software version. A different fingerprint resets the record. */
   circumstances: z.string(),
   deaths: z.int().min(0),
-  /** Inferences that the process has survived. */
+  /** Number of inferences that completed without a crash. */
   survived: z.int().min(0).default(0),
-  /** An inference is being computed. */
+  /** True while an inference is running. */
   isAnswering: z.boolean(),
-  /** Of the machine: a power cut is not the version's doing. */
+  /** The machine's boot ID, so that a power loss is not blamed on the version. */
   boot: z.string(),
 })
 type Note = z.infer<typeof Note>
@@ -39,38 +39,38 @@ type Note = z.infer<typeof Note>
 export interface FirstMinutesOptions {
   readonly store: Pick<ModelStore, 'folder' | 'log'>
   readonly circumstances: string
-  /** Name of the file that has what is noted of a model. */
+  /** Name of the per-model record file. */
   readonly file?: string
-  /** When the deaths happened, for people. */
+  /** Describes when the crashes happened, for the error message. */
   readonly period?: string
 }
 
 export class FirstMinutes {
   readonly #options: FirstMinutesOptions
-  /** By file. */
+  /** Keyed by record file path. */
   readonly #watched = new Map<string, Note>()
 
   constructor(options: FirstMinutesOptions) {
     this.#options = options
   }
 
-  /** To be called before a version is loaded. Rejects when it is set aside. */
+  /** Call before loading a version. Rejects if the version is quarantined. */
   async admit(model: ModelName, digest: string): Promise<void> {
     const note = await this.#read(model)
-    // The note of a version that this process watches describes no crash.
+    // If this process is already watching the version, its record does not indicate a crash.
     if (note?.digest !== digest || this.#watched.get(this.#file(model))?.digest === digest) return
     const hasDied = note.isAnswering && note.boot === (await bootOfMachine())
     const deaths = note.deaths + Number(hasDied)
     if (note.isAnswering) await this.#persist(model, { ...note, deaths, isAnswering: false })
     if (deaths < DEATHS_ALLOWED) return
-    const { period = 'in its first inferences' } = this.#options
-    const times = `it has ended the serving process ${deaths} times ${period}`
-    throw new ModelRefused('ModelSetAside', `${times}, and is not tried again by this pod`)
+    const { period = 'during its first inferences' } = this.#options
+    const times = `the version crashed the server ${deaths} times ${period}`
+    throw new ModelRefused('ModelSetAside', `${times}; this pod will not retry it`)
   }
 
   /**
-   * The version answers from now on.
-   * @param isNew: it has just taken over from another one
+   * Starts watching a version that is about to serve.
+   * @param isNew whether the version has just replaced another
    * @returns the observer for the version's thread
    */
   async begin(model: ModelName, digest: string, { isNew }: { isNew: boolean }): Promise<InferenceObserver> {
@@ -87,12 +87,12 @@ export class FirstMinutes {
     return () => this.#noteInference(file, note)
   }
 
-  /** The version answers no more, and nothing is held against it. */
+  /** Stops watching the model and deletes its crash record. */
   end(model: ModelName): void {
     if (this.#watched.delete(this.#file(model))) update(this.#file(model), undefined)
   }
 
-  /** Gives the version a fresh start, quarantined or not. */
+  /** Resets the version's crash count, which also lifts a quarantine. */
   async forget(model: ModelName, digest: string): Promise<void> {
     const file = this.#file(model)
     const watched = this.#watched.get(file)
@@ -118,13 +118,13 @@ export class FirstMinutes {
     }
   }
 
-  /** What was noted under other circumstances counts no more. */
+  /** Ignores a record with a different fingerprint. */
   async #read(model: ModelName): Promise<Note | undefined> {
     const note = await readExpendableRecord(this.#file(model), Note, this.#options.store.log)
     return note?.circumstances === this.#options.circumstances ? note : undefined
   }
 
-  /** A disk that takes no note is no reason to serve nothing. */
+  /** Ignores write errors: an unwritable disk must not prevent serving. */
   async #persist(model: ModelName, note: Note): Promise<void> {
     await writeRecord(this.#file(model), note).catch(() => undefined)
   }
@@ -134,12 +134,12 @@ export class FirstMinutes {
   }
 }
 
-/** Synchronous, as it must precede the inference. Not flushed: it has to outlive the process, but not the machine. */
+/** Synchronous, because it must precede the inference. No fsync: the record need only survive a process crash. */
 function update(file: string, note: Note | undefined): void {
   try {
     if (note) writeFileSync(file, JSON.stringify(note))
     else rmSync(file, { force: true })
   } catch {
-    // Without the note a crash is not counted.
+    // Without the record, a crash is not counted.
   }
 }

@@ -12,14 +12,14 @@ import { Follower, type NodeModels } from './follower.ts'
 type Stream = StreamOptions<AgentReport, DesiredModels>
 
 const MODEL = { namespace: 'city', name: 'traffic', version: 1 }
-const told = new Error('told to end')
+const told = new Error('stopped by test')
 
 let sent: AgentReport[]
 let say: Stream['onMessage']
 let lose: Stream['onRetry']
 let ending: AbortController
 
-/** A stream that stays open, without a socket. */
+/** A fake stream that stays open until aborted. */
 async function keepOpen({ onOpen, onMessage, onRetry, signal }: Stream): Promise<never> {
   say = onMessage
   lose = onRetry
@@ -50,7 +50,7 @@ async function follow(node: Partial<NodeModels>): Promise<never> {
   return await follower.run()
 }
 
-it('reports what is loaded also when each look outlasts the time to the next one', async () => {
+it('still reports when each poll takes longer than the poll interval', async () => {
   const report = async () =>
     new Promise<ServedModel[]>((resolve) => {
       setTimeout(() => resolve([MODEL as ServedModel]), 7_000)
@@ -62,7 +62,7 @@ it('reports what is loaded also when each look outlasts the time to the next one
   await expect(running).rejects.toBe(told)
 })
 
-it('goes on with a model that is being loaded when the hub says the same again, and not when it wants another', async () => {
+it('continues an install when the hub repeats the desired state, and aborts it when the state changes', async () => {
   const begun: AbortSignal[] = []
   const install: NodeModels['install'] = async (_wanted, signal) => {
     begun.push(signal)
@@ -82,7 +82,7 @@ it('goes on with a model that is being loaded when the hub says the same again, 
   await expect(running).rejects.toBe(told)
 })
 
-it('a window opens so many seconds after the hub has named it, and alone it does not disturb what is being loaded', async () => {
+it('counts down the activation window and does not abort an install when only the window changes', async () => {
   const begun: { window: unknown; signal: AbortSignal }[] = []
   let finish = (): void => undefined
   const install: NodeModels['install'] = async (wanted, signal) => {
@@ -109,7 +109,7 @@ it('a window opens so many seconds after the hub has named it, and alone it does
   await expect(running).rejects.toBe(told)
 })
 
-it('tells how long ago the hub was heard, once it was', async () => {
+it('passes the time since the last hub contact to the server after the first contact', async () => {
   const told: (number | undefined)[] = []
   const report: NodeModels['report'] = async (heardSecondsAgo) => {
     told.push(heardSecondsAgo)
@@ -119,7 +119,7 @@ it('tells how long ago the hub was heard, once it was', async () => {
   await vi.advanceTimersByTimeAsync(5_000)
   say({ models: [] })
   await vi.advanceTimersByTimeAsync(5_000)
-  lose(new Error('the link is cut'), 1)
+  lose(new Error('connection lost'), 1)
   await vi.advanceTimersByTimeAsync(10_000)
   expect(told.slice(0, 2)).toEqual([undefined, undefined])
   expect(told.slice(-3)).toEqual([0, 5, 10])

@@ -1,5 +1,5 @@
-// Follows what the hub wants on this node: one stream for ever, the newest wish wins, a pass that fell short is tried
-// again with back-off, and what is loaded is reported as soon as it is seen to change, at the latest every 2 min.
+// Follows the hub's desired state over one long-lived stream. The latest state wins, and an incomplete install is
+// retried with backoff. Loaded versions are reported when a change is detected, and at least every 2 minutes.
 import type { Logger } from 'pino'
 
 import { SerialQueue } from '#federation/serial-queue.ts'
@@ -22,43 +22,43 @@ import { windowAfter } from './switch-rules.ts'
 import { keyOf } from './verify.ts'
 import type { VersionUploads } from './version-uploads.ts'
 
-/** Seldom: the hub keeps what it was told for as long as the stream lasts. */
+/** Can be long, because the hub keeps the last report for as long as the stream is open. */
 const REPORT_INTERVAL_MS = 120_000
 const LOOK_INTERVAL_MS = 5_000
-/** A process that was started again may serve an older version than it did when everything was loaded. */
+/** Resync interval after a complete install: a restarted server may have fallen back to an older version. */
 const STEADY_INTERVAL_MS = 30_000
 const RETRY_BACKOFF = { initialMs: 2_000, maximumMs: 300_000 }
 
-/** The models that this node serves, whichever process does it. */
+/** The fetcher's interface to the server, in the same process or another. */
 export interface NodeModels {
   /**
-   * Resolves with whether everything wanted is loaded, or was tried and waits. Rejects with the signal's reason.
-   * @param wanted at the moment of the call
+   * Resolves to true if every desired version is active or staged. Rejects with the signal's reason.
+   * @param desired returns the desired models as of the time of the call
    */
   readonly install: (wanted: () => readonly WantedModel[], signal: AbortSignal) => Promise<boolean>
-  /** What is loaded at this moment. @param heardSecondsAgo when the hub was heard last; undefined before the first time */
+  /** Returns the loaded models. @param hubSeenSecondsAgo time since the last hub contact; undefined before the first */
   readonly report: (heardSecondsAgo: number | undefined) => Promise<readonly ServedModel[]>
 }
 
 export interface FollowerOptions {
   readonly hub: HubEndpoint
   readonly node: NodeModels
-  /** Absent: this node cannot give versions back to the hub. */
+  /** If absent, this node cannot upload versions for hub recovery. */
   readonly uploads?: Pick<VersionUploads, 'listEnvelopes' | 'onStreamOpened' | 'handle'>
   readonly softwareVersion: string
   readonly log: Logger
   /** Uniform in [0, 1). */
   readonly random: () => number
   readonly signal: AbortSignal
-  /** By default a stream to the hub. */
+  /** Overridden in tests; defaults to a real stream to the hub. */
   readonly keepOpen?: typeof keepStreamOpen
 }
 
 interface Wish {
-  /** What is wanted, without the times of windows: those are other ones each time that the hub says it. */
+  /** The serialized desired state without activation windows, whose relative times differ in every message. */
   readonly text: string
   wanted: readonly WantedModel[]
-  /** When the hub said it, on a clock that does not jump. */
+  /** Monotonic time at which the state was received. */
   heardMs: number
   readonly ending: AbortController
   readonly backoff: Backoff
@@ -68,17 +68,17 @@ interface Wish {
 export class Follower {
   readonly #options: FollowerOptions
   #send: (report: AgentReport) => void = () => {}
-  /** What the stream was told last, and lately. */
+  /** The last report sent on this stream. Cleared periodically to force a resend. */
   #reported = ''
-  /** The loaded versions when this stream was last sent the stored ones. */
+  /** The versions that were loaded when the list of stored versions was last sent on this stream. */
   #listedFor: string | undefined
   #looks = 0
-  /** The latest look that has ended. */
+  /** Sequence number of the newest completed poll. */
   #seen = 0
   #current: Wish | undefined
   readonly #passes = new SerialQueue()
   readonly #counts: SteadyCounts
-  /** A stream is open on which the hub has said something. */
+  /** True once the hub has sent a message on the open stream. */
   #isHeard = false
   #heardMs: number | undefined
 
@@ -112,7 +112,7 @@ export class Follower {
         },
         onRetry: (error, waitMs) => {
           this.#isHeard = false
-          log.warn({ error: error.message, waitMs }, 'stream to the hub: trying again')
+          log.warn({ error: error.message, waitMs }, 'hub stream failed; retrying')
         },
         random,
         signal,
@@ -127,15 +127,15 @@ export class Follower {
 
   #report(): void {
     this.#look().catch((error: unknown) => {
-      this.#options.log.error({ error: String(error) }, 'looking at what is loaded failed')
+      this.#options.log.error({ error: String(error) }, 'failed to poll loaded models')
     })
   }
 
-  /** The latest look counts, in whatever order they end. */
+  /** Polls may complete out of order; stale results are dropped. */
   async #look(): Promise<void> {
     const { softwareVersion, node } = this.#options
     const look = ++this.#looks
-    // An open stream is one whose other end answers.
+    // An open stream counts as contact with the hub.
     if (this.#isHeard) this.#heardMs = performance.now()
     const served = await node.report(
       this.#heardMs === undefined ? undefined : (performance.now() - this.#heardMs) / 1000,
@@ -147,7 +147,7 @@ export class Follower {
     const isMeasuring = this.#current?.wanted.some(({ rules }) => rules?.candidate) ?? false
     const models = this.#counts.in(served, isMeasuring)
     const report = JSON.stringify(models)
-    // A stream that opened during this look needs the stored versions in its first report; its own look sends them.
+    // A stream that opened during this poll needs the stored versions in its first report; its own poll sends them.
     if (!envelopes && this.#options.uploads && loaded !== this.#listedFor) return
     if (report === this.#reported && !envelopes) return
     this.#reported = report
@@ -164,8 +164,8 @@ export class Follower {
   }
 
   /**
-   * A newer wish ends the passes of the one before. The hub says the same one again on each new stream: where the link breaks more often
-   * than a model takes to load, the pass that is under way must go on.
+   * A new desired state aborts the running install. The hub repeats the same state on each reconnect, and that must not
+   * abort it: on a link that drops more often than a model takes to load, the install would never finish.
    */
   #want(models: readonly DesiredModel[]): void {
     const { log, random, signal } = this.#options
@@ -177,7 +177,7 @@ export class Follower {
       Object.assign(this.#current, { wanted, heardMs })
       return
     }
-    this.#current?.ending.abort(new Error('the hub wants something newer'))
+    this.#current?.ending.abort(new Error('the desired state changed'))
     const backoff = new Backoff(random, RETRY_BACKOFF)
     const ending = new AbortController()
     const wish: Wish = { text, wanted, heardMs, ending, backoff, isBeingInstalled: false }
@@ -198,7 +198,7 @@ export class Follower {
       const complete = await node
         .install(() => atThisMoment(wish), signal)
         .catch((error: unknown) => {
-          if (!signal.aborted) log.error({ error: String(error) }, 'installing models failed')
+          if (!signal.aborted) log.error({ error: String(error) }, 'failed to install models')
           return false
         })
       wish.isBeingInstalled = false
@@ -218,10 +218,10 @@ function atThisMoment({ wanted, heardMs }: Wish): WantedModel[] {
   })
 }
 
-/** A model whose name could not be a folder's is left out; one without a manifest is refused when it is fetched. */
+/** Skips a model whose name is unsafe as a directory name. A model without a manifest is rejected at download. */
 function asWanted(model: DesiredModel, log: Logger): WantedModel[] {
   const { namespace, name, manifest = { digest: '', size: 0 } } = model
   if (isObjectName(namespace) && isObjectName(name)) return [{ ...model, manifest }]
-  log.error({ namespace, name }, 'the hub wants a model whose name is not a Kubernetes object name')
+  log.error({ namespace, name }, 'ignoring desired model: its name is not a valid Kubernetes object name')
   return []
 }

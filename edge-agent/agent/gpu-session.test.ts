@@ -17,8 +17,8 @@ async function answer(thread: ModelThread, row: readonly number[]): Promise<unkn
   return output?.data
 }
 
-describe.skipIf(LACKS_GPU_PROVIDER)('an agent with a GPU', () => {
-  it('answers on it with several models at once, while others come and go', async () => {
+describe.skipIf(LACKS_GPU_PROVIDER)('GPU inference', () => {
+  it('runs several models concurrently while others are loaded and unloaded', async () => {
     const serve = async (factor: number): Promise<void> => {
       const thread = await load(
         modelBytes({ nodes: [node('MatMul', ['x', 'w'], 'y')], initializers: { w: filled(factor, 3, 1) } }),
@@ -31,7 +31,7 @@ describe.skipIf(LACKS_GPU_PROVIDER)('an agent with a GPU', () => {
     await Promise.all([serve(4), serve(1).then(async () => serve(2))])
   })
 
-  it('answers on the CPU where the GPU computes something else', async () => {
+  it('falls back to the CPU when the GPU output differs', async () => {
     const initializers = {
       from: int64Tensor([5]),
       to: int64Tensor([0]),
@@ -40,7 +40,7 @@ describe.skipIf(LACKS_GPU_PROVIDER)('an agent with a GPU', () => {
     }
     const nodes = [node('Slice', ['x', ...Object.keys(initializers)], 'y')]
     const thread = await load(modelBytes({ nodes, initializers, inputs: [x('batch', 7)] }))
-    expect(thread.description.whyNoGpu).toBe('the GPU computes output y otherwise than the CPU')
+    expect(thread.description.whyNoGpu).toBe('output y differs between GPU and CPU')
     expect(await answer(thread, [0, 1, 2, 3, 4, 5, 6])).toEqual(Float32Array.of(5, 3, 1))
     await thread.retire()
   })

@@ -1,8 +1,8 @@
-// Moves a model to the GPU if that gives the CPU's answer to a made-up request. Otherwise the CPU goes on serving.
+// Moves a model to the GPU only if its output for a synthetic request matches the CPU's.
 import { gpuOptions, whyNoGpu } from '#training/gpu/provider.ts'
 import { InferenceSession } from '#training/runtime/onnx-runtime.ts'
 
-/** Of an output's largest element. */
+/** Relative to the output's largest absolute value. */
 const TOLERANCE = 1e-3
 
 /** Releases the session that it does not return. */
@@ -31,6 +31,6 @@ function assertAlike(expected: InferenceSession.ReturnType, found: InferenceSess
     const values = Array.from<number | bigint, number>(data, Number)
     const allowed = TOLERANCE * values.reduce((most, value) => Math.max(most, Math.abs(value)), 0)
     if (!values.every((value, at) => Math.abs(value - Number(found[name]?.data[at])) <= allowed))
-      throw new Error(`the GPU computes output ${name} otherwise than the CPU`)
+      throw new Error(`output ${name} differs between GPU and CPU`)
   }
 }

@@ -1,7 +1,7 @@
-// Each model has a thread, and all share the process's one WebGPU device, which has no locks. So they take turns.
+// Serializes GPU access: all model threads share the process's WebGPU device, which is not thread-safe.
 import { locks } from 'node:worker_threads'
 
-/** A thread that ends gives its turn back. Rejects if the signal comes before the turn. */
+/** The lock is released if its thread exits. Rejects if the signal aborts before the lock is acquired. */
 export async function inGpuTurn<Outcome>(
   work: () => Promise<Outcome>,
   signal?: AbortSignal,

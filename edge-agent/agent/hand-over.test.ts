@@ -9,11 +9,11 @@ import { takeWishes } from './hand-over.ts'
 import { socketOf } from './messages.ts'
 import type { ServingContext } from './companions.ts'
 
-it('a folder that takes no socket does not end the process that serves', async () => {
+it('keeps the server running when the socket cannot be created', async () => {
   const stateFolder = await mkdtemp(join(tmpdir(), 'hand-over-'))
   await mkdir(socketOf(stateFolder))
   const ending = new AbortController()
-  const told = new Error('told to end')
+  const told = new Error('stopped by test')
   const log = pino({}, { write: () => ending.abort(told) })
   const taking = takeWishes({ log } as unknown as ServingContext, { stateFolder, signal: ending.signal })
   await expect(taking).rejects.toBe(told)

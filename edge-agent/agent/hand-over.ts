@@ -1,6 +1,6 @@
-// Where the process that fetches models hands them to the one that serves them: HTTP on a socket in the folder that both
-// have. The serving process judges and loads everything by itself; it is told what the hub wants, and answers which blobs
-// it lacks. Nothing is kept between requests, so either process may end at any moment and start again.
+// The server's API for the fetcher: HTTP on a Unix socket in the shared state directory. The fetcher posts the desired
+// state; the server verifies and loads models itself, and returns the blobs it is missing. Requests are stateless, so
+// either process can restart at any time.
 import { rm } from 'node:fs/promises'
 
 import { createAdaptorServer } from '@hono/node-server'
@@ -17,8 +17,8 @@ import { type ServingContext, installAndCompare } from './companions.ts'
 const RETRY_MS = 10_000
 
 /**
- * Takes wishes until the returned function is called. A folder that takes no socket, as its disk is full or read-only, is tried
- * again: the models that are installed serve without. Rejects with the signal's reason.
+ * Listens until the returned function is called. If the socket cannot be created (full or read-only disk), retries
+ * while the installed models keep serving. Rejects with the signal's reason.
  */
 export async function takeWishes(
   context: ServingContext,
@@ -28,7 +28,7 @@ export async function takeWishes(
     try {
       return await listen(context, socketOf(stateFolder))
     } catch (error) {
-      context.log.error({ error: String(error) }, 'no further models can come: the folder takes no socket')
+      context.log.error({ error: String(error) }, 'cannot create agent.sock; model updates are paused')
       await sleep(RETRY_MS, signal)
     }
   }
@@ -36,7 +36,7 @@ export async function takeWishes(
 
 async function listen(context: ServingContext, socket: string): Promise<() => void> {
   const server = createAdaptorServer({ fetch: handOverApp(context).fetch })
-  // A process that was killed leaves its socket behind, on which nobody answers.
+  // A killed process leaves a stale socket file behind.
   await rm(socket, { force: true })
   await new Promise<void>((resolve, reject) => {
     server.once('error', reject)
@@ -54,14 +54,14 @@ function handOverApp(context: ServingContext): Hono {
   })
   app.post(PATHS.wish, bodyLimit({ maxSize: MAXIMUM_MESSAGE_BYTES }), async (c) => {
     const wish = Wish.parse(await c.req.json())
-    // The one who asked ends a pass by hanging up; the next one waits until it has ended.
+    // The fetcher cancels a pass by disconnecting. The next pass waits until this one has stopped.
     return c.json(await passOver(context, wish, c.req.raw.signal))
   })
   app.onError((error, c) => c.text(error.message, 500))
   return app
 }
 
-/** Installs what lies in the download folder, and says what is missing there. */
+/** Installs from the blobs in the download directory and returns the ones that are missing. */
 export async function passOver(
   context: ServingContext,
   wish: Wish,

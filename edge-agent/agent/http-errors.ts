@@ -1,7 +1,7 @@
 // Errors and warnings that the inference API sends to its clients.
 import type { Context } from 'hono'
 
-/** A request that is rejected, with its HTTP status. It never counts against a model version. */
+/** A rejected request and its HTTP status. It never counts against a model version. */
 export class Refusal extends Error {
   readonly status: 400 | 401 | 404 | 405 | 413 | 415 | 503
   readonly headers: Record<string, string>
@@ -13,7 +13,7 @@ export class Refusal extends Error {
   }
 }
 
-/** Release 0.1.0 ignored some headers and parameters, so they get a warning, as from the Kubernetes API, and no error. */
+/** Adds a Warning header, as the Kubernetes API does. Input that release 0.1.0 ignored must warn, not fail. */
 export function warn(c: Context, text: string): void {
   if (!c.res.headers.get('Warning')?.includes(text)) c.header('Warning', `299 - "${text}"`, { append: true })
 }

@@ -4,7 +4,7 @@ import { Catalogue } from './catalogue.ts'
 import { HubSilence } from './hub-silence.ts'
 import { AgentMetrics } from './metrics.ts'
 
-it('the silence of the hub grows from the start, and from when it was last heard', async () => {
+it('measures hub silence from startup, then from the last contact', async () => {
   let now = 5_000
   const silence = new HubSilence(() => now)
   const metrics = new AgentMetrics(new Catalogue(), silence)

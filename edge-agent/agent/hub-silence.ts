@@ -1,9 +1,9 @@
-// How long ago this node heard its hub, for whoever watches the node: without a hub it goes on as before, and nothing else tells.
+// Tracks the time since the last hub contact. A disconnected node keeps serving, so nothing else reveals the outage.
 export class HubSilence {
   readonly #now: () => number
   #heardMs: number
 
-  /** Until the hub is heard, the silence counts from here. @param now milliseconds of a clock that does not jump */
+  /** Counts from construction until the first contact. @param now monotonic clock, in milliseconds */
   constructor(now: () => number = () => performance.now()) {
     this.#now = now
     this.#heardMs = now()

@@ -1,5 +1,5 @@
-// What an inference request says: JSON, with tensors in it or in binary behind it, as the protocol's extension
-// "binary_tensor_data" has them, and packed or not. What is not understood is refused with the field and a remedy.
+// Parses an inference request: JSON with inline tensors, or JSON followed by binary tensors (the protocol's
+// "binary_tensor_data" extension). Errors name the invalid field and the remedy.
 import { randomUUID } from 'node:crypto'
 
 import type { Context } from 'hono'
@@ -12,10 +12,10 @@ import { AnyArray, boundedArray, endOfPlainRequest, parseJson, reserveForJson } 
 import type { Reservation } from './request-budget.ts'
 import { DATATYPES } from './tensors.ts'
 
-/** Length of the JSON, in bytes, where binary tensors follow it. */
+/** Header with the JSON's length in bytes, when binary tensors follow it. */
 export const JSON_LENGTH = 'Inference-Header-Content-Length'
 
-/** An empty string takes 4 bytes in binary, and a slot with room to grow in memory. */
+/** Worst case: an empty string takes 4 bytes on the wire but a slot in a growing array in memory. */
 const MEMORY_PER_STRING_BYTE = 8
 
 const parameters = z.record(z.string(), z.unknown()).nullish()
@@ -33,7 +33,7 @@ type Input = z.infer<typeof Input>
 const InferRequest = z.object({
   id: z.string().max(1024).nullish(),
   parameters,
-  /** One a column, where a table is sent. */
+  /** A table request has one input per column. */
   inputs: boundedArray(Input, 4096),
   outputs: boundedArray(z.object({ name: z.string(), parameters }), 64).nullish(),
 })
@@ -42,23 +42,23 @@ export interface GivenTensor {
   readonly name: string
   readonly shape: readonly number[]
   readonly datatype: string
-  /** Elements, flat or nested, or their bytes. */
+  /** Flat or nested elements, or their raw bytes. */
   readonly data: readonly unknown[] | Uint8Array
 }
 
 export interface InferenceRequest {
-  /** The client's, or one that is made here. */
+  /** The client's request ID, or a generated one. */
   readonly id: string
   readonly inputs: readonly GivenTensor[]
-  /** The outputs that are asked for, and whether in binary; none means all. */
+  /** Maps each requested output to whether it should be binary; empty means all outputs. */
   readonly outputs: ReadonlyMap<string, boolean>
-  /** Whether outputs that are not named are wanted in binary. */
+  /** Default encoding for outputs that are not listed: true for binary. */
   readonly binary: boolean
 }
 
 /**
- * Also reserves the memory for making tensors of the inputs.
- * @param model the inputs that the model has
+ * Also reserves the memory for converting the inputs to tensors.
+ * @param model the model's inputs
  */
 export function parseInferenceRequest(
   c: Context,
@@ -85,12 +85,12 @@ export function parseInferenceRequest(
   return { id: request.id ?? randomUUID(), inputs, outputs: new Map(outputs), binary }
 }
 
-/** A body that is nothing but the bytes of the model's one input, whose shape follows from their number. */
+/** Parses a body that holds only the raw bytes of the model's single input. The shape is inferred from the length. */
 function rawRequest(data: Uint8Array, [input, ...others]: readonly TensorDescription[]): InferenceRequest {
   const varying = input?.shape.filter((size) => size === -1).length ?? 0
   if (!input || others.length > 0 || input.type === 'string' || varying > 1) {
-    const allowed = 'one input of numbers, of which one dimension varies'
-    throw new Refusal(400, `${JSON_LENGTH} is 0: a body without JSON is for a model with ${allowed}`)
+    const allowed = 'a single numeric input and at most one dynamic dimension'
+    throw new Refusal(400, `${JSON_LENGTH} is 0: a body without JSON requires a model with ${allowed}`)
   }
   const { name, type, shape } = input
   const bytes = shape.reduce(
@@ -119,7 +119,7 @@ function jsonLength(c: Context, body: Buffer): number {
   )
 }
 
-/** Elements of 64 bits whose digits a number would lose are given as strings of digits. */
+/** Reparses 64-bit integers as digit strings if a JavaScript number would lose precision. */
 function withLongIntegers(inputs: Input[], json: Uint8Array, memory: Reservation): Input[] {
   const losesDigits = ({ datatype, data, shape }: Input) =>
     (datatype === 'INT64' || datatype === 'UINT64') && hasLongInteger(data ?? [], shape.length)
@@ -130,7 +130,7 @@ function withLongIntegers(inputs: Input[], json: Uint8Array, memory: Reservation
   return inputs.map((input, index) => (losesDigits(input) ? { ...input, data: exact[index]?.data } : input))
 }
 
-/** The bytes of binary tensors follow one another in the order of the inputs. */
+/** Binary tensors are concatenated in input order. */
 function withBinaryData(c: Context, inputs: readonly Input[], bytes: Uint8Array): GivenTensor[] {
   let offset = 0
   const given = inputs.map(({ name, shape, datatype, parameters, data }, index) => {
@@ -149,14 +149,14 @@ function withBinaryData(c: Context, inputs: readonly Input[], bytes: Uint8Array)
     if (end > bytes.byteLength)
       throw new Refusal(
         400,
-        `${field} is ${end - offset}, but ${bytes.byteLength - offset} bytes follow the JSON; ${JSON_LENGTH} says where it ends`,
+        `${field} is ${end - offset}, but ${bytes.byteLength - offset} bytes follow the JSON; ${JSON_LENGTH} must give the JSON's length`,
       )
     const tensor = { name, shape, datatype, data: bytes.subarray(offset, end) }
     offset = end
     return tensor
   })
   if (offset === bytes.byteLength) return given
-  throw new Refusal(400, `${bytes.byteLength - offset} bytes follow the JSON that belong to no input`)
+  throw new Refusal(400, `${bytes.byteLength - offset} bytes after the JSON belong to no input`)
 }
 
 function flagOf(c: Context, parameters: Parameters, name: string): boolean | undefined {

@@ -1,5 +1,5 @@
-// Writes the response to an inference request: JSON, followed by the outputs that are wanted in binary. Large outputs are serialized
-// in slices, each reserved first: as one array and one string they would take ten times their size.
+// Writes an inference response: JSON, followed by any binary outputs. Large outputs are serialized in slices, with
+// memory reserved for each, because a single array and string would take ten times the output's size.
 import type { Context } from 'hono'
 
 import { toBinary } from './binary-tensors.ts'
@@ -10,7 +10,7 @@ import type { Reservation } from './request-budget.ts'
 import { DATATYPES, toJsonElements } from './tensors.ts'
 
 const SLICE_ELEMENTS = 16_384
-/** Two small buffers. */
+/** Overhead of the two small buffers per string. */
 const BYTES_PER_BINARY_STRING = 256
 
 interface Result extends Pick<Serving, 'manifest'> {

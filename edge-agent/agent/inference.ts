@@ -1,5 +1,5 @@
-// Handles one inference request, within its memory reservation, and decides whether the outcome counts for or against the version.
-// Only what the model did with sound inputs counts: never an aborted upload, a malformed body, a non-finite input or shed load.
+// Handles one inference request within its memory reservation, and decides whether it counts toward the version's error
+// rate. Aborted uploads, malformed bodies, non-finite inputs and shed load never count.
 import type { Context } from 'hono'
 
 import type { AnswerCounts } from './answer-counts.ts'
@@ -19,10 +19,10 @@ import type { Answered } from './shadow.ts'
 import { checkCategories, fromTable, tableInputs } from './table-request.ts'
 import { BadOutput, BadTensor, fromJson } from './tensors.ts'
 
-/** Heap that converting a table takes, beside the parsed JSON. */
+/** Heap needed to convert a table, in addition to the parsed JSON. */
 const BYTES_PER_CELL = 48
 const BYTES_PER_ROW = 64
-/** Of each output: a prediction for feedback and drift, and a class name. */
+/** Per sample and output: the prediction kept for feedback and drift, plus a class name. */
 const BYTES_PER_PREDICTION = 16
 
 export interface InferenceContext extends BodyLimits {
@@ -32,10 +32,10 @@ export interface InferenceContext extends BodyLimits {
   readonly onAnswer?: ((answered: Answered) => void) | undefined
 }
 
-/** A request without its body, which can be freed. */
+/** A decoded request. It no longer references the body, so the body can be freed. */
 interface Decoded extends Omit<InferenceRequest, 'inputs'> {
   readonly inputs: readonly TensorValue[]
-  /** Of the outputs; none means all. */
+  /** Requested output names; empty means all. */
   readonly names: readonly string[]
 }
 
@@ -131,7 +131,7 @@ function inputTensors(
   })
 }
 
-/** A shape that claims more than the data can hold is rejected later, with a better message than a lack of memory. */
+/** Caps the count at the data length, so that an inflated shape later fails with a shape error, not a memory error. */
 function countElements({ shape, data }: GivenTensor): number {
   const claimed = shape.reduce((product, size) => product * size, 1) || 0
   const [first] = data

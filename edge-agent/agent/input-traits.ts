@@ -1,12 +1,12 @@
-// Properties of a request's tensors that decide how much memory it needs, and whether its outcome says anything about the model.
+// Inspects a request's tensors to estimate its memory and to decide whether a failure can be blamed on the model.
 import { columnOf, type ModelDescription, type TensorDescription, type TensorValue } from './model-jobs.ts'
 
-/** Up to these sizes a timeout or a crash is the model's failure. Above them it is the request's. */
+/** Up to these sizes, a timeout or crash is blamed on the model; above them, on the request. */
 const ORDINARY_SAMPLES = 64
 const ORDINARY_BYTES = 1024 * 1024
-/** Beyond it even a square overflows float32, so any model may fail. Nanoseconds since 1970 stay below it. */
+/** Squaring a larger value overflows float32, so any model may fail. Unix time in nanoseconds is below the limit. */
 const LARGEST_ORDINARY_VALUE = 1e19
-/** A slot and a header, in JavaScript or in ONNX Runtime. */
+/** Per-string overhead (slot and header) in JavaScript or ONNX Runtime. */
 const BYTES_PER_STRING = 32
 
 export function bytesOf(tensors: readonly TensorValue[]): number {
@@ -17,18 +17,18 @@ export function bytesOf(tensors: readonly TensorValue[]): number {
   return tensors.reduce((sum, tensor) => sum + sizeOf(tensor), 0)
 }
 
-/** The first dimension of each input that has a dynamic one. In this file, inputs are in the order of their descriptions. */
+/** Returns each input's first dimension, if dynamic. In this file, `inputs` and `expected` share one order. */
 function batchSizes(inputs: readonly TensorValue[], expected: readonly TensorDescription[]): number[] {
   return inputs.flatMap(({ shape }, index) => (expected[index]?.shape[0] === -1 ? shape.slice(0, 1) : []))
 }
 
-/** The thread's copy of the inputs, and the model's working memory. One sample is known to fit: the model was loaded with it. */
+/** Estimates the thread's input copy plus working memory. The first sample is free: loading already ran one. */
 export function workingBytesOf(
   inputs: readonly TensorValue[],
   { inputs: expected, bytesPerSample = 0 }: ModelDescription,
 ): number {
   const sizes = batchSizes(inputs, expected)
-  // The smallest, as not every first dimension is a batch.
+  // Use the smallest, because not every first dimension is a batch dimension.
   const samples = sizes.length > 0 ? Math.min(...sizes) : 1
   return bytesOf(inputs) + bytesPerSample * (samples - 1)
 }
@@ -47,7 +47,7 @@ export function isOrdinarySize(
   )
 }
 
-/** Why the model cannot be expected to handle these inputs, if there is a reason. They are still passed to it, as some models can. */
+/** Describes the first non-finite or extreme input value. Such inputs still run, because some models handle them. */
 export function findInputFlaw(
   inputs: readonly TensorValue[],
   expected: readonly TensorDescription[],
@@ -60,7 +60,7 @@ export function findInputFlaw(
   return undefined
 }
 
-/** An explanation for a failure, though no flaw in itself: some models take inputs of different lengths. */
+/** Explains a failure after the fact. A mismatch is not invalid in itself: some models accept different lengths. */
 export function findBatchMismatch(
   inputs: readonly TensorValue[],
   expected: readonly TensorDescription[],
@@ -76,7 +76,7 @@ function findExtremeValue(
   if (!(data instanceof Float32Array || data instanceof Float64Array)) return -1
   for (let at = 0; at < data.length; at++) {
     if (Math.abs(data[at] ?? 0) <= LARGEST_ORDINARY_VALUE) continue
-    // NaN stands for a missing value where the model fills it in.
+    // NaN marks a missing value in an optional column.
     if (!Number.isNaN(data[at]) || !input.columns || !columnOf(at, input)?.optional) return at
   }
   return -1

@@ -1,6 +1,6 @@
-// Installs one version: fetch, verify, try, load, write down, switch. The order matters: nothing is loaded before it is verified, and
-// nothing answers before it is on disk, so that a restart finds it again. What the disk has is neither fetched nor tried again, and
-// what is loaded is not loaded again.
+// Installs one version: fetch, verify, smoke-test, load, persist, activate. The order matters: nothing is loaded before
+// it is verified, and nothing serves before it is on disk, where a restart can find it. A stored version is not fetched
+// or smoke-tested again, and a loaded version is not reloaded.
 import { MAXIMUM_ENVELOPE_BYTES } from '#federation/artefact/dsse.ts'
 import type { ModelVersionManifest } from '#federation/artefact/manifest.ts'
 import { digestOf } from '#federation/wire/digest.ts'
@@ -27,24 +27,23 @@ import {
 
 export interface WantedModel extends ModelIdentity {
   readonly manifest: BlobReference
-  /** An edge controller that has the bytes, too. */
+  /** An edge controller that also has the blobs. */
   readonly mirror?: Parent | undefined
-  /** How it takes over; at once unless given. */
+  /** Activation rules; without them the version is activated immediately. */
   readonly rules?: SwitchRules | undefined
-  /** Ways to make its file from one that the node may have. */
+  /** Deltas that build the model file from a version the node may already have. */
   readonly deltas?: OfferedDelta[] | undefined
-  /** To be fetched for a version whose turn has not come. */
+  /** Blobs to prefetch for a version that has not been rolled out to this node yet. */
   readonly upcoming?: { blobs: BlobReference[] } | undefined
 }
 
-/** The blob is not here yet: another process fetches it, and asks for another pass. */
+/** The blob has not been downloaded yet. The fetcher downloads it and then requests another pass. */
 export class NotFetched extends Error {
   override readonly name = 'NotFetched'
 }
 
-/** What is needed to install more. */
 export interface InstallerContext extends LoadingContext {
-  /** Fetches a blob into the download folder, from the mirror if it can; the path of the verified file. */
+  /** Downloads a blob, preferring the mirror, and returns the path of the verified file. */
   readonly download: (blob: BlobReference, mirror: Parent | undefined, signal: AbortSignal) => Promise<string>
 }
 
@@ -52,11 +51,11 @@ export interface InstallerContext extends LoadingContext {
 interface Candidate {
   readonly manifest: ModelVersionManifest
   readonly envelope: Uint8Array
-  /** Its model, where the disk did not have it before. */
+  /** Path of the downloaded model file; undefined if the version was already stored. */
   readonly arrived?: string | undefined
 }
 
-/** Resolves when the version answers, or when it was tried and waits. */
+/** Resolves once the version is active, or staged and awaiting activation. */
 export async function install(
   context: InstallerContext,
   { model, word }: { model: WantedModel; word: OwnersWord },
@@ -84,7 +83,7 @@ export async function install(
   await takeOver(context, { manifest, envelope, arrived }, signal)
 }
 
-/** What the node has of a model: what is loaded, or else the first that is installed and verified. */
+/** Returns the active version's manifest, or else the first stored manifest that verifies. */
 export async function installedManifest(
   { catalogue, store, keys }: LoadingContext,
   model: ModelName,
@@ -122,7 +121,7 @@ async function signed(
   return { manifest: checkManifest(envelope, model, keys), envelope }
 }
 
-/** Whether the manifest is a further one for the version that answers: then the later one counts from now on. */
+/** Returns true if the manifest describes the active version. The more recently signed manifest is then kept. */
 async function renewed(
   { store, catalogue }: LoadingContext,
   serving: Serving | undefined,
@@ -140,7 +139,7 @@ async function renewed(
   return true
 }
 
-/** Fetches the model, or what makes it from the version before, and tries it; undefined where the disk has it. */
+/** Downloads the model or builds it from a delta, and smoke-tests it. Returns undefined if it is already stored. */
 async function tried(
   context: InstallerContext,
   manifest: ModelVersionManifest,
@@ -180,18 +179,18 @@ async function takeOver(context: InstallerContext, candidate: Candidate, signal:
   }
   catalogue.serve(serving)
   const { namespace, name, version } = manifest
-  log.info({ namespace, name, version, before: before?.manifest.version }, 'model version serves')
+  log.info({ namespace, name, version, before: before?.manifest.version }, 'model version activated')
   await before?.thread.retire()
 }
 
 async function verifiedModel(store: ModelStore, { manifest, arrived }: Candidate): Promise<VerifiedModel> {
   if (arrived !== undefined) return checkModel(manifest, await readBounded(arrived, manifest.model.size))
   const found = await store.find(manifest)
-  if (!found) throw new Error(`the model of version ${manifest.version} has gone from the disk`)
+  if (!found) throw new Error(`the model file of version ${manifest.version} is missing from disk`)
   try {
     return checkModel(manifest, await store.readModel(found, manifest))
   } catch (error) {
-    // The next pass fetches it.
+    // The next pass downloads it again.
     await store.discard(found)
     throw error
   }
@@ -203,7 +202,7 @@ async function fetch(
   { maximumBytes, mirror, signal }: { maximumBytes: number; mirror: Parent | undefined; signal: AbortSignal },
 ): Promise<string> {
   if (blob.size > maximumBytes) {
-    const sizes = `blob ${blob.digest} is announced with ${blob.size} bytes, expected at most ${maximumBytes}`
+    const sizes = `blob ${blob.digest} has a declared size of ${blob.size} bytes, expected at most ${maximumBytes}`
     throw new ModelRefused('DownloadFailed', sizes)
   }
   try {

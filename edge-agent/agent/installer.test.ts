@@ -1,4 +1,4 @@
-// Real ONNX Runtime sessions and real signatures; the hub is a map of blobs.
+// Uses real ONNX Runtime sessions and real signatures; the hub is a map of blobs.
 import { generateKeyPairSync } from 'node:crypto'
 import { mkdir, mkdtemp, readdir, rm, truncate, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -36,7 +36,7 @@ let folder: string
 let blobs: Map<string, Uint8Array>
 let context: InstallerContext
 let contexts: InstallerContext[]
-/** What the agent did since the last look: digests that were fetched, and models that were tried or loaded. */
+/** Work since the last reset: fetched digests, and the number of smoke tests and loads. */
 let work: { fetched: string[]; tried: number; loaded: number }
 
 beforeEach(async () => {
@@ -56,7 +56,7 @@ async function stopThreads(catalogue: Catalogue): Promise<void> {
   for (const { thread } of catalogue.all()) await thread.terminate()
 }
 
-/** The agent after a start, with what its disk holds. */
+/** Simulates an agent start: restores the models on disk. */
 async function start(keys = [KEYS.publicKey]): Promise<InstallerContext> {
   const downloadFolder = join(folder, 'downloads')
   const store = new ModelStore(join(folder, 'models'))
@@ -111,7 +111,7 @@ async function install(...published: Published[]): Promise<boolean> {
   )
 }
 
-/** The factor of the version that answers. */
+/** Runs an inference and returns the active version's scaling factor. */
 async function answer(from: InstallerContext = context, model = TRAFFIC): Promise<number | undefined> {
   const thread = from.catalogue.serving(model)?.thread
   const input = { name: 'x', type: 'float32', shape: [1, 3], data: Float32Array.of(1, 1, 1) } as const
@@ -122,8 +122,8 @@ async function answer(from: InstallerContext = context, model = TRAFFIC): Promis
 const versionFolders = async () =>
   (await readdir(join(folder, 'models/city/traffic'))).filter((name) => /^\d/.test(name)).sort()
 
-describe('a wanted model', () => {
-  it('answers, and is reported with the digest that is loaded', async () => {
+describe('installModels', () => {
+  it('serves a desired model and reports its digest', async () => {
     const published = offer({ version: 3 })
     expect(await install(published)).toBe(true)
     expect(await answer()).toBe(3)
@@ -146,13 +146,13 @@ describe('a wanted model', () => {
     expect(await readdir(join(folder, 'downloads'))).toEqual([])
   })
 
-  it('answers after a restart without a hub', async () => {
+  it('serves the model after a restart without the hub', async () => {
     await install(offer({ version: 2 }))
     blobs.clear()
     expect(await answer(await start())).toBe(2)
   })
 
-  it('is replaced while requests go on, each answered by the one or the other', async () => {
+  it('switches versions atomically while requests continue', async () => {
     const next = offer({ version: 2 })
     await install(offer())
     const installing = install(next).then(() => 'done' as const)
@@ -166,7 +166,7 @@ describe('a wanted model', () => {
     expect(answers).toEqual([...answers].sort())
   })
 
-  it('goes back and forth while many ask, and no request fails', async () => {
+  it('switches back and forth under concurrent load without failing a request', async () => {
     await install(offer())
     let isOver = false
     const answers: (number | undefined)[] = []
@@ -181,12 +181,12 @@ describe('a wanted model', () => {
     expect(new Set(answers)).toEqual(new Set([1, 2]))
   })
 
-  it('leaves the version before it on disk, and no older one', async () => {
+  it('keeps only the current and previous versions on disk', async () => {
     for (const version of [1, 2, 3]) await install(offer({ version }))
     expect((await versionFolders()).map((name) => name.split('-')[0])).toEqual(['2', '3'])
   })
 
-  it('goes, from memory and disk, when it is wanted no more', async () => {
+  it('unloads and deletes a model that is no longer desired', async () => {
     await install(offer(), offer({ name: 'other' }))
     await install(offer({ name: 'other' }))
     expect(await answer()).toBeUndefined()
@@ -194,13 +194,13 @@ describe('a wanted model', () => {
     expect(context.catalogue.names()).toEqual([{ namespace: 'city', name: 'other' }])
   })
 
-  it('may be signed with any of the trusted keys', async () => {
+  it('accepts a signature from any trusted key', async () => {
     const old = generateKeyPairSync('ed25519')
     context = await start([KEYS.publicKey, old.publicKey])
     expect(await install(offer({ key: old.privateKey }))).toBe(true)
   })
 
-  it('is loaded again when its thread dies, with no hub in reach', async () => {
+  it('reloads a model without the hub after its thread dies', async () => {
     await install(offer())
     blobs.clear()
     await stopThreads(context.catalogue)
@@ -212,16 +212,16 @@ describe('a wanted model', () => {
   const later = { created: '2026-01-02T00:00:00.000Z' }
 
   it.each([
-    { name: 'a lower number', version: 1 },
-    { name: 'the same number', version: 5 },
-  ])('may begin again with $name after its EdgeModel was made anew', async ({ version }) => {
+    { name: 'a lower version number', version: 1 },
+    { name: 'the same version number', version: 5 },
+  ])('accepts $name after the EdgeModel was recreated', async ({ version }) => {
     await install(offer({ version: 5 }))
     expect(await install(offer({ version, model: scalingModel(7), signed: later }))).toBe(true)
     expect(await answer()).toBe(7)
     expect(await answer(await start())).toBe(7)
   })
 
-  it('is one of several, in several namespaces', async () => {
+  it('serves models with the same name in different namespaces', async () => {
     await install(offer(), offer({ namespace: 'harbour', version: 5 }))
     expect([await answer(), await answer(context, { namespace: 'harbour', name: 'traffic' })]).toEqual([1, 5])
   })
@@ -233,7 +233,7 @@ function flip(bytes: Uint8Array, at: number): Uint8Array {
   return copy
 }
 
-/** An offer whose blobs the hub, or whoever stands in its place, has changed. */
+/** Replaces the offer's blobs, as a compromised or impersonated hub could. */
 function changed(published: Published, change: { envelope?: Uint8Array; model?: Uint8Array }): Published {
   if (change.envelope) blobs.set(published.wanted.manifest.digest, change.envelope)
   if (change.model) blobs.set(published.manifest.model.digest, change.model)
@@ -246,16 +246,19 @@ const swapped = (envelope: Uint8Array, from: string, to: string): Uint8Array => 
   return Buffer.from(JSON.stringify({ ...rest, payload: Buffer.from(changedPayload).toString('base64') }))
 }
 
-describe('a version that the hub offers a difference to', async () => {
+describe('delta updates', async () => {
   const [base, next] = [largeModel(1), largeModel(2)]
   const [from, delta] = [digestOf(base), (await encodeModelDelta(base, next))!]
   const damaged = delta.with(-9, delta.at(-9)! ^ 1)
 
   it.each([
-    ['is made from the one before', { from, delta, wants: 'delta' }],
-    ['is fetched as a whole where the difference is damaged', { from, delta: damaged, wants: 'delta model' }],
-    ['is fetched as a whole where the hub has no difference', { from, delta: undefined, wants: 'model' }],
-    ['is fetched as a whole where it is to another one', { from: digestOf(next), delta, wants: 'model' }],
+    ['builds the new version from the previous one', { from, delta, wants: 'delta' }],
+    ['downloads the full model if the delta is corrupt', { from, delta: damaged, wants: 'delta model' }],
+    ['downloads the full model if the hub lacks the delta', { from, delta: undefined, wants: 'model' }],
+    [
+      'downloads the full model if the delta has a different base',
+      { from: digestOf(next), delta, wants: 'model' },
+    ],
   ])('%s', async (_, offered) => {
     await install(offer({ model: base }))
     const { wanted, manifest, ...published } = offer({ version: 2, model: next })
@@ -270,19 +273,19 @@ describe('a version that the hub offers a difference to', async () => {
   })
 })
 
-describe('a version that is refused', () => {
+describe('rejected versions', () => {
   const cases: { name: string; give: () => Published; reason: string; message: RegExp }[] = [
     {
-      name: 'a model with one bit changed',
+      name: 'a model with one flipped bit',
       give: () => {
         const offered = offer({ version: 2 })
         return changed(offered, { model: flip(offered.model, 40) })
       },
       reason: 'DigestMismatch',
-      message: /the model has the digest sha256:.*, its manifest says sha256:/,
+      message: /the model has the digest sha256:.*, but its manifest declares sha256:/,
     },
     {
-      name: 'a model that breaks off',
+      name: 'a truncated model',
       give: () => {
         const offered = offer({ version: 2 })
         return changed(offered, { model: offered.model.subarray(0, 50) })
@@ -291,7 +294,7 @@ describe('a version that is refused', () => {
       message: /the model has 50 bytes/,
     },
     {
-      name: 'a manifest that was changed after signing',
+      name: 'a manifest modified after signing',
       give: () => {
         const offered = offer({ version: 2 })
         return changed(offered, { envelope: swapped(offered.envelope, '"samples":100', '"samples":999') })
@@ -300,13 +303,13 @@ describe('a version that is refused', () => {
       message: /no signature/,
     },
     {
-      name: 'a manifest signed with another key',
+      name: 'a manifest signed with an untrusted key',
       give: () => offer({ version: 2, key: generateKeyPairSync('ed25519').privateKey }),
       reason: 'ManifestUntrusted',
       message: /no signature/,
     },
     {
-      name: 'a manifest that is no envelope',
+      name: 'a manifest that is not a signed envelope',
       give: () => changed(offer({ version: 2 }), { envelope: Buffer.from('{}') }),
       reason: 'ManifestUntrusted',
       message: /malformed/,
@@ -330,13 +333,13 @@ describe('a version that is refused', () => {
       message: /version 1, expected 2/,
     },
     {
-      name: 'the loaded version with other bytes',
+      name: 'the loaded version number with different bytes',
       give: () => offer({ model: scalingModel(9) }),
       reason: 'VersionConflict',
       message: /version 1 is loaded with digest/,
     },
     {
-      name: 'a signed file that is no model',
+      name: 'a signed file that is not a model',
       give: () => offer({ version: 2, model: Buffer.from('not a model') }),
       reason: 'ModelUnusable',
       message: /./,
@@ -348,16 +351,16 @@ describe('a version that is refused', () => {
       message: /the hub has no sha256/,
     },
     {
-      name: 'a manifest of any size',
+      name: 'an oversized manifest',
       give: () => {
         const { wanted, ...rest } = offer({ version: 2 })
         return { ...rest, wanted: { ...wanted, manifest: { ...wanted.manifest, size: 10_000_000 } } }
       },
       reason: 'DownloadFailed',
-      message: /announced with 10000000 bytes, expected at most 262144/,
+      message: /declared size of 10000000 bytes, expected at most 262144/,
     },
   ]
-  it.each(cases)('such as $name, leaves the old one answering', async ({ give, reason, message }) => {
+  it.each(cases)('rejects $name and keeps serving the old version', async ({ give, reason, message }) => {
     const first = offer()
     await install(first)
     const before = await versionFolders()
@@ -377,7 +380,7 @@ describe('a version that is refused', () => {
     expect(await answer(await start())).toBe(1)
   })
 
-  it('is one below the loaded, also after a restart', async () => {
+  it('rejects a version lower than the loaded one, also after a restart', async () => {
     await install(offer({ version: 2 }))
     context = await start()
     expect(await install(offer({ version: 1 }))).toBe(false)
@@ -387,14 +390,14 @@ describe('a version that is refused', () => {
     expect(await answer()).toBe(2)
   })
 
-  it('does not keep others from being installed', async () => {
+  it('still installs other models when one is rejected', async () => {
     expect(
       await install(offer({ model: Buffer.from('not a model') }), offer({ name: 'other', version: 4 })),
     ).toBe(false)
     expect(await answer(context, { namespace: 'city', name: 'other' })).toBe(4)
   })
 
-  it('is forgotten once the right one is loaded', async () => {
+  it('clears the failure once a valid version is loaded', async () => {
     await install(offer({ version: 2, model: Buffer.from('not a model') }))
     await install(offer({ version: 3 }))
     expect(context.catalogue.report()).toMatchObject([{ version: 3, failureReason: '', failedVersion: 0 }])
@@ -403,21 +406,21 @@ describe('a version that is refused', () => {
 
 const LATER = '2026-02-01T00:00:00.000Z'
 
-describe('a version before', () => {
-  it('comes back from the disk: only its new manifest is fetched, and it is not tried again', async () => {
+describe('rollback', () => {
+  it('loads the previous version from disk, fetching only its new manifest and skipping the smoke test', async () => {
     for (const version of [1, 2]) await install(offer({ version }))
     work = { fetched: [], tried: 0, loaded: 0 }
     const back = offer({ version: 1, signed: { created: LATER } })
     expect(await install(back)).toBe(true)
     expect(await answer()).toBe(1)
     expect(work).toEqual({ fetched: [back.wanted.manifest.digest], tried: 0, loaded: 1 })
-    // And forward again, with the manifest that is there.
+    // Rolling forward again reuses the stored manifest.
     expect(await install(offer({ version: 2 }))).toBe(true)
     expect(await answer()).toBe(2)
     expect(work).toEqual({ fetched: [back.wanted.manifest.digest], tried: 0, loaded: 2 })
   })
 
-  it('is not even loaded again when it answers already, and its later manifest counts', async () => {
+  it('adopts a newer manifest for the active version without reloading it', async () => {
     await install(offer({ version: 2 }))
     const { thread } = context.catalogue.serving(TRAFFIC) ?? {}
     const renewed = offer({ version: 2, signed: { created: LATER } })
@@ -432,7 +435,7 @@ describe('a version before', () => {
     expect(work.fetched).toEqual([])
   })
 
-  it('is fetched again when the disk has spoilt it', async () => {
+  it('downloads the previous version again if its stored file is corrupt', async () => {
     for (const version of [1, 2]) await install(offer({ version }))
     const name = (await versionFolders()).find((folderName) => folderName.startsWith('1-')) ?? ''
     const same = Buffer.alloc(scalingModel(1).byteLength)
@@ -445,12 +448,12 @@ describe('a version before', () => {
   })
 })
 
-describe('a version that may not take over yet', () => {
+describe('staged versions', () => {
   const wait = { slowerThanSeconds: 0, comparedPercent: 0, shadowPercent: 0, confirm: true }
   const withRules = ({ wanted }: Published, rules: typeof wait) =>
     installModels(context, [{ ...wanted, rules }], never)
 
-  it('is fetched and tried, and answers once it may, with no hub in reach', async () => {
+  it('stages a version and later activates it without the hub', async () => {
     await install(offer())
     const next = offer({ version: 2 })
     expect(await withRules(next, wait)).toBe(true)
@@ -467,7 +470,7 @@ describe('a version that may not take over yet', () => {
     expect(context.catalogue.report()).toMatchObject([{ version: 2, details: { preparedVersion: 0 } }])
   })
 
-  it('leaves the disk when the hub wants it no more', async () => {
+  it('deletes a staged version that is no longer desired', async () => {
     const first = offer()
     await install(first)
     await withRules(offer({ version: 2 }), wait)
@@ -476,14 +479,14 @@ describe('a version that may not take over yet', () => {
     expect(await context.store.prepared(TRAFFIC)).toBeUndefined()
   })
 
-  it('answers at once where nothing does', async () => {
+  it('activates a version immediately if none is serving', async () => {
     expect(await withRules(offer({ version: 2 }), wait)).toBe(true)
     expect(await answer()).toBe(2)
   })
 })
 
-describe('an old version', () => {
-  it('is refused also after the model was gone for a while', async () => {
+describe('downgrade protection', () => {
+  it('rejects an older version even after the model was removed', async () => {
     await install(offer({ version: 2 }))
     expect(await install()).toBe(true)
     context = await start()
@@ -498,37 +501,37 @@ describe('an old version', () => {
     expect(await install(offer({ version: 2 }))).toBe(true)
   })
 
-  it('of an EdgeModel that is gone does not follow one that was made anew, however high its number', async () => {
+  it('rejects a higher version of a deleted EdgeModel once it has been recreated', async () => {
     const gone = { uid: 'gone' }
     await install(offer({ version: 5, signed: gone }))
     const anew = { uid: 'anew', created: LATER }
     expect(await install(offer({ version: 1, signed: anew }))).toBe(true)
     expect(await install(offer({ version: 6, signed: gone }))).toBe(false)
     expect(context.catalogue.report()).toMatchObject([{ version: 1, failureReason: 'VersionRollback' }])
-    // The release signed no UID.
+    // Manifests from release 0.1.0 have no UID.
     expect(await install(offer({ version: 7 }))).toBe(false)
     expect(await answer()).toBe(1)
   })
 })
 
-describe('after a start', () => {
+describe('restoreModels', () => {
   const folderOf = async (version: number) => {
     const name = (await versionFolders()).find((candidate) => candidate.startsWith(`${version}-`))
     return join(folder, 'models/city/traffic', name ?? '')
   }
   const cases: { name: string; spoil: () => Promise<void>; want: number | undefined }[] = [
     {
-      name: "the newest version's model was changed",
+      name: "the newest version's model was modified",
       spoil: async () => await writeFile(join(await folderOf(2), 'model.onnx'), scalingModel(66)),
       want: 1,
     },
     {
-      name: "the newest version's model breaks off",
+      name: "the newest version's model is truncated",
       spoil: async () => await truncate(join(await folderOf(2), 'model.onnx'), 20),
       want: 1,
     },
     {
-      name: "the newest version's manifest is one of another key",
+      name: "the newest version's manifest is signed with an untrusted key",
       spoil: async () => {
         const { envelope } = publish({ version: 2, key: generateKeyPairSync('ed25519').privateKey })
         await writeFile(join(await folderOf(2), 'manifest.json'), envelope)
@@ -536,23 +539,23 @@ describe('after a start', () => {
       want: 1,
     },
     {
-      name: "another version's manifest lies in the newest one's folder",
+      name: "the newest version's directory holds another version's manifest",
       spoil: async () =>
         await writeFile(join(await folderOf(2), 'manifest.json'), publish({ version: 1 }).envelope),
       want: 1,
     },
     {
-      name: 'nothing says which version is the current one',
+      name: 'the "current" file is missing',
       spoil: async () => await rm(join(folder, 'models/city/traffic/current')),
       want: 2,
     },
     {
-      name: 'the current version is said to be one that is not there',
+      name: 'the "current" file names a version that does not exist',
       spoil: async () => await writeFile(join(folder, 'models/city/traffic/current'), '../../etc'),
       want: 2,
     },
     {
-      name: 'the current version is the older one',
+      name: 'the "current" file names the older version',
       spoil: async () => {
         const older = (await folderOf(1)).split('/').at(-1) ?? ''
         await writeFile(join(folder, 'models/city/traffic/current'), older)
@@ -560,7 +563,7 @@ describe('after a start', () => {
       want: 1,
     },
     {
-      name: 'every version was changed',
+      name: 'every version was modified',
       spoil: async () => {
         for (const version of [1, 2])
           await writeFile(join(await folderOf(version), 'model.onnx'), scalingModel(66))
@@ -568,7 +571,7 @@ describe('after a start', () => {
       want: undefined,
     },
     {
-      name: 'files lie where folders should',
+      name: 'the store contains stray files',
       spoil: async () => {
         await writeFile(join(folder, 'models/city/stray'), '')
         await writeFile(join(folder, 'models/stray'), '')
@@ -576,13 +579,13 @@ describe('after a start', () => {
       want: 2,
     },
   ]
-  it.each(cases)('a verified version or none answers when $name', async ({ spoil, want }) => {
+  it.each(cases)('serves only a verified version when $name', async ({ spoil, want }) => {
     for (const version of [1, 2]) await install(offer({ version }))
     await spoil()
     expect(await answer(await start())).toBe(want)
   })
 
-  it('what could not be served is tried again, and what answers is left alone', async () => {
+  it('retries a model that failed to load and leaves a serving model untouched', async () => {
     await install(offer({ version: 2 }))
     const agent = await start([generateKeyPairSync('ed25519').publicKey])
     const later = { ...agent, keys: [KEYS.publicKey] }
@@ -593,7 +596,7 @@ describe('after a start', () => {
     expect(agent.catalogue.serving(TRAFFIC)).toBe(before)
   })
 
-  it('nothing answers that another key signed', async () => {
+  it('serves nothing that was signed with an untrusted key', async () => {
     await install(offer())
     expect(await answer(await start([generateKeyPairSync('ed25519').publicKey]))).toBeUndefined()
   })

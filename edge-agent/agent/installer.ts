@@ -1,4 +1,4 @@
-// Brings the models on this node to what is wanted. Whatever fails, the version that is loaded goes on answering.
+// Reconciles the models on this node with the desired state. On any failure, the loaded version keeps serving.
 import { applyRolloutRules } from './attempts.ts'
 import {
   type InstallerContext,
@@ -14,8 +14,8 @@ import type { Serving } from './catalogue.ts'
 import type { ModelName } from './verify.ts'
 
 /**
- * One pass over everything that is wanted. Models that are not wanted go.
- * @returns whether every wanted version is loaded, or was tried and waits until it may take over
+ * Runs one pass over the desired models and removes all others.
+ * @returns whether every desired version is active, or staged and awaiting activation
  */
 export async function installModels(
   context: InstallerContext,
@@ -40,7 +40,7 @@ async function remove(context: InstallerContext, model: ModelName): Promise<void
   if (last) await store.removed.remember(last)
   await catalogue.remove(model)?.thread.retire()
   await store.remove(model)
-  log.info(model, 'model no longer wanted')
+  log.info(model, 'removed model that is no longer desired')
 }
 
 async function ensure(context: InstallerContext, model: WantedModel, signal: AbortSignal): Promise<boolean> {
@@ -64,7 +64,7 @@ async function ensure(context: InstallerContext, model: WantedModel, signal: Abo
     catalogue.refuse({ namespace, name, version }, refusal)
     log.error(
       { namespace, name, version, reason: refusal.reason, detail: refusal.message },
-      'model version refused',
+      'model version rejected',
     )
     return false
   }

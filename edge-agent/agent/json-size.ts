@@ -1,20 +1,20 @@
-// Measures JSON without parsing it. Three bytes of `{},` become 64 bytes of memory, so the size of a body says little.
+// Estimates the memory needed to parse JSON, without parsing it. Body size is a poor guide: `{},` becomes 64 bytes.
 
 export interface JsonSize {
-  /** Offset behind the outermost array or object; the whole length if that is never closed. */
+  /** Offset just past the outermost array or object, or the input length if it is never closed. */
   readonly end: number
   readonly isClosed: boolean
   readonly depth: number
-  /** Estimated peak while it is parsed. */
+  /** Estimated peak memory during parsing. */
   readonly memoryBytes: number
-  /** The part of it that is on the JavaScript heap. */
+  /** The part of `memoryBytes` that is on the JavaScript heap. */
   readonly heapBytes: number
 }
 
 const codeOf = (character: string): number => character.charCodeAt(0)
 const [QUOTE, BACKSLASH] = [codeOf('"'), codeOf('\\')]
 
-/** Heap bytes of what a character introduces, measured on 64-bit V8: a slot, a boxed number, a string, a container, a property. */
+/** Heap bytes, on 64-bit V8, of the item each character starts: slot, boxed number, string, container, property. */
 const HEAP_COST = costsOf({ ',': 8, '.': 16, e: 16, E: 16, '"': 32, '[': 56, '{': 72, ':': 160 })
 /** The parser keeps a handle for each element until its array is closed. */
 const PARSER_COST = costsOf({ ',': 24, ':': 48 })
@@ -26,7 +26,7 @@ function costsOf(costs: Record<string, number>): Int16Array {
   return table
 }
 
-/** Takes any bytes: only JSON.parse decides whether they are valid. */
+/** Accepts any bytes; validation is left to JSON.parse. */
 export function measureJson(bytes: Uint8Array): JsonSize {
   let [end, level, depth, heap, parser] = [0, 0, 0, 0, 0]
   while (end < bytes.length && (level > 0 || depth === 0)) {
@@ -36,7 +36,7 @@ export function measureJson(bytes: Uint8Array): JsonSize {
     level += NESTING[byte] as number
     if (level > depth) depth = level
     const next = byte === QUOTE ? endOfString(bytes, end + 1) : end + 1
-    // A string is copied out of the text, with up to two bytes a character.
+    // Strings are copied out of the source, at up to two bytes per character.
     heap += 2 * (next - end - 1)
     end = next
   }

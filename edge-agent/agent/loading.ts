@@ -1,4 +1,4 @@
-// What the serving process needs to load models, and the step from verified bytes to a version that can answer.
+// Loads a verified model into a thread, and maps load errors to rejection reasons.
 import type { KeyObject } from 'node:crypto'
 
 import type { Logger } from 'pino'
@@ -36,8 +36,8 @@ export async function loaded(
 }
 
 /**
- * The journal blames a model only for running out of memory, as any other end of the process may be a restart. Whether loading
- * crashes is found out here, in a process that may fail.
+ * The journal blames a model only for out-of-memory kills, because any other exit may be a restart. After an
+ * interrupted load, a smoke test in a child process therefore checks whether loading crashes.
  */
 export async function tryOutIfInterrupted(
   { loader }: Pick<LoadingContext, 'loader'>,
@@ -48,7 +48,7 @@ export async function tryOutIfInterrupted(
   if (loader.wasInterrupted?.(model.digest)) await usable(loader.tryOut(file, model, signal))
 }
 
-/** Only a failure of the model itself is ModelUnusable: the hub takes that as evidence against the version. */
+/** Only a failure of the model itself maps to ModelUnusable, because the hub counts that against the version. */
 export async function usable<Outcome>(loading: Promise<Outcome>): Promise<Outcome> {
   try {
     return await loading
@@ -60,7 +60,7 @@ export async function usable<Outcome>(loading: Promise<Outcome>): Promise<Outcom
 
 function reasonOf(error: unknown): RefusalReason {
   if (!(error instanceof Error)) return 'InternalError'
-  // From the trial's process, which checks nothing but the digest.
+  // Thrown in the smoke-test process, which only verifies the digest.
   if (error.name === 'ModelRefused') return 'DigestMismatch'
   const isSystemError = 'code' in error && /^(E[A-Z]+|ERR_WORKER_INIT_FAILED)$/.test(String(error.code))
   const isThreadGone = error instanceof InferenceError && error.kind === 'gone'

@@ -1,4 +1,4 @@
-// Rolls a canary back on the node when it fails most requests and the hub, which would otherwise decide, is out of reach.
+// Rolls back a canary locally if it fails most requests while the hub, which normally decides, is unreachable.
 import type { ModelVersionManifest } from '#federation/artefact/manifest.ts'
 
 import type { ServingContext } from './companions.ts'
@@ -12,14 +12,14 @@ import { checkManifest } from './verify.ts'
 /** Longer than a reconnect takes. */
 const CUT_OFF_SECONDS = 30
 
-/** To be called every few seconds. */
+/** Call every few seconds. */
 export async function rollBackFailingCanaries(context: ServingContext): Promise<void> {
   const { catalogue, silence, passes } = context
   for (const serving of catalogue.all()) {
     const recent = catalogue.counts.recentFailures(serving.manifest)
     if (!recent || silence.seconds < CUT_OFF_SECONDS) continue
     const counts = `${recent.bad} of its last ${recent.total} requests`
-    const message = `it failed ${counts} while the node was cut off from the hub, and was rolled back locally`
+    const message = `the version failed ${counts} while the hub was unreachable, and was rolled back locally`
     await passes.run(async () => {
       if (catalogue.serving(serving.manifest) === serving) await rollBack(context, serving.manifest, message)
     })
@@ -36,9 +36,9 @@ async function rollBack(
   if (!state.candidate || (await readOwnersWord(store, canary)).heldSinceUnixMs !== undefined) return
   const { namespace, name, version } = canary
   const previous = await findPrevious(context, canary)
-  // Whatever comes of it, the next decision needs new failures.
+  // Whatever the outcome, the next rollback attempt requires new failures.
   catalogue.counts.restartRecent(canary)
-  // Frees the memory of a version that is loaded for comparison.
+  // Unload the shadow model to free its memory.
   if (previous) await shadow.drop(canary)
   if (!previous || (await restoreVersion(context, { namespace, name }, previous)) !== undefined) {
     log.error({ namespace, name, version }, 'canary is failing, but no earlier version can be loaded')
@@ -62,6 +62,6 @@ async function findPrevious(
     { namespace, name, version: stored.version },
     keys,
   )
-  // Release 0.1.0 signed no UID.
+  // Manifests from release 0.1.0 have no UID.
   return manifest.uid === undefined || manifest.uid === canary.uid ? stored : undefined
 }

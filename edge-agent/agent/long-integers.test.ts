@@ -12,11 +12,11 @@ it.each([
     want: '["a,9007199254740993,b", "\\"", "9007199254740993"]',
   },
   { json: '[0.12345678901234567, 12345678901234567.5, 12345678901234567e2]' },
-])('quotes long integers alone: $json', ({ json, want = json }) => {
+])('quotes only the long integers in $json', ({ json, want = json }) => {
   expect(quoteLongIntegers(json)).toBe(want)
 })
 
-it('writes every digit', () => {
+it('serializes 64-bit integers without losing digits', () => {
   expect(JSON.stringify([2n ** 53n + 1n, -(2n ** 63n), 5n].map(writeInteger))).toBe(
     '[9007199254740993,-9223372036854775808,5]',
   )
@@ -27,6 +27,6 @@ it.each([
   { values: [[1], [2 ** 53]], depth: 2, want: true },
   { values: [1, 2 ** 53 - 1, '9007199254740993'], depth: 1, want: false },
   { values: [[[2 ** 53]]], depth: 2, want: false },
-])('sees $want for $values, $depth deep', ({ values, depth, want }) => {
+])('hasLongInteger returns $want for $values at depth $depth', ({ values, depth, want }) => {
   expect(hasLongInteger(values, depth)).toBe(want)
 })

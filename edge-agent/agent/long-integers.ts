@@ -1,10 +1,10 @@
-// Integers of 64 bits in JSON, exactly. JSON.parse makes a number of them, which has 53 bits; a reviver would see their digits,
-// but takes ten times as long for every element of the body.
+// Reads and writes 64-bit integers in JSON without precision loss. JSON.parse keeps only 53 bits, and a reviver that
+// reads the source digits would make parsing the whole body ten times slower.
 
-/** Escapes and quotes tell what is inside a string; an integer is long when a number may not hold it. */
+/** Matches escapes and quotes, to track string boundaries, and integers that may exceed the safe range. */
 const TOKENS = /\\.|"|(?<![\d.eE+-])-?\d{16,}(?![\d.eE])/gs
 
-/** Whether a number among these, or in lists of them down to a depth, may have lost digits. */
+/** Whether any number, in arrays nested up to `depth`, may have lost precision. */
 export function hasLongInteger(values: readonly unknown[], depth: number): boolean {
   return values.some((value) => {
     if (Array.isArray(value)) return depth > 1 && hasLongInteger(value, depth - 1)
@@ -12,7 +12,7 @@ export function hasLongInteger(values: readonly unknown[], depth: number): boole
   })
 }
 
-/** JSON with its integers of 16 or more digits as strings. */
+/** Wraps integers of 16 or more digits in quotes. */
 export function quoteLongIntegers(json: string): string {
   let inString = false
   return json.replace(TOKENS, (token) => {
@@ -21,11 +21,11 @@ export function quoteLongIntegers(json: string): string {
   })
 }
 
-/** What JSON.stringify writes as this integer. */
+/** Returns a value that JSON.stringify serializes as this exact integer. */
 export function writeInteger(value: bigint): unknown {
   const number = Number(value)
   return Number.isSafeInteger(number) ? number : (JSON as JsonWithRaw).rawJSON(String(value))
 }
 
-/** Missing in TypeScript's library. */
+/** JSON.rawJSON is missing from TypeScript's lib. */
 type JsonWithRaw = JSON & { readonly rawJSON: (json: string) => unknown }

@@ -1,5 +1,5 @@
-// What the process that fetches models and the one that serves them say to each other, and where in the node's folder that
-// both have. They may be of different releases for a while: further fields are optional.
+// The protocol between fetcher and server, and their paths in the shared state directory. The two may run different
+// releases during an upgrade, so new fields must be optional.
 import { join } from 'node:path'
 
 import { z } from 'zod'
@@ -13,7 +13,7 @@ export function downloadFolderOf(stateFolder: string): string {
 }
 
 export const PATHS = { report: '/report', wish: '/wish' } as const
-/** Parameter of a look at the report: how many seconds ago the hub was heard. */
+/** Query parameter of a report request: seconds since the last hub contact. */
 export const HEARD = 'hubHeardSecondsAgo'
 export const MAXIMUM_MESSAGE_BYTES = 4 * 1024 * 1024
 
@@ -25,7 +25,7 @@ const Mirror = z.object({
   certificate: z.string(),
 })
 
-/** How a version takes over; SwitchRules of the wire. */
+/** Activation rules; mirrors the proto message SwitchRules. */
 const Rules = z.object({
   slowerThanSeconds: z.number(),
   comparedPercent: z.number(),
@@ -36,7 +36,7 @@ const Rules = z.object({
   attempt: z.number().optional(),
 })
 
-/** All that the hub wants on this node, and what could not be fetched of it. */
+/** The models that the hub wants on this node, and the downloads that failed. */
 export const Wish = z.object({
   models: z.array(
     z.object({
@@ -46,7 +46,7 @@ export const Wish = z.object({
       manifest: Blob,
       mirror: Mirror.optional(),
       rules: Rules.optional(),
-      /** ModelDelta of the wire. */
+      /** Mirrors the proto message ModelDelta. */
       deltas: z.array(z.object({ baseDigest: z.string(), blob: Blob.optional() })).optional(),
       upcoming: z.object({ blobs: z.array(Blob) }).optional(),
     }),
@@ -56,14 +56,14 @@ export const Wish = z.object({
 export type Wish = z.infer<typeof Wish>
 
 export const PassOutcome = z.object({
-  /** Whether everything wanted is loaded. */
+  /** Whether every desired version is active or staged. */
   complete: z.boolean(),
-  /** To be fetched into the download folder before the next pass. */
+  /** Blobs that the fetcher must download before the next pass. */
   missing: z.array(Blob.extend({ mirror: Mirror.optional() })),
 })
 export type PassOutcome = z.infer<typeof PassOutcome>
 
-/** ServedDetails of the wire. */
+/** Mirrors the proto message ServedDetails. */
 const Details = z.object({
   counts: z.array(z.object({ version: z.number(), metric: z.string(), bad: z.number(), total: z.number() })),
   heldSinceUnixMs: z.number(),
@@ -72,7 +72,7 @@ const Details = z.object({
   drift: z.number().optional(),
 })
 
-/** What is loaded and answers. */
+/** The server's report of its loaded models. */
 export const Report = z.object({
   models: z.array(
     z.object({

@@ -1,4 +1,4 @@
-// What the agent counts, for Prometheus.
+// The server's Prometheus metrics.
 import { Counter, Gauge, Histogram, Registry, collectDefaultMetrics } from 'prom-client'
 
 import type { Catalogue } from './catalogue.ts'
@@ -16,7 +16,7 @@ export class AgentMetrics {
     collectDefaultMetrics({ register: this.#registry })
     this.#requests = new Counter({
       name: 'tributary_agent_inference_requests_total',
-      help: 'Inference requests answered, by HTTP status.',
+      help: 'Completed inference requests, by HTTP status.',
       labelNames: ['namespace', 'name', 'status'],
       registers,
     })
@@ -28,14 +28,14 @@ export class AgentMetrics {
     })
     this.#seconds = new Histogram({
       name: 'tributary_agent_inference_seconds',
-      help: 'Time from the first byte of an inference request to its answer.',
+      help: 'Time from the first byte of an inference request to its response.',
       labelNames: ['namespace', 'name'],
       buckets: [0.001, 0.003, 0.01, 0.03, 0.1, 0.3, 1, 3, 10],
       registers,
     })
     const silent = new Gauge({
       name: 'tributary_agent_hub_silence_seconds',
-      help: 'Seconds since this node last heard the hub, or since the agent started.',
+      help: 'Seconds since the last contact with the hub, or since the agent started.',
       registers,
       collect: () => {
         silent.set(silence.seconds)
@@ -43,7 +43,7 @@ export class AgentMetrics {
     })
     const version = new Gauge({
       name: 'tributary_agent_model_version',
-      help: 'Version of the model that is loaded and answers; 0 when none is.',
+      help: 'Active version of the model; 0 if none is loaded.',
       labelNames: ['namespace', 'name'],
       registers,
       collect: () => {
@@ -54,7 +54,7 @@ export class AgentMetrics {
     })
   }
 
-  /** Call the result once with the status of the answer. */
+  /** Starts the latency timer. Call the returned function once with the response status. */
   startInference({ namespace, name }: ModelName): (status: number) => void {
     const stop = this.#seconds.startTimer({ namespace, name })
     return (status) => {

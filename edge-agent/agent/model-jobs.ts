@@ -1,4 +1,4 @@
-// What the thread that holds a model's session is asked and what it answers.
+// Tensor types, and the messages exchanged with model threads and child processes.
 import type { ServedType } from '#training/model/served-types.ts'
 import type { DataDescription, DescribedColumn } from '#training/data/data-description.ts'
 import { columnOfValue, type WindowShape } from '#training/data/windows.ts'
@@ -18,7 +18,7 @@ export type TensorData =
   | BigUint64Array
   | readonly string[]
 
-/** What holds the elements of each type; a truth value is 0 or 1. */
+/** The typed array for each element type. Booleans are stored as 0 or 1. */
 export const ELEMENT_ARRAYS = {
   float32: Float32Array,
   float64: Float64Array,
@@ -40,18 +40,18 @@ export interface TensorValue {
   readonly data: TensorData
 }
 
-/** An input or output of a model. A dimension that varies is -1. */
+/** A model input or output. Dynamic dimensions are -1. */
 export interface TensorDescription {
   readonly name: string
   readonly type: ElementType
   readonly shape: readonly number[]
-  /** Of an input, in its order; absent where the model does not know. */
+  /** The input's columns, in order; absent if the model has no column metadata. */
   readonly columns?: readonly DescribedColumn[] | undefined
-  /** Where a sample has several rows of them. */
+  /** Set if a sample spans several rows. */
   readonly window?: WindowShape | undefined
 }
 
-/** Of an element of the input, whose samples follow one another. */
+/** Returns the column for a flat element index of a batch. */
 export function columnOf(
   element: number,
   { columns = [], window }: Pick<TensorDescription, 'columns' | 'window'>,
@@ -63,11 +63,11 @@ export function columnOf(
 export interface ModelDescription {
   readonly inputs: readonly TensorDescription[]
   readonly outputs: readonly TensorDescription[]
-  /** Absent where the model knows nothing of it. */
+  /** Column and class metadata, if the model has any. */
   readonly data?: DataDescription | undefined
-  /** Why the CPU answers although a GPU was wanted. */
+  /** Why the model runs on the CPU although a GPU was requested. */
   readonly whyNoGpu?: string | undefined
-  /** Working memory for each further sample of a batch; absent where it is not known. */
+  /** Working memory per additional sample in a batch; absent if unknown. */
   readonly bytesPerSample?: number | undefined
 }
 
@@ -85,7 +85,7 @@ export type ModelReply =
   | { readonly id: number; readonly kind: 'ran'; readonly outputs: readonly TensorValue[] }
   | { readonly id: number; readonly kind: 'failed'; readonly message: string }
 
-/** What a process is asked that tries a model: to verify, load and run this file. */
+/** Job for the smoke-test process: verify, load and run this file. */
 export interface Trial {
   readonly path: string
   readonly digest: string
@@ -93,17 +93,17 @@ export interface Trial {
   readonly gpu?: boolean | undefined
 }
 
-/** What a process is asked that makes the file of a version from an older one: to apply `delta` to `base`. */
+/** Job for the delta process: apply `delta` to `base` to build the next version's file. */
 export interface Rebuilding {
   readonly base: string
   readonly delta: string
   readonly next: Trial
 }
 
-/** Given to the thread when it starts. */
+/** The thread's workerData. */
 export interface ModelThreadSettings {
   readonly role: 'model'
-  /** Whether to answer on a GPU where one works. */
+  /** Whether to use a GPU if a working one is available. */
   readonly gpu: boolean
   readonly profileFolder?: string | undefined
 }

@@ -1,4 +1,4 @@
-// Models that take too much, with real processes: they are refused by name, and the version before goes on answering.
+// Uses real child processes to test that models that need too much memory or time are rejected.
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -43,14 +43,14 @@ afterEach(async () => {
   await rm(folder, { recursive: true })
 })
 
-/** Of a process that has just started: with a limit on its memory, and with the journal of those before it. */
+/** Simulates a restarted process: a new loader with a memory limit and the existing journal. */
 async function newLoader(): Promise<CarefulLoader> {
   const entry = new URL('./thread.ts', import.meta.url)
   const journal = await Journal.open(join(folder, 'journal'), () => 0)
   return new CarefulLoader({ entry, journal, softwareVersion: 'test', memoryBytes })
 }
 
-/** The agent after a start, with what its disk holds. */
+/** Simulates an agent start: restores the models on disk. */
 async function start(): Promise<InstallerContext> {
   const store = new ModelStore(join(folder, 'models'))
   const catalogue = new Catalogue()
@@ -80,7 +80,7 @@ async function install(context: InstallerContext, { wanted, envelope, manifest, 
   return await installModels(context, [wanted], never)
 }
 
-/** A file of a few hundred bytes whose constant has this many when it is loaded. */
+/** A model of a few hundred bytes whose constant expands to `bytes` when loaded. */
 function unfolding(bytes: number): Uint8Array {
   return modelBytes({
     nodes: [
@@ -93,7 +93,7 @@ function unfolding(bytes: number): Uint8Array {
   })
 }
 
-it('a version whose trial takes too long twice is refused with what would help', async () => {
+it('rejects a version whose smoke test times out twice, and suggests more CPU', async () => {
   const entry = new URL('./thread.ts', import.meta.url)
   const journal = await Journal.open(join(folder, 'journal'), () => 0)
   const loader = new CarefulLoader({ entry, journal, softwareVersion: 'test', memoryBytes, trialMs: 1 })
@@ -107,7 +107,7 @@ it('a version whose trial takes too long twice is refused with what would help',
   })
 })
 
-it('a version whose trial has failed twice is tried again after an hour', async () => {
+it('retries a twice-failed smoke test after an hour', async () => {
   const entry = pathToFileURL(join(folder, 'dies.mjs'))
   await writeFile(entry, `import { appendFileSync } from 'node:fs'; appendFileSync('${folder}/trials', 'x')`)
   let nowMs = 0
@@ -133,7 +133,7 @@ it.each([
   { signal: 'SIGTERM', reason: 'LoadInterrupted' },
   { signal: 'SIGKILL', reason: 'LoadInterrupted' },
   { signal: 'SIGABRT', reason: 'ModelUnusable' },
-])('a trial that ends with $signal is reported as $reason', async ({ signal, reason }) => {
+])('reports a smoke test killed by $signal as $reason', async ({ signal, reason }) => {
   const entry = pathToFileURL(join(folder, 'ends.mjs'))
   await writeFile(entry, `process.kill(process.pid, '${signal}')`)
   const journal = await Journal.open(join(folder, 'journal'), () => 0)
@@ -143,8 +143,8 @@ it.each([
   })
 })
 
-describe('a version that takes too much memory', () => {
-  it('is refused with what it needs, while the one before answers', async () => {
+describe('a version that needs too much memory', () => {
+  it('is rejected with the memory limit in the message while the previous version keeps serving', async () => {
     const agent = await start()
     expect(await install(agent, publish({ version: 1 }))).toBe(true)
     expect(await install(agent, publish({ version: 2, model: unfolding(1024 * MIB) }))).toBe(false)
@@ -156,7 +156,7 @@ describe('a version that takes too much memory', () => {
     )
   })
 
-  it('is not loaded again that has ended the agent twice, also when it is installed', async () => {
+  it('is not loaded again after crashing the server twice, even if already installed', async () => {
     const [first, second] = [publish({ version: 1 }), publish({ version: 2 })]
     const agent = await start()
     await install(agent, first)

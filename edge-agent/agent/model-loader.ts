@@ -1,5 +1,5 @@
-// Loads models so that one that takes too much harms no other. A version that is new to the node is first tried in a process of its
-// own, with the memory that is left. A version that has ended the serving process twice is not loaded again.
+// Loads models so that an oversized one cannot take down the others. A new version is first smoke-tested in a child
+// process limited to the free memory. A version that has crashed the server twice is not loaded again.
 import { ChildEnded, type ChildOptions, inChild } from '#federation/process/child.ts'
 import { type Journal, SetAside } from '#federation/process/journal.ts'
 import { memoryKills } from '#federation/process/memory.ts'
@@ -11,55 +11,55 @@ import { ModelRefused } from './refusals.ts'
 import type { RequestBudget } from './request-budget.ts'
 
 export interface ModelLoader {
-  /** Does what may end this process. Rejects with ModelRefused when the same has ended it twice. */
+  /** Runs work that may crash this process. Rejects with ModelRejectedError if it has already crashed it twice. */
   readonly guarded: <Outcome>(digest: string, work: () => Promise<Outcome>) => Promise<Outcome>
-  /** Loads the file and tries it on zeros, in a process that may fail. */
+  /** Loads the file and runs it on zeros, in a child process. */
   readonly tryOut: (path: string, model: BlobReference, signal: AbortSignal) => Promise<void>
-  /** Makes the file of a version from an older one, in a process that may fail. */
+  /** Builds a version's file from an older one and a delta, in a child process. */
   readonly rebuild: (work: Rebuilding, signal: AbortSignal) => Promise<void>
-  /** Loads exactly these bytes, which are the thread's from then on. */
+  /** Loads the bytes into a new thread, which takes ownership of them. */
   readonly load: (bytes: Uint8Array) => Promise<ModelThread>
-  /** Whether the process before this one ended while it loaded this model. */
+  /** Whether the previous server process exited while loading this model. */
   readonly wasInterrupted?: (digest: string) => boolean
-  /** Clears the failed trials and crashes of this model. */
+  /** Clears the model's recorded smoke-test failures and crashes. */
   readonly forget?: (digest: string) => Promise<void>
 }
 
-/** What guards the loading of a model beside another version: the node may still be able to serve it alone. */
+/** Journal key for loading a model as a shadow. It is separate because the model may still fit on its own. */
 export function companionKey(digest: string): string {
   return `beside another: ${digest}`
 }
 
 export interface CarefulLoaderOptions {
-  /** Module that imports thread.ts. */
+  /** Module that imports worker.ts. */
   readonly entry: URL
   readonly journal: Journal
   readonly softwareVersion: string
   readonly pod?: string | undefined
-  /** Present: models answer on a GPU where one works. It hears of each that is loaded. */
+  /** If set, models use a working GPU. `onLoaded` is called after each load. */
   readonly gpu?: { readonly onLoaded: (whyNoGpu: string | undefined) => void } | undefined
-  /** Bytes that this process and its trials may use. */
+  /** Memory limit, in bytes, shared by this process and its children. */
   readonly memoryBytes: number
-  /** Milliseconds of a clock that does not jump; that of the process unless given. */
+  /** Monotonic clock, in milliseconds; defaults to performance.now(). */
   readonly now?: () => number
-  /** Holds large requests back while a model is loaded. */
+  /** Holds back large requests while a model is loading. */
   readonly budget?: Pick<RequestBudget, 'whileLoading'>
   /** See ModelThreadLimits. */
   readonly profileFolder?: string
-  /** How long a trial may take. */
+  /** Timeout for a smoke test. */
   readonly trialMs?: number
 }
 
 const TRIES = 2
-/** Loading takes about three times the file (docs/edge.md), and a trial a Node.js process on top. */
+/** Loading takes about three times the file size. A smoke test also needs a Node.js process. */
 export const MEMORY_OF_FILE = 3
 const PROCESS_BYTES = 128 * 1024 * 1024
-/** A trial is the first process that a node short of memory ends, whoever took it, and a busy node may let one run out of time. */
+/** Failures expire, because a smoke test can also be OOM-killed or time out due to other load on the node. */
 const COUNTED_MS = 3_600_000
-/** With so much more memory a trial may end differently. */
+/** A failed smoke test is retried once free memory has grown by this factor. */
 const MORE_MEMORY = 1.1
 const REMEDY = 'give agents more memory (agent.resources.limits.memory), or publish another version'
-const FASTER = 'give agents more of the processor (agent.resources.requests.cpu), or publish another version'
+const FASTER = 'give agents more CPU (agent.resources.requests.cpu), or publish another version'
 const REMEDIES = { memory: `; ${REMEDY}`, time: `; ${FASTER}`, crash: '' }
 
 interface Failure {
@@ -82,8 +82,8 @@ export class CarefulLoader implements ModelLoader {
       return await this.#options.journal.run(this.#keyOf(digest), work)
     } catch (error) {
       if (!(error instanceof SetAside)) throw error
-      const times = `loading it has ended the serving process ${error.deaths} times`
-      throw new ModelRefused('ModelSetAside', `${times}, and is not tried again by this pod; ${REMEDY}`)
+      const times = `loading the model crashed the server ${error.deaths} times`
+      throw new ModelRefused('ModelSetAside', `${times}; this pod will not retry it; ${REMEDY}`)
     }
   }
 
@@ -117,7 +117,10 @@ export class CarefulLoader implements ModelLoader {
       if (!(error instanceof ChildEnded)) throw error
       const message = `loading the model failed: ${error.message}${REMEDIES[error.why]}`
       if (await isFromOutside(error, killsBefore))
-        throw new ModelRefused('LoadInterrupted', 'the trial process was terminated by an external signal')
+        throw new ModelRefused(
+          'LoadInterrupted',
+          'the smoke-test process was terminated by an external signal',
+        )
       const times = (before?.times ?? 0) + 1
       const refusal = new ModelRefused(isInDoubt(error, times) ? 'LoadInterrupted' : 'ModelUnusable', message)
       this.#failures.set(digest, { times, failedMs: now(), memoryBytes, refusal })
@@ -153,19 +156,19 @@ export class CarefulLoader implements ModelLoader {
     return await (budget ? budget.whileLoading(fileBytes * MEMORY_OF_FILE + moreBytes, work) : work())
   }
 
-  /** The memory that this process leaves. */
+  /** A child process may use the memory that this process leaves free. */
   #childLimits(): Pick<ChildOptions, 'entry' | 'memoryBytes' | 'timeoutMs'> {
     const { entry, memoryBytes, trialMs: timeoutMs = DEFAULT_LIMITS.loadMs } = this.#options
     return { entry, memoryBytes: Math.max(0, memoryBytes - process.memoryUsage.rss()), timeoutMs }
   }
 }
 
-/** The first time, a busy node or another pod's memory may be the cause. */
+/** A first kill or timeout may be caused by a busy node or another pod's memory use. */
 function isInDoubt({ wasKilled, why }: ChildEnded, times: number): boolean {
   return times < TRIES && (wasKilled || why === 'time')
 }
 
-/** A SIGKILL is the kernel's only if its count of out-of-memory kills has grown. */
+/** A SIGKILL is attributed to the OOM killer only if the kernel's OOM kill count has increased. */
 async function isFromOutside(
   { wasStopped, wasKilled }: ChildEnded,
   killsBefore: number | undefined,

@@ -30,7 +30,7 @@ async function installed(root: string, { manifest, envelope, model }: Published)
   await store.takeOver(manifest, envelope)
 }
 
-/** The version that would serve after a start: the first that verifies. */
+/** Returns the version that would serve after a restart: the first that verifies. */
 async function servingVersion(root: string): Promise<number | undefined> {
   const store = new ModelStore(root)
   for (const candidate of await store.candidates(TRAFFIC)) {
@@ -46,7 +46,7 @@ async function servingVersion(root: string): Promise<number | undefined> {
   return undefined
 }
 
-/** Runs the installation of a version in a process that is killed at this step. */
+/** Installs a version in a child process that is killed at the given step. */
 async function installAndDie(
   root: string,
   { manifest, envelope, model }: Published,
@@ -60,8 +60,8 @@ async function installAndDie(
   return signal ?? stdout
 }
 
-describe('an installation that is killed', () => {
-  it('leaves the old version or the new one, whole, whatever the step', async () => {
+describe('crash safety', () => {
+  it('leaves the old or the new version intact when an install is killed at any step', async () => {
     const before = join(folder, 'before')
     for (const version of [1, 2]) await installed(before, publish({ version }))
     const third = publish({ version: 3 })
@@ -76,7 +76,7 @@ describe('an installation that is killed', () => {
         break
       }
       expect(await installAndDie(root, third, MORE_STEPS_THAN_THERE_ARE)).toContain('installed')
-      expect(await servingVersion(root), `after another start and another try, step ${step}`).toBe(3)
+      expect(await servingVersion(root), `after a restart and a retry, step ${step}`).toBe(3)
     }
     expect(served.length).toBeGreaterThan(10)
     expect(served).toEqual([...served].sort())
@@ -84,19 +84,19 @@ describe('an installation that is killed', () => {
   }, 120_000)
 })
 
-describe('names', () => {
+describe('model names', () => {
   it.each(['..', '.', 'a/b', '../a', '', 'A', 'a'.repeat(254), '-a', 'a\0'])(
-    '%j is not one of a folder',
+    'rejects %j as a directory name',
     (name) => {
       expect(isObjectName(name)).toBe(false)
     },
   )
 
-  it.each(['a', 'traffic-2', 'a.b', 'a'.repeat(253)])('%s is one', (name) => {
+  it.each(['a', 'traffic-2', 'a.b', 'a'.repeat(253)])('accepts %s as a directory name', (name) => {
     expect(isObjectName(name)).toBe(true)
   })
 
-  it('outside of Kubernetes never reach the disk', async () => {
+  it('never touches the disk for an invalid Kubernetes name', async () => {
     const root = join(folder, 'models')
     const { manifest, envelope } = publish({ namespace: '..' })
     await expect(new ModelStore(root).prepare(manifest, envelope, 'model')).rejects.toThrow(

@@ -1,9 +1,9 @@
-// Model versions on the node's disk, so that a node without a cloud serves after a restart.
+// Stores model versions on the node's disk, so that it can serve after a restart without the hub.
 //   <root>/<namespace>/<name>/<version>-<16 hex>/{manifest.json,model.onnx}
-//   <root>/<namespace>/<name>/current      the folder that serves, replaced by renaming
-//   <root>/<namespace>/<name>/next-<version>-<16 hex>/    one that was tried and has not taken over yet
-// A crash at any point leaves `current` naming the old folder or the new one, both whole. Nothing read here is trusted:
-// the caller verifies it as if it had just arrived.
+//   <root>/<namespace>/<name>/current      names the active directory; replaced atomically
+//   <root>/<namespace>/<name>/next-<version>-<16 hex>/    staged: smoke-tested, not yet active
+// After a crash at any point, `current` names the old or the new directory, and that one is complete. Stored files
+// are untrusted: the caller verifies them like new downloads.
 import { mkdir, open, readdir, rename, rm } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
 
@@ -19,7 +19,7 @@ import type { WarningLog } from './expendable-record.ts'
 import { RemovedModels } from './removed-models.ts'
 import type { ModelName } from './verify.ts'
 
-/** Kubernetes names of namespaces and objects: nothing that could leave the folder. */
+/** Valid Kubernetes namespace and object names. They cannot escape the store's directory. */
 const OBJECT_NAME = /^[a-z0-9](?:[a-z0-9.-]{0,251}[a-z0-9])?$/
 const VERSION_FOLDER = /^(\d{1,10})-[0-9a-f]{16}$/
 const MANIFEST = 'manifest.json'
@@ -37,14 +37,14 @@ export interface StoredFolder {
 
 export interface StoredVersion extends StoredFolder {
   readonly version: number
-  /** Of the version and its bytes. */
+  /** Version number and digest prefix; see versionName(). */
   readonly name: string
 }
 
 export class ModelStore {
   readonly #root: string
   readonly removed: RemovedModels
-  /** For records in the store that cannot be read. */
+  /** Logs unreadable records in the store. */
   readonly log: WarningLog | undefined
 
   constructor(root: string, log?: WarningLog) {
@@ -53,7 +53,7 @@ export class ModelStore {
     this.removed = new RemovedModels(join(root, '.removed.json'), log)
   }
 
-  /** Every model that has a folder. */
+  /** Lists every model that has a directory. */
   async models(): Promise<ModelName[]> {
     const models: ModelName[] = []
     for (const namespace of await namesIn(this.#root)) {
@@ -62,7 +62,7 @@ export class ModelStore {
     return models
   }
 
-  /** The versions to try when the agent starts: the current one first, then the others, newest first. */
+  /** Lists the versions to try at startup: the current one first, then the others from newest to oldest. */
   async candidates(model: ModelName): Promise<StoredVersion[]> {
     const folder = this.folder(model)
     const current = await this.#current(model)
@@ -82,7 +82,7 @@ export class ModelStore {
     return join(folder, MODEL)
   }
 
-  /** Keeps a version that was tried beside those that have served. @param modelFile is moved into the store */
+  /** Stages a smoke-tested version next to the installed ones. @param modelFile is moved into the store */
   async prepare(manifest: ModelVersionManifest, envelope: Uint8Array, modelFile: string): Promise<void> {
     await this.discardPrepared(manifest)
     const folder = join(this.folder(manifest), NEXT + versionName(manifest))
@@ -92,7 +92,7 @@ export class ModelStore {
     await sync(folder)
   }
 
-  /** Lets a version that the disk has wait like a new one, with this manifest: a shadow trial and a confirmation need that. */
+  /** Stages an already stored version with this manifest, as shadow trials and confirmations require. */
   async prepareAgain(manifest: ModelVersionManifest, envelope: Uint8Array): Promise<void> {
     const found = await this.find(manifest)
     if (!found || basename(found.folder) === (await this.#current(manifest))) return
@@ -105,7 +105,7 @@ export class ModelStore {
     if (digestOf(stored) !== digestOf(envelope)) await writeDurably(join(folder, MANIFEST), envelope)
   }
 
-  /** The signed manifest with this digest, if the disk has it. */
+  /** Returns the stored signed manifest with this digest, if any. */
   async findManifest(model: ModelName, digest: string): Promise<Uint8Array | undefined> {
     const prepared = await this.prepared(model)
     for (const stored of [...(prepared ? [prepared] : []), ...(await versionsIn(this.folder(model)))]) {
@@ -124,12 +124,12 @@ export class ModelStore {
     if (stored) await this.discard(stored)
   }
 
-  /** Of a version whose bytes are not those that its manifest signs: it is to be fetched again. */
+  /** Deletes a stored version, for example a corrupt one that must be downloaded again. */
   async discard({ folder }: StoredFolder): Promise<void> {
     await rm(folder, { recursive: true, force: true })
   }
 
-  /** Where the version lies; undefined where it must be fetched. The caller checks its bytes. */
+  /** Returns the version's directory, or undefined if it must be downloaded. The caller verifies the contents. */
   async find(manifest: ModelVersionManifest): Promise<StoredFolder | undefined> {
     const [folder, name] = [this.folder(manifest), versionName(manifest)]
     for (const candidate of [join(folder, name), join(folder, NEXT + name)]) {
@@ -139,7 +139,7 @@ export class ModelStore {
     return undefined
   }
 
-  /** Makes a version the current one that find() has found. The one before stays, older ones go. */
+  /** Makes a stored or staged version current. Keeps the previous version and deletes older ones. */
   async takeOver(manifest: ModelVersionManifest, envelope: Uint8Array): Promise<void> {
     const [folder, name] = [this.folder(manifest), versionName(manifest)]
     const versionFolder = join(folder, name)
@@ -156,7 +156,7 @@ export class ModelStore {
     await this.#prune(folder, [name, before])
   }
 
-  /** Has this version tried first from now on. */
+  /** Points `current` at this version, so that it is tried first at startup. */
   async prefer(model: ModelName, { folder }: StoredFolder): Promise<void> {
     await writeDurably(join(this.folder(model), CURRENT), basename(folder))
   }
@@ -165,7 +165,7 @@ export class ModelStore {
     await rm(this.folder(model), { recursive: true, force: true })
   }
 
-  /** Of a model. What else is known of it lies there, too, and goes with it. */
+  /** Returns the model's directory. Its state files are stored there too, and are deleted with it. */
   folder({ namespace, name }: ModelName): string {
     for (const part of [namespace, name]) {
       if (!isObjectName(part)) throw new Error(`${JSON.stringify(part)} is not a Kubernetes object name`)
@@ -189,7 +189,7 @@ export class ModelStore {
   }
 }
 
-/** Of a version and its bytes. */
+/** Returns the version's directory name: its number and a digest prefix. */
 export function versionName({ version, model }: ModelVersionManifest): string {
   return `${version}-${digestHex(model.digest).slice(0, 16)}`
 }
@@ -207,7 +207,7 @@ async function versionsIn(folder: string, prefix = ''): Promise<StoredVersion[]>
   })
 }
 
-/** Sub-folders whose name is one that this store gives. */
+/** Lists the subdirectories whose names are valid object names. */
 async function namesIn(folder: string): Promise<string[]> {
   try {
     const entries = await readdir(folder, { withFileTypes: true })
@@ -218,7 +218,7 @@ async function namesIn(folder: string): Promise<string[]> {
   }
 }
 
-/** Reads at most this many bytes; a longer file is an error. */
+/** Reads a file, and throws if it is larger than `maximum` bytes. */
 export async function readBounded(path: string, maximum: number): Promise<Uint8Array> {
   await using file = await open(path)
   const { size } = await file.stat()

@@ -6,7 +6,7 @@ import { modelBytes, node, x } from '#training/testdata/models.ts'
 import { scalingModel, slowModel } from '../testing/published.ts'
 import { DEFAULT_LIMITS, type InferenceError, ModelThread } from './model-thread.ts'
 
-it('answers a request that was still arriving when the next version took over', async () => {
+it('completes a request that was still uploading when the thread was retired', async () => {
   const thread = await ModelThread.load(new URL('./thread.ts', import.meta.url), scalingModel(2))
   const arrival = Promise.withResolvers<undefined>()
   const answering = thread.inUse(async () => {
@@ -28,7 +28,7 @@ const kindOf = async (running: Promise<unknown>) =>
     (error: unknown) => (error as InferenceError).kind,
   )
 
-it('computes no request that timed out or was aborted while it waited, and retires without aborting the process', async () => {
+it('skips queued requests that timed out or were aborted, and retires without aborting the process', async () => {
   const limits = { ...DEFAULT_LIMITS, inferenceMs: 1 }
   const thread = await ModelThread.load(new URL('./thread.ts', import.meta.url), slowModel(1500), limits)
   const finished = Promise.withResolvers<undefined>()
@@ -52,7 +52,7 @@ it.each([
   { samples: 64, isModelFailure: true },
   { samples: 65, isModelFailure: false },
 ])(
-  'a timeout of $samples samples is a failure of the model: $isModelFailure',
+  'reports a timeout with $samples samples as isModelFailure=$isModelFailure',
   async ({ samples, isModelFailure }) => {
     const description = JSON.stringify({ inputs: [{ name: 'x', type: 'float32', shape: [-1] }], outputs: [] })
     const hanging = new URL(
@@ -69,7 +69,7 @@ it.each([
   },
 )
 
-it('loads a model that declares a dynamic batch and runs with one size only, but not one that runs with none', async () => {
+it('detects a fixed batch size behind a dynamic declaration, and rejects a model that never runs', async () => {
   const load = async (...shape: number[]) => {
     const initializers = { s: int64Tensor(shape) }
     const model = modelBytes({ nodes: [node('Reshape', ['x', 's'], 'y')], initializers, inputs: [x('n', 2)] })

@@ -1,6 +1,6 @@
-// A loaded model as the rest of the agent sees it: a thread of its own, so that neither loading nor a long inference
-// holds up another model, the health checks or the stream to the hub. Requests wait in a bounded queue, for a bounded time.
-// The queue is on this side and the thread gets one job at a time, so a request that timed out or was aborted is never computed.
+// Runs a model in its own worker thread, so that loading and long inferences do not block other models, health checks
+// or the hub stream. Requests wait in a bounded queue with a timeout. The queue is on the main thread and the worker
+// gets one job at a time, so a request that times out or is aborted while queued is never computed.
 import { Worker } from 'node:worker_threads'
 
 import '#training/runtime/no-telemetry.ts'
@@ -16,21 +16,21 @@ import type {
 
 export interface ModelThreadLimits {
   readonly loadMs: number
-  /** For waiting in the queue, and again for computing. */
+  /** Timeout that applies separately to queueing and to computing. */
   readonly inferenceMs: number
-  /** Requests under way or waiting. */
+  /** Maximum number of running and queued requests. */
   readonly maximumPending: number
-  /** Writable folder for measuring the model's working memory; not measured unless given. */
+  /** Writable directory for profiling the model's working memory. If unset, it is not measured. */
   readonly profileFolder?: string | undefined
 }
 
 export const DEFAULT_LIMITS: ModelThreadLimits = { loadMs: 120_000, inferenceMs: 10_000, maximumPending: 64 }
 
-/** An inference that was not carried out. */
+/** An inference that did not produce a result. */
 export class InferenceError extends Error {
   override readonly name = 'InferenceError'
   readonly kind: 'busy' | 'aborted' | 'timeout' | 'failed' | 'gone'
-  /** False where load, the client or the size of the request is the cause. */
+  /** False if the cause is overload, the client or the size of the request. */
   readonly isModelFailure: boolean
 
   constructor(kind: InferenceError['kind'], message: string, isModelFailure = false) {
@@ -41,13 +41,13 @@ export class InferenceError extends Error {
 }
 
 export interface RunOptions {
-  /** Drops the request if it is still waiting. */
+  /** Aborting drops the request if it is still queued. */
   readonly signal?: AbortSignal
-  /** Called when the request's turn has come. An error drops the request. */
+  /** Called when the request leaves the queue. Throwing drops the request. */
   readonly onStart?: () => void
 }
 
-/** Called when the thread starts an inference of ordinary size; the result is called when the thread has survived it. */
+/** Called when a normal-sized inference starts. The returned callback is called if it ends without a crash. */
 export type InferenceObserver = () => (() => void) | undefined
 
 type RequestBody = ModelRequest extends infer Request
@@ -63,7 +63,7 @@ interface Job extends RunOptions, PromiseWithResolvers<ModelReply> {
   timer?: NodeJS.Timeout
 }
 
-/** Outlives its job's timeout: ONNX Runtime cannot be interrupted. */
+/** The running computation. It outlives its job's timeout, because ONNX Runtime cannot be interrupted. */
 interface Running {
   readonly isOrdinary: boolean
   readonly onSurvived: (() => void) | undefined
@@ -91,12 +91,12 @@ export class ModelThread {
     this.#worker = new Worker(entry, { workerData })
     this.#worker.on('message', (reply: ModelReply) => this.#receive(reply))
     this.#worker.on('error', (error) => this.#died(error instanceof Error ? error.message : String(error)))
-    this.#worker.on('exit', () => this.#died('the thread ended'))
+    this.#worker.on('exit', () => this.#died('the model thread exited'))
   }
 
   /**
-   * Loads exactly these bytes and tries them on zeros. They are not copied: the caller has them no more.
-   * @param entry a module that imports thread.ts
+   * Loads the model and runs it once on zeros. The bytes are transferred, so the caller can no longer use them.
+   * @param entry a module that imports worker.ts
    */
   static async load(
     entry: URL,
@@ -125,7 +125,7 @@ export class ModelThread {
     return this.#ended === undefined
   }
 
-  /** Whether a request is under way or waits. */
+  /** Whether the worker is computing a request. */
   get isBusy(): boolean {
     return this.#running !== undefined
   }
@@ -141,7 +141,7 @@ export class ModelThread {
   ): Promise<readonly TensorValue[]> {
     const pending = this.#waiting.size + Number(this.#running?.job !== undefined)
     if (pending >= this.#limits.maximumPending)
-      throw new InferenceError('busy', `${pending} requests are waiting already`)
+      throw new InferenceError('busy', `${pending} requests are already pending`)
     const isOrdinary = isOrdinarySize(inputs, this.#description.inputs)
     const body = { kind: 'run', inputs, outputs } as const
     const reply = await this.#enqueue({ ...options, body, timeoutMs: this.#limits.inferenceMs, isOrdinary })
@@ -150,7 +150,7 @@ export class ModelThread {
     throw new InferenceError('failed', message, isOrdinary || !OUT_OF_MEMORY.test(message))
   }
 
-  /** The thread does not retire before this has ended: a request may still arrive when the next version takes over. */
+  /** Delays retire() until `work` ends, because a request may still be uploading when the next version is activated. */
   async inUse<Outcome>(work: () => Promise<Outcome>): Promise<Outcome> {
     const use = work()
     this.#uses.add(use)
@@ -161,14 +161,14 @@ export class ModelThread {
     }
   }
 
-  /** Ends the thread once the requests under way are answered; each of them has its own time-out. */
+  /** Stops the thread after in-flight requests finish. Each of them has its own timeout. */
   async retire(): Promise<void> {
     await Promise.allSettled(this.#uses)
     await Promise.allSettled([...this.#waiting].map(async ({ promise }) => await promise))
     await this.terminate()
   }
 
-  /** Terminating a thread inside ONNX Runtime aborts the process. One whose job has timed out is stopped when that job returns. */
+  /** Terminating a thread inside ONNX Runtime aborts the process, so a timed-out job must return first. */
   async terminate(): Promise<void> {
     this.#close('the model version was unloaded')
     await Promise.allSettled([this.#running?.job?.promise])
@@ -178,7 +178,7 @@ export class ModelThread {
 
   async #stopWorker(): Promise<void> {
     const stop = async (): Promise<number> => await this.#worker.terminate()
-    // Stopping frees what it holds on the GPU, so it waits for its turn, but not for a thread that hangs.
+    // Stopping frees GPU resources, so it takes the GPU lock, with a timeout in case another thread hangs.
     await (this.#gpu ? inGpuTurn(stop, AbortSignal.timeout(this.#limits.loadMs)).catch(stop) : stop())
   }
 
@@ -205,14 +205,18 @@ export class ModelThread {
 
   #timeOut(job: Job): void {
     const running = this.#running
-    const timeout = `no answer within ${job.timeoutMs} ms`
+    const timeout = `timed out after ${job.timeoutMs} ms`
     if (running?.job === job) {
       running.job = undefined
       job.reject(new InferenceError('timeout', timeout, job.isOrdinary))
     } else if (running?.isOrdinary && !running.job) {
-      // The model hangs. Otherwise a version that never returns would have failed only once.
+      // The model is hung. Blame it for queued requests too, or a version that never returns would fail only once.
       this.#drop(job, new InferenceError('timeout', timeout, true))
-    } else this.#drop(job, new InferenceError('busy', `the request waited ${job.timeoutMs} ms for its turn`))
+    } else
+      this.#drop(
+        job,
+        new InferenceError('busy', `the request timed out after ${job.timeoutMs} ms in the queue`),
+      )
   }
 
   #startNext(): void {
@@ -257,7 +261,7 @@ export class ModelThread {
   }
 }
 
-/** Small files are read into a buffer that others use, too. */
+/** Copies the bytes if their buffer is shared, as it is for small files that Node.js reads into its pool. */
 function ownBuffer(bytes: Uint8Array): Uint8Array<ArrayBuffer> {
   const { buffer } = bytes
   if (buffer instanceof ArrayBuffer && buffer.byteLength === bytes.byteLength) return new Uint8Array(buffer)
@@ -265,5 +269,5 @@ function ownBuffer(bytes: Uint8Array): Uint8Array<ArrayBuffer> {
 }
 
 function messageOf(reply: ModelReply): string {
-  return reply.kind === 'failed' ? reply.message : `the thread answered "${reply.kind}"`
+  return reply.kind === 'failed' ? reply.message : `unexpected reply "${reply.kind}" from the model thread`
 }

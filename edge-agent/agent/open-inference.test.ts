@@ -1,4 +1,4 @@
-// The protocol's endpoints over real sessions, without a socket.
+// Tests the protocol's endpoints with real sessions and no socket.
 import { deflateSync, gzipSync } from 'node:zlib'
 
 import { Hono } from 'hono'
@@ -30,7 +30,7 @@ async function serve(
   catalogue.serve({ manifest, manifestDigest: '', thread })
 }
 
-/** y = x + 2⁵³, of 64 bits. */
+/** y = x + 2⁵³, in int64. */
 function countingModel(): Uint8Array {
   return modelBytes({
     nodes: [node('Add', ['x', 'c'], 'y')],
@@ -39,7 +39,7 @@ function countingModel(): Uint8Array {
   })
 }
 
-/** y = x × 10³⁸, which overflows float32 for an input as ordinary as 10. */
+/** y = x × 10³⁸, which overflows float32 even for an input of 10. */
 function overflowingModel(): Uint8Array {
   return modelBytes({
     nodes: [node('Mul', ['x', 'c'], 'y')],
@@ -97,12 +97,12 @@ describe('health and metadata', () => {
     { path: '/v2/health/ready', want: { ready: true } },
     { path: '/v2/models/traffic/ready', want: { name: 'traffic', ready: true } },
     { path: '/v2/models/traffic/versions/2/ready', want: { name: 'traffic', ready: true } },
-  ])('GET $path', async ({ path, want }) => {
+  ])('responds to GET $path', async ({ path, want }) => {
     expect(await get(path)).toEqual({ status: 200, body: want })
   })
 
   it.each(['/v2/models/traffic', '/v2/models/city.traffic', '/v2/models/traffic/versions/2'])(
-    'GET %s',
+    'returns the model metadata for GET %s',
     async (path) => {
       expect(await get(path)).toEqual({
         status: 200,
@@ -119,10 +119,10 @@ describe('health and metadata', () => {
 
   it.each([
     { path: '/v2/models/none', want: 'no model none on this node' },
-    { path: '/v2/models/traffic/versions/1', want: 'version 1 asked for, version 2 is loaded' },
-    { path: '/v2/models/shared', want: 'ask for one of city.shared, harbour.shared' },
+    { path: '/v2/models/traffic/versions/1', want: 'version 1 was requested, but version 2 is loaded' },
+    { path: '/v2/models/shared', want: 'use one of city.shared, harbour.shared' },
     { path: '/v2/elsewhere', want: 'GET /v2/elsewhere is not part of this API' },
-  ])('GET $path is not found, and says why', async ({ path, want }) => {
+  ])('responds to GET $path with 404 and a reason', async ({ path, want }) => {
     expect(await get(path)).toEqual({ status: 404, body: { error: expect.stringContaining(want) as string } })
   })
 
@@ -130,26 +130,26 @@ describe('health and metadata', () => {
     { method: 'POST', path: '/v2/health/live', allowed: 'GET, HEAD' },
     { method: 'DELETE', path: '/v2/models/traffic', allowed: 'GET, HEAD' },
     { method: 'GET', path: '/v2/models/traffic/infer', allowed: 'POST' },
-  ])('says what $path takes in place of $method', async ({ method, path, allowed }) => {
+  ])('responds to $path with 405 and the allowed methods for $method', async ({ method, path, allowed }) => {
     const response = await app.request(path, { method })
     expect([response.status, response.headers.get('allow')]).toEqual([405, allowed])
-    expect(await response.json()).toEqual({ error: `${path} does not take ${method}; use ${allowed}` })
+    expect(await response.json()).toEqual({ error: `${path} does not support ${method}; use ${allowed}` })
   })
 
-  it('answers in JSON also as a part of another application', async () => {
+  it('returns JSON errors when mounted in another application', async () => {
     const response = await new Hono().route('/', app).request('/v2/repository/index', { method: 'POST' })
     expect(response.status).toBe(404)
     expect(await response.json()).toEqual({ error: 'POST /v2/repository/index is not part of this API' })
   })
 
-  it('is ready once the models on disk were looked at', async () => {
+  it('is not ready until the stored models have been restored', async () => {
     started = false
     expect(await get('/v2/health/ready')).toEqual({ status: 503, body: { ready: false } })
     expect((await get('/v2/health/live')).status).toBe(200)
     started = true
   })
 
-  it('is not ready while a wanted model has no version that answers, and says why', async () => {
+  it('is not ready while a desired model has no active version, and reports the reason', async () => {
     const model = { namespace: 'city', name: 'parking' }
     catalogue.refuse({ ...model, version: 1 }, new ModelRefused('ManifestUntrusted', 'no signature verifies'))
     expect((await get('/v2/health/ready')).status).toBe(503)
@@ -163,7 +163,7 @@ describe('health and metadata', () => {
 })
 
 describe('inference', () => {
-  it('answers with name, version, identifier and outputs', async () => {
+  it('responds with the model name, version, request ID and outputs', async () => {
     expect(await post('/v2/models/traffic/infer', { id: 'a-1', inputs: [tensor()] })).toEqual({
       status: 200,
       body: {
@@ -176,7 +176,7 @@ describe('inference', () => {
   })
 
   it.each(['/v2/models/harbour.shared/infer', '/v2/models/harbour.shared/versions/4/infer'])(
-    'finds the model of one namespace: %s',
+    'resolves a namespace-qualified name: %s',
     async (path) => {
       expect(await post(path, { inputs: [tensor()], outputs: [{ name: 'y' }] })).toMatchObject({
         status: 200,
@@ -186,11 +186,11 @@ describe('inference', () => {
   )
 
   it.each([
-    { name: 'no JSON', body: 'x=1', want: 'the request body is not JSON' },
-    { name: 'no inputs', body: {}, want: 'inputs' },
+    { name: 'a body that is not JSON', body: 'x=1', want: 'the request body is not JSON' },
+    { name: 'a request without inputs', body: {}, want: 'inputs' },
     { name: 'an input without data', body: { inputs: [tensor({ data: undefined })] }, want: 'inputs.0.data' },
     {
-      name: 'a shape that is no list of sizes',
+      name: 'a negative dimension',
       body: { inputs: [tensor({ shape: [-1, 3] })] },
       want: 'inputs.0.shape.0',
     },
@@ -200,48 +200,48 @@ describe('inference', () => {
       body: { inputs: [tensor(), tensor({ name: 'z' })] },
       want: "input z is not one of the model's: x",
     },
-    { name: 'an input twice', body: { inputs: [tensor(), tensor()] }, want: 'input x is given twice' },
+    { name: 'a duplicate input', body: { inputs: [tensor(), tensor()] }, want: 'input x is given twice' },
     {
       name: 'an unknown output',
       body: { inputs: [tensor()], outputs: [{ name: 'z' }] },
       want: "output z is not one of the model's: y",
     },
     {
-      name: 'another datatype',
+      name: 'the wrong datatype',
       body: { inputs: [tensor({ datatype: 'INT64' })] },
       want: 'datatype INT64 given, FP32 expected',
     },
     {
-      name: 'another shape',
+      name: 'the wrong shape',
       body: { inputs: [tensor({ shape: [3] })] },
       want: 'shape [3] given, [-1, 3] expected',
     },
     {
-      name: 'binary tensors without their length',
+      name: 'binary tensors without the length header',
       body: { inputs: [tensor({ parameters: { binary_data_size: 12 }, data: undefined })] },
       want: 'inputs.0.parameters.binary_data_size is 12, but 0 bytes follow the JSON',
     },
-  ])('refuses $name with a sentence', async ({ body, want }) => {
+  ])('rejects $name with 400 and a reason', async ({ body, want }) => {
     const answer = await post('/v2/models/traffic/infer', body)
     expect(answer).toEqual({ status: 400, body: { error: expect.stringContaining(want) as string } })
   })
 
-  it('refuses a body that is too large', async () => {
+  it('rejects an oversized body', async () => {
     const answer = await post('/v2/models/traffic/infer', {
       inputs: [tensor({ data: new Array(LIMIT).fill(1) })],
     })
     expect(answer).toEqual({ status: 413, body: { error: `the request body is larger than ${LIMIT} bytes` } })
   })
 
-  it('refuses an output that JSON cannot hold', async () => {
+  it('fails on an output that JSON cannot represent', async () => {
     const answer = await post('/v2/models/overflows/infer', { inputs: [tensor({ data: [10, 1, 1] })] })
     expect(answer).toEqual({
       status: 500,
-      body: { error: 'output y: element 0 is Infinity, which JSON cannot hold; ask for binary data' },
+      body: { error: 'output y: element 0 is Infinity, which JSON cannot represent; request binary output' },
     })
   })
 
-  it('takes null for what may be left out', async () => {
+  it('accepts null for optional fields', async () => {
     const body = { id: null, parameters: null, outputs: null, inputs: [tensor({ parameters: null })] }
     expect(await post('/v2/models/traffic/infer', body)).toMatchObject({
       status: 200,
@@ -249,7 +249,7 @@ describe('inference', () => {
     })
   })
 
-  it('loses no digit of an integer of 64 bits', async () => {
+  it('preserves all digits of 64-bit integers', async () => {
     const body = `{"id": "1234567890123456789", "inputs": [{"name": "x", "shape": [3], "datatype": "INT64",
       "data": [1, -9223372036854775807, 9007199254740993]}]}`
     const response = await app.request('/v2/models/counts/infer', { method: 'POST', body })
@@ -258,7 +258,7 @@ describe('inference', () => {
     expect(text).toContain('"data":[9007199254740993,-9214364837600034815,18014398509481985]')
   })
 
-  it('is counted by status', async () => {
+  it('counts requests by status in the metrics', async () => {
     const counted =
       /tributary_agent_inference_requests_total\{namespace="city",name="traffic",status="(\d+)"\} (\d+)/g
     const before = new Map(
@@ -274,7 +274,7 @@ describe('inference', () => {
   })
 })
 
-it('counts answers and failures of the model for the hub, and not what a client got wrong', async () => {
+it("counts successes and model failures in the hub's error rate, but not client errors", async () => {
   const model = { namespace: 'city', name: 'overflows' }
   catalogue.counts.follow(model, { slowerThanSeconds: 60, comparedPercent: 0, shadowPercent: 0 })
   const counted = () =>
@@ -293,14 +293,14 @@ it('counts answers and failures of the model for the hub, and not what a client 
   )
 })
 
-describe('bodies that are not plain JSON', () => {
+describe('binary and compressed bodies', () => {
   async function send(body: Uint8Array, headers: Record<string, string>): Promise<Response> {
     return await app.request('/v2/models/traffic/infer', { method: 'POST', body: Buffer.from(body), headers })
   }
   const plain = Buffer.from(JSON.stringify({ inputs: [tensor()] }))
   const bytes = Buffer.from(Float32Array.of(3e38, NaN, -1).buffer)
 
-  /** A request as Triton's client makes it: binary in, binary out. */
+  /** Builds a request as Triton's client does, with binary input and output. */
   function binaryRequest(changes: object = {}): { body: Buffer; headers: Record<string, string> } {
     const input = { ...tensor({ data: undefined }), parameters: { binary_data_size: bytes.byteLength } }
     const json = { inputs: [input], parameters: { binary_data_output: true }, ...changes }
@@ -309,7 +309,7 @@ describe('bodies that are not plain JSON', () => {
     return { body: Buffer.concat([head, bytes]), headers }
   }
 
-  it('takes binary tensors and answers in binary, which can say every number', async () => {
+  it('accepts and returns binary tensors, including non-finite values', async () => {
     const { body, headers } = binaryRequest()
     const response = await send(body, headers)
     expect(response.headers.get('content-type')).toBe('application/octet-stream')
@@ -325,7 +325,7 @@ describe('bodies that are not plain JSON', () => {
     expect([...values]).toEqual([Infinity, NaN, -2])
   })
 
-  it('takes the bytes of the one input alone', async () => {
+  it('accepts a raw body for a model with a single input', async () => {
     const two = Buffer.from(Float32Array.of(1, 2, 3, 4, 5, 6).buffer)
     const response = await send(two, { 'Inference-Header-Content-Length': '0' })
     const answer = Buffer.from(await response.arrayBuffer())
@@ -334,7 +334,7 @@ describe('bodies that are not plain JSON', () => {
     expect(answer.subarray(length)).toEqual(Buffer.from(Float32Array.of(2, 4, 6, 8, 10, 12).buffer))
   })
 
-  it('answers in JSON where one output asks for it', async () => {
+  it('returns JSON for an output that sets binary_data to false', async () => {
     const outputs = [{ name: 'y', parameters: { binary_data: false } }]
     const { body, headers } = binaryRequest({ outputs })
     body.writeFloatLE(1, body.byteLength - 12)
@@ -346,7 +346,7 @@ describe('bodies that are not plain JSON', () => {
     { encoding: 'gzip', body: gzipSync(plain) },
     { encoding: 'deflate', body: deflateSync(plain) },
     { encoding: 'identity', body: plain },
-  ])('unpacks $encoding', async ({ encoding, body }) => {
+  ])('decodes Content-Encoding $encoding', async ({ encoding, body }) => {
     const response = await send(body, { 'Content-Encoding': encoding })
     expect(await response.json()).toMatchObject({ outputs: [{ data: [2, 4, 6] }] })
   })
@@ -372,71 +372,71 @@ describe('bodies that are not plain JSON', () => {
 
   it.each([
     {
-      name: 'another packing',
+      name: 'an unsupported Content-Encoding',
       body: bytes,
       headers: { 'Content-Encoding': 'br' },
       status: 415,
-      want: 'Content-Encoding br is not understood; send gzip, deflate or none',
+      want: 'Content-Encoding br is not supported; send gzip, deflate or none',
     },
     {
-      name: 'another type',
+      name: 'an unsupported Content-Type',
       body: Buffer.from('<x/>'),
       headers: { 'Content-Type': 'text/xml' },
       status: 415,
-      want: 'Content-Type text/xml is not understood; send application/json',
+      want: 'Content-Type text/xml is not supported; send application/json',
     },
     {
-      name: 'what is packed and too large',
+      name: 'a body that is too large after decompression',
       body: gzipSync(Buffer.alloc(LIMIT + 1, ' ')),
       headers: { 'Content-Encoding': 'gzip' },
       status: 413,
-      want: `the unpacked request body is larger than ${LIMIT} bytes`,
+      want: `the decompressed request body is larger than ${LIMIT} bytes`,
     },
     {
-      name: 'what is not packed as it says',
+      name: 'a body that does not match its Content-Encoding',
       body: bytes,
       headers: { 'Content-Encoding': 'gzip' },
       status: 400,
       want: 'the request body is not gzip',
     },
     {
-      name: 'JSON that is longer than the body',
+      name: 'a JSON length that exceeds the body',
       body: bytes,
       headers: { 'Inference-Header-Content-Length': '100000' },
       status: 400,
       want: 'Inference-Header-Content-Length is 100000; expected',
     },
     {
-      name: 'half a row without JSON',
+      name: 'a raw body with an incomplete row',
       body: bytes.subarray(0, 8),
       headers: { 'Inference-Header-Content-Length': '0' },
       status: 400,
       want: 'input x: shape [0, 3] given, [-1, 3] expected',
     },
     {
-      name: 'bytes of no input',
+      name: 'trailing bytes',
       body: Buffer.concat([plain, bytes]),
       headers: { 'Inference-Header-Content-Length': String(plain.byteLength) },
       status: 400,
-      want: '12 bytes follow the JSON that belong to no input',
+      want: '12 bytes after the JSON belong to no input',
     },
-  ])('refuses $name', async ({ body, headers, status, want }) => {
+  ])('rejects $name', async ({ body, headers, status, want }) => {
     const response = await send(body, headers)
     expect(response.status).toBe(status)
     expect(await response.json()).toEqual({ error: expect.stringContaining(want) as string })
   })
 })
 
-describe('a thread that does not answer', () => {
+describe('an unresponsive model thread', () => {
   const hanging = new URL(
     "data:text/javascript,import { parentPort } from 'node:worker_threads'; let n = 0; parentPort.on('message', (m) => { if (m.kind === 'load') parentPort.postMessage({ id: m.id, kind: 'loaded', description: { inputs: [], outputs: [] } }); else if (m.outputs[0] === 'die') process.exit() })",
   )
   const limits = { loadMs: 20_000, inferenceMs: 50, maximumPending: 1 }
 
   it.each([
-    { name: 'in time', outputs: [] as string[], want: 'timeout' },
-    { name: 'because it died', outputs: ['die'], want: 'gone' },
-  ])('$name ends the request', async ({ outputs, want }) => {
+    { name: 'times out', outputs: [] as string[], want: 'timeout' },
+    { name: 'dies', outputs: ['die'], want: 'gone' },
+  ])('fails the request when the thread $name', async ({ outputs, want }) => {
     const slow = await ModelThread.load(
       hanging,
       new Uint8Array(),
@@ -446,7 +446,7 @@ describe('a thread that does not answer', () => {
     await slow.terminate()
   })
 
-  it('takes no more requests than its line is long', async () => {
+  it('rejects requests when the queue is full', async () => {
     const slow = await ModelThread.load(hanging, new Uint8Array(), limits)
     const [first, second] = await Promise.allSettled([slow.run([], []), slow.run([], [])])
     expect(
@@ -455,7 +455,7 @@ describe('a thread that does not answer', () => {
     await slow.terminate()
   })
 
-  it('does not load for ever', async () => {
+  it('times out while loading', async () => {
     const silent = new URL(
       "data:text/javascript,import { parentPort } from 'node:worker_threads'; parentPort.on('message', () => {})",
     )

@@ -1,6 +1,6 @@
-// The Open Inference Protocol, version 2, over REST: health, metadata and inference for the models on this node, with its
-// extension "binary_tensor_data". Errors have the protocol's form, {"error": "<sentence>"}, on every path. Nothing here waits for
-// the cloud.
+// Implements the Open Inference Protocol v2 over REST, with the "binary_tensor_data" extension: health, metadata and
+// inference for this node's models. All errors use the protocol's format, {"error": "<message>"}. No route depends on
+// the hub.
 import { type Context, type Handler, Hono } from 'hono'
 
 import { memoryLimit } from '#federation/process/memory.ts'
@@ -20,7 +20,7 @@ import { discardBody, withReservation } from './request-memory.ts'
 import type { Answered } from './shadow.ts'
 import { BadTensor, DATATYPES } from './tensors.ts'
 
-/** Messages quote names from the request, which can be of any length. */
+/** Error messages quote names from the request, which can be arbitrarily long. */
 const MAXIMUM_ERROR_LENGTH = 4096
 const FEEDBACK_PATH = /^\/v2\/models\/[^/]+\/feedback$/
 
@@ -28,14 +28,14 @@ export interface OpenInferenceOptions {
   readonly catalogue: Catalogue
   readonly metrics: AgentMetrics
   readonly softwareVersion: string
-  /** True once the models on disk have been loaded or refused. */
+  /** True once every model on disk has been loaded or rejected. */
   readonly started: () => boolean
   readonly maximumBodyBytes: number
-  /** That of this process's memory limit unless given. */
+  /** Defaults to a budget based on this process's memory limit. */
   readonly budget?: RequestBudget
-  /** No authentication unless given. */
+  /** If unset, authentication is disabled. */
   readonly tokens?: BearerTokens | undefined
-  /** Called before the client has it. */
+  /** Called for each successful inference, before the response is sent. */
   readonly onAnswer?: (answered: Answered) => void
 }
 
@@ -53,7 +53,7 @@ export function openInference(options: OpenInferenceOptions): Hono {
   const extensions = ['binary_tensor_data']
   get('/v2/health/live', (c) => c.json({ live: true }))
   get('/v2/health/ready', (c) => c.json({ ready: ready() }, ready() ? 200 : 503))
-  // Every route below this needs a token.
+  // All routes below require a token.
   app.use(async (c, next) => {
     authenticate(c, options)
     await next()
@@ -68,14 +68,14 @@ export function openInference(options: OpenInferenceOptions): Hono {
     app.post(`${path}/infer`, async (c) => await handleInference(c, context))
     app.all(`${path}/infer`, onlyBy('POST'))
   }
-  // Of whichever version answered.
+  // No version in the path: feedback applies to whichever version served the request.
   const feedback = '/v2/models/:name/feedback'
   app.post(
     feedback,
     async (c) => await withReservation(c, budget, async (memory) => await takeFeedback(c, context, memory)),
   )
   app.all(feedback, onlyBy('POST'))
-  // A route, because the application that this one is part of would answer what it does not find.
+  // A catch-all route, because the parent application would otherwise handle unknown paths.
   app.all('*', (c) => {
     throw new Refusal(404, `${c.req.method} ${c.req.path} is not part of this API`)
   })
@@ -93,7 +93,9 @@ export function openInference(options: OpenInferenceOptions): Hono {
 
 function onlyBy(allowed: string): Handler {
   return (c) => {
-    throw new Refusal(405, `${c.req.path} does not take ${c.req.method}; use ${allowed}`, { Allow: allowed })
+    throw new Refusal(405, `${c.req.path} does not support ${c.req.method}; use ${allowed}`, {
+      Allow: allowed,
+    })
   }
 }
 
@@ -101,8 +103,8 @@ function authenticate(c: Context, { tokens, metrics }: OpenInferenceOptions): vo
   const scope = FEEDBACK_PATH.test(c.req.path) ? 'feedback' : 'inference'
   if (!tokens || tokens.allows(scope, c.req.header('Authorization'))) return
   metrics.countRejection('Unauthorized')
-  const message = `a valid token for ${scope} is needed; send it as "Authorization: Bearer <token>"`
-  // RFC 6750, section 3: the error code is only for a request that had a token.
+  const message = `a valid token for ${scope} is required; send it as "Authorization: Bearer <token>"`
+  // RFC 6750, section 3: include the error code only if the request had a token.
   const error = c.req.header('Authorization') === undefined ? '' : ', error="invalid_token"'
   throw new Refusal(401, message, { 'WWW-Authenticate': `Bearer realm="${scope}"${error}` })
 }
@@ -115,7 +117,7 @@ function found(c: Context, { catalogue, started }: OpenInferenceOptions): Servin
   const loaded = String(lookup.serving.manifest.version)
   if (version !== undefined && version !== loaded) {
     const { name } = lookup.serving.manifest
-    throw new Refusal(404, `model ${name}: version ${version} asked for, version ${loaded} is loaded`)
+    throw new Refusal(404, `model ${name}: version ${version} was requested, but version ${loaded} is loaded`)
   }
   return lookup.serving
 }
@@ -132,7 +134,7 @@ function metadata({ manifest, thread }: Serving) {
   }
 }
 
-/** What clients of other servers do not know is in parameters, as the protocol wants it. */
+/** Non-standard fields go under `parameters`, as the protocol requires. */
 function tensorMetadata({ name, type, shape, columns, window }: TensorDescription) {
   return { name, datatype: DATATYPES[type], shape, ...(columns && { parameters: { columns, window } }) }
 }
@@ -162,8 +164,8 @@ async function takeFeedback(c: Context, context: ApiContext, memory: Reservation
   const feedback = parseJson(c, body, Feedback)
   const answer = remembered.find(model, feedback.id)
   if (!answer) {
-    const kept = 'answers are kept for a day, until their feedback comes or the agent restarts'
-    throw new Refusal(404, `id: no answer to a request ${JSON.stringify(feedback.id)} is known; ${kept}`)
+    const kept = 'predictions are cached for a day, or until their feedback arrives or the agent restarts'
+    throw new Refusal(404, `id: no prediction is cached for request ${JSON.stringify(feedback.id)}; ${kept}`)
   }
   const share = judge(answer, feedback)
   remembered.forget(model, feedback.id)

@@ -35,25 +35,23 @@ const say = async (command: OwnersCommand, nowMs = 5, path = 'city/traffic') =>
   await giveOwnersWord(store, { command, path, nowMs })
 const word = async () => await readOwnersWord(store, TRAFFIC)
 
-it('a model is held since the first word, until it is released', async () => {
-  expect(await say('hold', 5)).toBe(
-    'city/traffic: the version that is loaded stays until `release city/traffic`',
-  )
+it('keeps the time of the first hold until the model is released', async () => {
+  expect(await say('hold', 5)).toBe('city/traffic: holding the loaded version until `release city/traffic`')
   await say('hold', 9)
   expect(await word()).toEqual({ heldSinceUnixMs: 5 })
-  expect(await say('release')).toBe('city/traffic: further versions may take over')
+  expect(await say('release')).toBe('city/traffic: hold released; new versions can become active')
   expect(await word()).toEqual({})
 })
 
-it('the version is confirmed that waits, and no later one', async () => {
-  await expect(say('confirm')).rejects.toThrow('city/traffic: no version waits for a confirmation')
+it('confirms only the currently staged version', async () => {
+  await expect(say('confirm')).rejects.toThrow('city/traffic: no version is awaiting confirmation')
   const { manifest } = await prepared(2)
-  expect(await say('confirm')).toMatch(/^city\/traffic: version 2 may take over/)
+  expect(await say('confirm')).toMatch(/^city\/traffic: version 2 confirmed/)
   expect(await word()).toEqual({ confirmed: versionName(manifest) })
 })
 
 it.each(['city/trafic', 'traffic', '../traffic', ''])(
-  '%j is no model: the message names those there are',
+  'rejects the unknown model %j and lists the known ones',
   async (path) => {
     await expect(say('hold', 5, path)).rejects.toThrow('<namespace>/<name> of one of: city/traffic')
   },

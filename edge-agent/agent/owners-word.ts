@@ -1,6 +1,6 @@
-// What the owner of a node says of a model there: to keep the version that is loaded, or that the next one may take over. It lies in
-// the model's folder and goes with it, so that nothing is held that nobody remembers. The agent's port may have no authentication, so
-// it takes no such word.
+// Local overrides by a node's owner: hold the loaded version, or confirm the next one. They are stored in the model's
+// directory and deleted with it, so no stale hold outlives a model. They cannot be set over HTTP, because the server's
+// port may be unauthenticated.
 import { join } from 'node:path'
 
 import { z } from 'zod'
@@ -14,14 +14,14 @@ import type { ModelName } from './verify.ts'
 
 const OwnersWord = z.object({
   formatVersion,
-  /** Since when nothing may take over. */
+  /** When the hold began. No version is activated while it is set. */
   heldSinceUnixMs: z.number().optional(),
-  /** The version that may, by its name in the store. */
+  /** The confirmed version's name in the store. */
   confirmed: z.string().optional(),
 })
 export type OwnersWord = z.infer<typeof OwnersWord>
 
-/** A command that cannot be carried out; the message says what can. */
+/** The command cannot be applied; the message explains why. */
 export class NothingToSay extends Error {
   override readonly name = 'NothingToSay'
 }
@@ -31,8 +31,8 @@ export async function readOwnersWord(store: ModelStore, model: ModelName): Promi
 }
 
 /**
- * @param path `<namespace>/<name>` of the model
- * @returns what holds from now on, as a sentence
+ * @param path the model's `<namespace>/<name>`
+ * @returns a message that describes the resulting state
  */
 export async function giveOwnersWord(
   store: ModelStore,
@@ -45,15 +45,15 @@ export async function giveOwnersWord(
   switch (command) {
     case 'hold':
       await say({ heldSinceUnixMs: nowMs, ...word })
-      return `${path}: the version that is loaded stays until \`release ${path}\``
+      return `${path}: holding the loaded version until \`release ${path}\``
     case 'release':
       await say({ confirmed: word.confirmed })
-      return `${path}: further versions may take over`
+      return `${path}: hold released; new versions can become active`
     case 'confirm': {
       const waiting = await store.prepared(model)
-      if (!waiting) throw new NothingToSay(`${path}: no version waits for a confirmation`)
+      if (!waiting) throw new NothingToSay(`${path}: no version is awaiting confirmation`)
       await say({ ...word, confirmed: waiting.name })
-      return `${path}: version ${waiting.version} may take over, in its window and unless it is held`
+      return `${path}: version ${waiting.version} confirmed; it becomes active in its window unless the model is held`
     }
   }
 }
@@ -63,7 +63,7 @@ async function modelAt(store: ModelStore, path: string): Promise<ModelName> {
   const model = models.find(({ namespace, name }) => `${namespace}/${name}` === path)
   if (model) return model
   const known = models.map(({ namespace, name }) => `${namespace}/${name}`).join(', ') || 'none'
-  throw new NothingToSay(`${path} is no model of this node; expected <namespace>/<name> of one of: ${known}`)
+  throw new NothingToSay(`no model ${path} on this node; expected <namespace>/<name> of one of: ${known}`)
 }
 
 function fileOf(store: ModelStore, model: ModelName): string {

@@ -1,4 +1,4 @@
-// TLS, bearer tokens and the connection limit, on a real socket.
+// Tests TLS, bearer tokens and the connection limit on a real socket.
 import { once } from 'node:events'
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises'
 import type { IncomingMessage } from 'node:http'
@@ -32,7 +32,7 @@ afterEach(async () => {
   await rm(folder, { recursive: true })
 })
 
-/** Null removes a file, and true puts something unreadable in its place. */
+/** null deletes a file; true replaces it with an unreadable entry. */
 type Files = Record<string, string | null | true>
 
 async function write(files: Files): Promise<void> {
@@ -66,7 +66,7 @@ async function readChallenge(port: number, headers: Record<string, string>): Pro
   return response.resume().headers['www-authenticate']
 }
 
-it('protects the model routes, and follows the Secrets without a restart', async () => {
+it('requires tokens on the model routes and reloads the Secrets without a restart', async () => {
   await write({ ...filesOf(first), inference: 'ask\n', feedback: 'label\n' })
   let port = 0
   const options = {
@@ -107,12 +107,12 @@ it('protects the model routes, and follows the Secrets without a restart', async
 
 it.each<{ name: string; before: Files; after?: Files; inference: string[]; feedback: string[] }>([
   {
-    name: 'inference alone',
+    name: 'only an inference file',
     before: { inference: 'a\r\n\n b ' },
     inference: ['a', 'b'],
     feedback: ['a', 'b'],
   },
-  { name: 'feedback alone', before: { feedback: 'b' }, inference: ['', 'a', 'b'], feedback: ['b'] },
+  { name: 'only a feedback file', before: { feedback: 'b' }, inference: ['', 'a', 'b'], feedback: ['b'] },
   {
     name: 'an emptied file',
     before: { inference: 'a' },
@@ -121,7 +121,7 @@ it.each<{ name: string; before: Files; after?: Files; inference: string[]; feedb
     feedback: [],
   },
   {
-    name: 'a broken file',
+    name: 'a corrupt file',
     before: { inference: 'a' },
     after: { inference: 'a b\0' },
     inference: [],
@@ -141,9 +141,14 @@ it.each<{ name: string; before: Files; after?: Files; inference: string[]; feedb
     inference: ['a'],
     feedback: ['a'],
   },
-  { name: 'an empty feedback', before: { inference: 'a', feedback: '' }, inference: ['a'], feedback: [] },
   {
-    name: 'a deleted feedback',
+    name: 'an empty feedback file',
+    before: { inference: 'a', feedback: '' },
+    inference: ['a'],
+    feedback: [],
+  },
+  {
+    name: 'a deleted feedback file',
     before: { inference: 'a', feedback: 'b' },
     after: { feedback: null },
     inference: ['a'],
@@ -170,7 +175,7 @@ const app = new Hono()
 app.get('/', (c) => c.text('ok'))
 const portOptions = { host, port: 0, maximumConnections: 2, onEvicted: () => {}, log }
 
-it('does not start with folders that have nothing in them', async () => {
+it('fails to start with an empty tokens or TLS directory', async () => {
   await expect(BearerTokens.open(folder, log)).rejects.toThrow(/--tokens-folder .*: expected/)
   await expect(openPort(app, { ...portOptions, tlsFolder: folder })).rejects.toThrow(
     /--tls-folder .*: expected/,
@@ -178,7 +183,7 @@ it('does not start with folders that have nothing in them', async () => {
 })
 
 it.each<Files>([{ 'tls.crt': '', 'tls.key': '' }, { 'tls.key': null }, { 'tls.crt': second.certificate }])(
-  'keeps its certificate when the next one is broken: %#',
+  'keeps the current certificate when the new one is invalid: %#',
   async (files) => {
     await write(filesOf(first))
     const port = await openPort(app, { ...portOptions, tlsFolder: folder })

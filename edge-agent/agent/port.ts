@@ -1,4 +1,4 @@
-// The agent's port: HTTP or HTTPS, with timeouts for slow clients and a bounded number of connections.
+// Opens the server's HTTP or HTTPS port, with timeouts for slow clients and a connection limit.
 import { createPrivateKey, X509Certificate } from 'node:crypto'
 import { once } from 'node:events'
 import { createServer, type Server } from 'node:http'
@@ -19,18 +19,18 @@ const TIMEOUTS = {
   headersTimeout: 10_000,
   requestTimeout: 30_000,
   keepAliveTimeout: 60_000,
-  // By default the first two are only checked every 30 s.
+  // By default, Node.js checks the first two timeouts only every 30 s.
   connectionsCheckingInterval: 1_000,
 }
-/** For a client that stops reading its response. */
+/** Timeout for a client that stops reading its response. */
 const INACTIVITY_MS = 60_000
 const MAXIMUM_PEM_BYTES = 1024 * 1024
 
 export interface PortOptions {
-  /** Address to listen on; all unless given. */
+  /** Address to listen on; defaults to all interfaces. */
   readonly host?: string | undefined
   readonly port: number
-  /** Has `tls.crt` and `tls.key`; plain HTTP unless given. */
+  /** Directory with `tls.crt` and `tls.key`. If unset, the port serves plain HTTP. */
   readonly tlsFolder?: string | undefined
   readonly maximumConnections: number
   readonly onEvicted: () => void
@@ -39,7 +39,7 @@ export interface PortOptions {
 
 export interface Port {
   readonly number: number
-  /** New connections get the certificate that is in the folder now. An invalid one is logged, and the previous one stays. */
+  /** Rereads the certificate for new connections. An invalid one is logged, and the previous one is kept. */
   readonly reloadCertificate: () => Promise<void>
   readonly close: () => void
 }
@@ -52,7 +52,7 @@ export async function openPort(app: Hono, options: PortOptions): Promise<Port> {
       : await createHttpsServer(tlsFolder, log)
   server.setTimeout(INACTIVITY_MS)
   limitConnections(server, maximumConnections, onEvicted)
-  // Hono's clean-up would reset the connection of a rejected upload after half a second, before its client reads the error.
+  // Hono's cleanup would reset a rejected upload's connection after 500 ms, before the client reads the error.
   const listener = getRequestListener(app.fetch, { autoCleanupIncoming: false })
   server.on('request', (request, response) => {
     listener(request, response).catch(() => response.destroy())
@@ -93,9 +93,9 @@ async function readKeyPair(folder: string): Promise<{ cert: string; key: string 
   const read = async (name: string) =>
     Buffer.from(await readBounded(join(folder, name), MAXIMUM_PEM_BYTES)).toString()
   const pair = { cert: await read('tls.crt'), key: await read('tls.key') }
-  // createSecureContext() alone accepts empty files, and a key of another type.
+  // createSecureContext() alone accepts empty files and a key of the wrong type.
   if (!new X509Certificate(pair.cert).checkPrivateKey(createPrivateKey(pair.key)))
-    throw new Error('the key does not belong to the certificate')
+    throw new Error('the key does not match the certificate')
   createSecureContext(pair)
   return pair
 }

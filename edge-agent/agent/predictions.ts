@@ -1,16 +1,16 @@
-// What outputs say of each sample, as little as tells whether others say the same: the best class where there are several
-// numbers or a threshold, else the number or the text itself.
+// Reduces model outputs to one comparable value per sample: the top class for multiple scores or a thresholded
+// probability, otherwise the number or string itself.
 import type { DataDescription } from '#training/data/data-description.ts'
 
 import type { TensorValue } from './model-jobs.ts'
 
 export interface Prediction {
-  /** Of the output. */
+  /** The output's name. */
   readonly name: string
   readonly kind: 'class' | 'number' | 'text'
-  /** Elements of the output a sample. */
+  /** Number of output elements per sample. */
   readonly width: number
-  /** One a sample. */
+  /** One value per sample. */
   readonly values: Float64Array | readonly string[]
 }
 
@@ -19,7 +19,7 @@ export interface Share {
   readonly total: number
 }
 
-/** Numbers that differ by no more than this share of the larger one are alike. */
+/** Two numbers match if they differ by at most this fraction of the larger one. */
 const TOLERANCE = 0.05
 
 export function predictionOf({ name, type, shape, data }: TensorValue, threshold?: number): Prediction {
@@ -43,7 +43,7 @@ export function predictionOf({ name, type, shape, data }: TensorValue, threshold
   return { name, kind: 'class', width, values: classes }
 }
 
-/** Samples of which any output says something else. What is not a number is like nothing. */
+/** Counts the samples for which any output differs. NaN never matches. */
 export function differences(predictions: readonly Prediction[], others: readonly Prediction[]): Share {
   const pairs = predictions.map((prediction) => ({
     ...prediction,
@@ -62,7 +62,7 @@ function alike(kind: Prediction['kind'], a?: number | string, b?: number | strin
   return one === other || Math.abs(one - other) <= TOLERANCE * Math.max(Math.abs(one), Math.abs(other))
 }
 
-/** NaN where one of them is no number. */
+/** Returns NaN if any element is NaN. */
 function bestOf(numbers: ArrayLike<number | bigint>): number {
   let best = 0
   for (let index = 0; index < numbers.length; index++) {
@@ -78,7 +78,6 @@ function rows(texts: readonly string[], width: number): readonly string[] {
   return samples.map((start) => JSON.stringify(texts.slice(start, start + width)))
 }
 
-/** Of all outputs. */
 export function predictionsOf(outputs: readonly TensorValue[], data?: DataDescription): Prediction[] {
   return outputs.map((output) => predictionOf(output, data?.threshold))
 }

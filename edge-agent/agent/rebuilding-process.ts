@@ -1,5 +1,5 @@
-// The process that applies a difference between versions: it takes the processor for seconds, and several times the memory of the model.
-// Importing this file does nothing but in a process that was started for that.
+// Child process that applies a model delta, which takes seconds of CPU time and several times the model's size in
+// memory. Importing this file has no effect unless the process was started in that role.
 import { applyModelDelta } from '#federation/artefact/model-delta.ts'
 import { writeDurably } from '#federation/durable.ts'
 import { ownRole } from '#federation/process/role.ts'
@@ -14,7 +14,8 @@ export async function applyDifference({ base, delta, next }: Rebuilding): Promis
   const older = await readBounded(base, MAXIMUM_BLOB_BYTES)
   const bytes = await applyModelDelta(older, await readBounded(delta, next.size), next.size)
   const digest = digestOf(bytes)
-  if (digest !== next.digest) throw new Error(`the difference gives a file with the digest ${digest}`)
+  if (digest !== next.digest)
+    throw new Error(`applying the delta produced a file with the unexpected digest ${digest}`)
   await writeDurably(next.path, bytes)
 }
 

@@ -1,5 +1,5 @@
-// Makes the file of a new version from the one that answers, where the hub offers the difference and it is less than what is still to be
-// fetched. The file lies where a download would have put it, and has the digest that the manifest signs.
+// Builds a new version's file from the active version and a delta, if the delta is smaller than the rest of the full
+// download. The result is written to the download path and verified against the manifest's digest.
 import { rm } from 'node:fs/promises'
 
 import type { ModelVersionManifest } from '#federation/artefact/manifest.ts'
@@ -9,7 +9,7 @@ import { type BlobReference, blobFile, partialFile } from '#federation/wire/down
 import { type LoadingContext, usable } from './loading.ts'
 import { ModelRefused } from './refusals.ts'
 
-/** ModelDelta of the wire. */
+/** Mirrors the proto message ModelDelta. */
 export interface OfferedDelta {
   readonly baseDigest: string
   readonly blob?: BlobReference | undefined
@@ -17,12 +17,12 @@ export interface OfferedDelta {
 
 export interface Offers {
   readonly deltas: readonly OfferedDelta[]
-  /** Rejects with ModelRefused where the blob cannot be had. */
+  /** Rejects with ModelRejectedError if the blob cannot be downloaded. */
   readonly fetch: (blob: BlobReference) => Promise<string>
   readonly signal: AbortSignal
 }
 
-/** @returns the path of the file; undefined where the whole one must be fetched, whatever the reason */
+/** @returns the file's path, or undefined if the caller must download the full model */
 export async function rebuild(
   { catalogue, store, downloadFolder, loader, log }: LoadingContext,
   manifest: ModelVersionManifest,
@@ -43,16 +43,16 @@ export async function rebuild(
       next: { path, ...manifest.model },
     }
     await loader.guarded(delta.digest, async () => await usable(loader.rebuild(work, signal)))
-    log.info({ namespace, name, version, bytes: delta.size }, 'model version made from the one before')
+    log.info({ namespace, name, version, bytes: delta.size }, 'built model version from delta')
     return path
   } catch (error) {
     signal.throwIfAborted()
     if (!(error instanceof ModelRefused)) throw error
-    // Or the next pass would try it again.
+    // Otherwise the next pass would retry the same delta.
     await rm(blobFile(downloadFolder, delta), { force: true })
     log.warn(
       { namespace, name, version, detail: error.message },
-      'fetching the whole file: its difference is of no use',
+      'failed to apply delta; downloading the full model',
     )
     return undefined
   }

@@ -1,23 +1,23 @@
-// Why a desired model version is not loaded. The list is complete: docs/api.md shows it, and nothing else is reported.
+// All reasons the agent can report for a desired version that is not loaded. docs/api.md shows the same list.
 import { isDiskUnusable } from '#federation/disk-errors.ts'
 
 export const REFUSAL_REASONS = {
-  DownloadFailed: 'The manifest or the model could not be fetched from the hub; it is tried again.',
+  DownloadFailed: 'The manifest or the model could not be downloaded from the hub. The agent retries.',
   ManifestUntrusted: 'The manifest is malformed or no trusted key signed it.',
   ManifestMismatch: 'The manifest is signed, but for another namespace, name or version.',
-  VersionRollback: 'The version is lower than the one that is loaded, and was not made later.',
-  VersionConflict: 'The version is loaded already, with other bytes; versions are immutable.',
-  DigestMismatch: "The model's bytes do not have the digest that the manifest signs.",
+  VersionRollback: 'The version is lower than the loaded one and was not signed more recently.',
+  VersionConflict: 'The version is already loaded with different bytes; versions are immutable.',
+  DigestMismatch: "The model's digest does not match the signed manifest.",
   ModelUnusable:
-    'ONNX Runtime does not load the model, it fails on zeros, or it needs more memory or time than there is.',
+    'ONNX Runtime cannot load the model, the model fails on all-zero input, or it exceeds the memory or time limit.',
   ModelSetAside:
-    'The model has repeatedly crashed the serving process, while loading or in its first inferences. This pod does not try it again.',
-  ModelFailing:
-    'The canary failed most requests while the node was cut off from the hub, and the node rolled it back.',
+    'The model repeatedly crashed the server while loading or during its first inferences. This pod does not retry it.',
+  ModelFailing: 'The canary failed most requests while the hub was unreachable, and the node rolled it back.',
   LoadInterrupted: 'An external signal or a lack of resources interrupted loading. The agent retries.',
-  DiskUnusable: "The agent's folder cannot be written: it is full, read-only or not permitted.",
-  AgentSilent: 'The process that serves on the node does not answer; nothing counts as loaded there.',
-  InternalError: 'Something that should not happen; the message has what is known.',
+  DiskUnusable:
+    "The agent's state directory is not writable: the disk is full or read-only, or permission is denied.",
+  AgentSilent: "The node's server process is not responding, so no model counts as loaded.",
+  InternalError: 'An unexpected error; see the message for details.',
 } as const
 
 export type RefusalReason = keyof typeof REFUSAL_REASONS

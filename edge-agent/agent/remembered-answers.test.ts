@@ -11,7 +11,7 @@ function answer(samples = 1): RememberedAnswer {
   return { manifest, classes: undefined, classOutput: undefined, predictions }
 }
 
-it('keeps the last 10,000 answers', () => {
+it('keeps the last 10,000 predictions', () => {
   const answers = new RememberedAnswers()
   for (let id = 0; id <= 10_000; id++) answers.add(String(id), answer())
   expect(['0', '1', '10000'].map((id) => answers.find(manifest, id) !== undefined)).toEqual([
@@ -21,7 +21,7 @@ it('keeps the last 10,000 answers', () => {
   ])
 })
 
-it('keeps fewer large ones, and none that is too large alone', () => {
+it('evicts by size and drops an entry that exceeds the limit on its own', () => {
   const answers = new RememberedAnswers()
   for (const id of ['a', 'b', 'c']) answers.add(id, answer(400_000))
   expect(['a', 'b', 'c'].map((id) => answers.find(manifest, id) !== undefined)).toEqual([false, true, true])
@@ -30,7 +30,7 @@ it('keeps fewer large ones, and none that is too large alone', () => {
   expect(['c', 'd', 'e'].map((id) => answers.find(manifest, id) !== undefined)).toEqual([false, false, true])
 })
 
-it('keeps them for a day, and the latest of an identifier', () => {
+it('keeps the latest prediction per request ID for a day', () => {
   let now = 0
   const answers = new RememberedAnswers(() => now)
   answers.add('a', answer(1))

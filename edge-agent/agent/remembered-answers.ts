@@ -1,5 +1,5 @@
-// The last answers, by the identifiers of their requests, until their labels come: for a day, in bounded memory, and nowhere
-// else. Of an answer stays what it said of each sample, and nothing of the request.
+// Caches recent predictions by request ID until their feedback arrives, for at most a day and only in bounded memory.
+// Stores one predicted value per sample and output, and no request data.
 import type { ModelVersionManifest } from '#federation/artefact/manifest.ts'
 
 import { outputOfClasses } from './class-names.ts'
@@ -9,14 +9,14 @@ import { type ModelName, keyOf } from './verify.ts'
 
 export interface RememberedAnswer {
   readonly manifest: ModelVersionManifest
-  /** Of the model that answered. */
+  /** Class names of the model that served the request. */
   readonly classes: readonly string[] | undefined
-  /** The output that `predict` goes by. */
+  /** The output from which `predict` is derived. */
   readonly classOutput: string | undefined
   readonly predictions: readonly Prediction[]
 }
 
-/** @param outputs all that the model made */
+/** @param outputs all outputs that the model computed */
 export function rememberedAnswer(
   manifest: ModelVersionManifest,
   outputs: readonly TensorValue[],
@@ -34,21 +34,21 @@ interface Entry extends RememberedAnswer {
 
 const MAXIMUM_ANSWERS = 10_000
 const KEPT_MS = 86_400_000
-/** About 8 bytes each. */
+/** Each value takes about 8 bytes. */
 const MAXIMUM_VALUES = 1_000_000
 
 export class RememberedAnswers {
-  /** The oldest first. */
+  /** Oldest first. */
   readonly #answers = new Map<string, Entry>()
   readonly #now: () => number
   #size = 0
 
-  /** @param now milliseconds of a clock that does not jump */
+  /** @param now monotonic clock, in milliseconds */
   constructor(now: () => number = () => performance.now()) {
     this.#now = now
   }
 
-  /** An identifier that is used again stands for its latest answer. */
+  /** A reused request ID replaces the earlier entry. */
   add(id: string, answer: RememberedAnswer): void {
     const key = `${keyOf(answer.manifest)} ${id}`
     this.#drop(key)
@@ -67,7 +67,7 @@ export class RememberedAnswers {
     return answer && this.#isKept(answer) ? answer : undefined
   }
 
-  /** Its label has come. */
+  /** Call once the feedback has been scored. */
   forget(model: ModelName, id: string): void {
     this.#drop(`${keyOf(model)} ${id}`)
   }

@@ -1,5 +1,5 @@
-// The last version that this node had of each model that it gave up. Otherwise a wish for nothing, and then for an old version, would
-// take the node back to that.
+// Records the last version of each removed model. Otherwise, removing a model and then requesting an old version would
+// bypass the downgrade check.
 import { z } from 'zod'
 
 import { writeRecord } from '#federation/coordinator/store/files.ts'
@@ -9,10 +9,10 @@ import { type WarningLog, readExpendableRecord } from './expendable-record.ts'
 import type { SignedVersion } from './succession.ts'
 import type { ModelName } from './verify.ts'
 
-/** Those that went first are forgotten first. */
+/** The oldest entries are dropped first. */
 const MAXIMUM_MODELS = 1000
 
-/** The file is an array, so each entry carries the version marker. */
+/** The file is an array, so each entry carries its own format version. */
 const Removed = z.object({
   formatVersion,
   namespace: z.string(),
@@ -43,7 +43,7 @@ export class RemovedModels {
     await writeRecord(this.#file, [...others, last].slice(-MAXIMUM_MODELS))
   }
 
-  /** A damaged file is no reason to install nothing any more. */
+  /** A corrupt file must not block all future installs. */
   async #read(): Promise<Removed[]> {
     return (await readExpendableRecord(this.#file, z.array(Removed), this.#log)) ?? []
   }

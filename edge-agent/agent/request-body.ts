@@ -1,4 +1,4 @@
-// Receives, decompresses and parses request bodies. Each step reserves its memory first, and whatever goes wrong is the client's error.
+// Receives, decompresses and parses request bodies. Each step reserves its memory first; every failure is an HttpError.
 import type { IncomingMessage } from 'node:http'
 import { createGunzip, createInflate } from 'node:zlib'
 
@@ -13,16 +13,16 @@ import type { Reservation } from './request-budget.ts'
 /** Tensors have at most 16 dimensions. */
 const MAXIMUM_DEPTH = 1024
 const DECOMPRESSORS = { gzip: createGunzip, deflate: createInflate }
-/** Types that clients put on JSON, curl's among them. */
+/** Content types that clients send with JSON bodies, including curl's default. */
 const MAY_BE_JSON = /json|octet-stream|x-www-form-urlencoded|text\/plain/
 
 export interface BodyLimits {
-  /** Of the body, compressed or not. */
+  /** Applies both before and after decompression. */
   readonly maximumBytes: number
   readonly memory: Reservation
 }
 
-/** Node.js's request and response; undefined where the application is called without a socket. */
+/** Returns the Node.js request and response, or undefined if the app is called without a socket. */
 export function bindingsOf(c: Context): HttpBindings | undefined {
   return c.env as HttpBindings | undefined
 }
@@ -36,14 +36,14 @@ export async function readBody(c: Context, limits: BodyLimits): Promise<Buffer> 
     return body
   }
   if (encoding !== 'gzip' && encoding !== 'deflate') {
-    const message = `Content-Encoding ${encoding} is not understood; send gzip, deflate or none`
+    const message = `Content-Encoding ${encoding} is not supported; send gzip, deflate or none`
     throw new Refusal(415, message, { 'Accept-Encoding': 'gzip, deflate' })
   }
   try {
-    return await gather(DECOMPRESSORS[encoding]().end(body), limits, 'unpacked request body')
+    return await gather(DECOMPRESSORS[encoding]().end(body), limits, 'decompressed request body')
   } catch (error) {
     if (error instanceof Refusal) throw error
-    throw new Refusal(400, `the request body is not ${encoding}, as its Content-Encoding says`)
+    throw new Refusal(400, `the request body is not ${encoding}, although its Content-Encoding declares it`)
   }
 }
 
@@ -51,7 +51,7 @@ async function receive(c: Context, { maximumBytes, memory }: BodyLimits): Promis
   const announced = Number(c.req.header('Content-Length') ?? NaN)
   if (announced > maximumBytes) throw tooLarge('request body', maximumBytes)
   const incoming: IncomingMessage | undefined = bindingsOf(c)?.incoming
-  // Destroying the stream would close the connection before the client has its error.
+  // Destroying the stream would close the connection before the client receives the error.
   const chunks = incoming?.iterator({ destroyOnReturn: false }) ?? c.req.raw.body
   if (!chunks) return Buffer.alloc(0)
   try {
@@ -62,7 +62,7 @@ async function receive(c: Context, { maximumBytes, memory }: BodyLimits): Promis
   }
 }
 
-/** Reserves as bytes arrive: a client that only announces a large body holds nothing. Copying bounds the cost of tiny chunks. */
+/** Reserves memory as bytes arrive, not by declared size. Copying into one buffer bounds the cost of tiny chunks. */
 async function gather(
   chunks: AsyncIterable<Uint8Array>,
   { maximumBytes, memory }: BodyLimits,
@@ -92,7 +92,7 @@ function tooLarge(what: string, maximumBytes: number): Refusal {
   return new Refusal(413, `the ${what} is larger than ${maximumBytes} bytes`)
 }
 
-/** Where the JSON ends, if the body is an inference request in JSON and nothing else. */
+/** Returns the end offset of the JSON if the body is only a plain JSON inference request. */
 export function endOfPlainRequest(body: Buffer): number | undefined {
   if (!/^\s*(\{|$)/.test(body.toString('utf8', 0, 64))) return undefined
   const { end, isClosed } = measureJson(body)
@@ -100,7 +100,7 @@ export function endOfPlainRequest(body: Buffer): number | undefined {
   return isPlain ? end : undefined
 }
 
-/** @param copies how many times the parsed size the caller needs */
+/** @param copies how many copies of the parsed value the caller needs memory for */
 export function reserveForJson(json: Uint8Array, memory: Reservation, copies = 1): void {
   const { depth, memoryBytes, heapBytes } = measureJson(json)
   if (depth > MAXIMUM_DEPTH)
@@ -111,7 +111,7 @@ export function reserveForJson(json: Uint8Array, memory: Reservation, copies = 1
   memory.add(copies * memoryBytes, copies * heapBytes)
 }
 
-/** The caller has reserved the memory. */
+/** The caller must have reserved the memory. */
 export function parseJson<Schema extends z.ZodType>(
   c: Context,
   json: Uint8Array,
@@ -129,14 +129,14 @@ function decodeJson(c: Context, json: Uint8Array): unknown {
   } catch {
     const type = c.req.header('Content-Type')?.toLowerCase()
     if (type === undefined || MAY_BE_JSON.test(type)) throw new Refusal(400, 'the request body is not JSON')
-    throw new Refusal(415, `Content-Type ${type} is not understood; send application/json`)
+    throw new Refusal(415, `Content-Type ${type} is not supported; send application/json`)
   }
 }
 
-/** Any array. Unlike z.array(), it is not copied. */
+/** Accepts any array without copying it, unlike z.array(). */
 export const AnyArray = z.custom<unknown[]>(Array.isArray, 'expected an array')
 
-/** Checks the length first: z.array().max() would make an issue for each of a million wrong elements. */
+/** Checks the length first, because z.array().max() would create an issue for each of a million invalid elements. */
 export function boundedArray<Item extends z.ZodType>(
   item: Item,
   maximum: number,

@@ -26,17 +26,17 @@ function start(usedMib = 48) {
 
 it.each([
   { name: 'a request that fits', sizes: [400], want: [200] },
-  { name: 'one that can never fit', sizes: [401], want: [413] },
-  { name: 'one that has to wait for another', sizes: [300, 101, 100], want: [200, 503, 200] },
-  { name: 'a small one while large ones hold everything', sizes: [400, 0.5, 0.6], want: [200, 200, 503] },
-  { name: 'a small one while models hold everything', used: 500, sizes: [0.5, 1], want: [200, 413] },
-  { name: 'one that the heap cannot hold', sizes: [300], heap: 201, want: [413] },
+  { name: 'a request that can never fit', sizes: [401], want: [413] },
+  { name: 'a request that competes with another', sizes: [300, 101, 100], want: [200, 503, 200] },
+  { name: 'a small request while large ones hold all memory', sizes: [400, 0.5, 0.6], want: [200, 200, 503] },
+  { name: 'a small request while models hold all memory', used: 500, sizes: [0.5, 1], want: [200, 413] },
+  { name: 'a request that exceeds the heap limit', sizes: [300], heap: 201, want: [413] },
 ])('admits or rejects $name', ({ used, sizes, heap, want }) => {
   const { reserve } = start(used)
   expect(sizes.map((size) => reserve(size, heap))).toEqual(want)
 })
 
-it('bounds small requests, too', () => {
+it('limits the total size of small requests', () => {
   const { reserve } = start(500)
   const statuses = Array.from({ length: 40 }, () => reserve(0.5))
   expect([statuses.lastIndexOf(200), statuses.at(-1)]).toEqual([31, 503])
@@ -48,7 +48,7 @@ it('collects garbage before it rejects a request', () => {
   expect(reserve(200)).toBe(200)
 })
 
-it('lets a model load before further large requests', async () => {
+it('gives a model load priority over new large requests', async () => {
   const { budget, reserve } = start()
   const earlier = budget.open()
   earlier.add(300 * MIB)

@@ -1,6 +1,6 @@
-// One memory budget for everything that clients make the agent hold: connections, bodies, parsed JSON, tensors, a model's working
-// memory and responses. Memory is reserved before it is allocated, and compared with what the process really uses, so loaded models
-// shrink the budget without any bookkeeping.
+// A single memory budget for everything that clients cause the server to hold: connections, bodies, parsed JSON,
+// tensors, working memory and responses. Memory is reserved before it is allocated and checked against the process's
+// actual usage, so loaded models shrink the budget automatically.
 import { setTimeout as delay } from 'node:timers/promises'
 import { getHeapStatistics } from 'node:v8'
 
@@ -12,29 +12,29 @@ const KIB = 1024
 const MIB = 1024 * KIB
 /** The rest of the limit is for code, socket buffers, garbage and small requests. */
 const USABLE_SHARE = 7 / 8
-/** Small requests have a pool of their own: they are answered while large ones, or large models, take all the rest. */
+/** Small requests have their own pool, so they are served even when large requests or models use the rest. */
 const SMALL_BYTES = 512 * KIB
 const SMALL_SHARE = 1 / 32
 /** A connection with a half-sent request takes about 64 KiB, so connections stay within an eighth of the limit. */
 const LIMIT_PER_CONNECTION = 512 * KIB
 const MAXIMUM_CONNECTIONS = 16_384
-/** A collection blocks the process for tens of milliseconds, so it needs a prospect of freeing something. */
+/** Garbage collection blocks for tens of milliseconds, so it is only forced when it can free this much. */
 const WORTH_COLLECTING_BYTES = 8 * MIB
 const COLLECT_INTERVAL_MS = 1_000
 const DRAIN_STEP_MS = 100
 const DRAIN_STEPS = 300
 
-/** The share of one request. */
+/** One request's share of the budget. */
 export interface Reservation {
   readonly bytes: number
   /**
-   * @param heapBytes the part of them that is on the JavaScript heap, which has a limit of its own
-   * @throws Refusal 413 if the request can never fit, 503 if it does not fit now
+   * @param heapBytes the part of `bytes` on the JavaScript heap, which has its own limit
+   * @throws HttpError 413 if the request can never fit, 503 if it does not fit now
    */
   readonly add: (bytes: number, heapBytes?: number) => void
-  /** @throws Refusal 413 if the request can never have this much more */
+  /** @throws HttpError 413 if this many additional bytes can never fit */
   readonly assertPossible: (bytes: number) => void
-  /** Returns everything above this size to the budget. */
+  /** Releases everything above this size. */
   readonly shrinkTo: (bytes: number) => void
 }
 
@@ -48,7 +48,7 @@ const OWN_PROCESS: MemoryProbe = {
   usedBytes: privateMemory,
   heap: () => {
     const { heap_size_limit: limit, used_heap_size: usedBytes } = getHeapStatistics()
-    // The limit includes the young generation, where nothing large stays.
+    // V8's limit includes the young generation, which cannot hold large long-lived objects.
     return { limitBytes: limit * 0.8, usedBytes }
   },
   collect: collectGarbage,
@@ -62,7 +62,7 @@ export class RequestBudget {
   #reserved = 0
   #reservedBySmall = 0
   #loadingBytes = 0
-  /** The lowest use since a model was last loaded. */
+  /** Lowest memory usage since the last model load. */
   #idleBytes: number
   #garbageBytes = 0
   #collectedMs = -Infinity
@@ -79,7 +79,7 @@ export class RequestBudget {
     return this.#reserved
   }
 
-  /** An empty reservation. The caller ends it with `shrinkTo(0)`. */
+  /** Opens an empty reservation. The caller releases it with `shrinkTo(0)`. */
   open(): Reservation {
     const resize = (bytes: number) => {
       this.#reserved += bytes - reservation.bytes
@@ -99,20 +99,20 @@ export class RequestBudget {
     return reservation
   }
 
-  /** Bytes that were received and dropped. They are garbage, too. */
+  /** Counts received and discarded bytes as garbage. */
   noteDiscarded(bytes: number): void {
     this.#garbageBytes += bytes
     if (this.#garbageBytes >= WORTH_COLLECTING_BYTES && this.#probe.usedBytes() > this.#usableBytes)
       this.#collect()
   }
 
-  /** Loading a model goes before large requests: it must not fail for memory that clients hold. */
+  /** Gives model loading priority over large requests, so that it does not fail because clients hold the memory. */
   async whileLoading<Outcome>(bytes: number, load: () => Promise<Outcome>): Promise<Outcome> {
     this.#loadingBytes += bytes
     try {
       const mustWait = () => this.#reserved > this.#reservedBySmall && !this.#fits(0, 0)
       for (let step = 0; step < DRAIN_STEPS && mustWait(); step++) await delay(DRAIN_STEP_MS)
-      // A trial gets the memory that this process leaves, so what past requests left behind must go first.
+      // A smoke test gets the memory that this process leaves free, so collect past requests' garbage first.
       if (this.#garbageBytes >= WORTH_COLLECTING_BYTES || !this.#fits(0, 0)) this.#collect()
       return await load()
     } finally {
@@ -124,19 +124,19 @@ export class RequestBudget {
   #admit(held: number, bytes: number, heapBytes: number): void {
     const total = held + bytes
     if (total <= SMALL_BYTES && this.#reservedBySmall + bytes <= this.#smallPoolBytes) return
-    // What this request holds is allocated already, and so part of the measured use.
+    // The bytes this request holds are already allocated, so the measured usage includes them.
     if (this.#fits(bytes - held, heapBytes)) return
     const isDue = performance.now() - this.#collectedMs >= COLLECT_INTERVAL_MS
     if (isDue || this.#garbageBytes >= WORTH_COLLECTING_BYTES) this.#collect()
     if (this.#fits(bytes - held, heapBytes)) return
     this.#assertPossible(total, heapBytes)
-    const message = `the agent has no memory for this request now (about ${mebibytes(total)}); retry, or send a smaller batch`
+    const message = `not enough free memory for this request (about ${mebibytes(total)}); retry, or send a smaller batch`
     throw new Refusal(503, message)
   }
 
   #assertPossible(bytes: number, heapBytes: number): void {
     if (bytes <= SMALL_BYTES) return
-    // The last measurement may include a version that was unloaded since.
+    // The last measurement may include a version that has since been unloaded.
     this.#measure()
     const most = Math.max(SMALL_BYTES, this.#usableBytes - this.#idleBytes)
     const { limitBytes } = this.#probe.heap()

@@ -1,4 +1,4 @@
-// Ties a request's share of the memory budget to its life: from its headers until the client has read the response or is gone.
+// Holds a request's memory reservation from its headers until the response is sent or the client disconnects.
 import { finished } from 'node:stream/promises'
 
 import type { HttpBindings } from '@hono/node-server'
@@ -7,7 +7,7 @@ import type { Context } from 'hono'
 import { bindingsOf } from './request-body.ts'
 import type { RequestBudget, Reservation } from './request-budget.ts'
 
-/** Objects and headers of any request. */
+/** Fixed cost of a request's objects and headers. */
 const OVERHEAD_BYTES = 16 * 1024
 const DISCARD_MS = 2_000
 
@@ -40,11 +40,11 @@ function afterResponse(bindings: HttpBindings | undefined, callback: () => void)
     callback()
   }
   bindings.outgoing.once('close', done)
-  // A pipelined response that never got its turn has no event of its own.
+  // A pipelined response that was never started emits no close event.
   socket.setMaxListeners(0).once('close', done)
 }
 
-/** Drops the rest of a rejected request's body. Many clients read no response before they have sent everything. */
+/** Drains a rejected request's body, because many clients read the response only after sending everything. */
 export async function discardBody(c: Context, budget: RequestBudget): Promise<void> {
   const { incoming, outgoing } = bindingsOf(c) ?? {}
   if (!incoming || incoming.readableEnded || incoming.destroyed) return

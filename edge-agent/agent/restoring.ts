@@ -1,4 +1,4 @@
-// Serves what is installed on the node, with no hub in reach. Everything is verified as if it had just arrived.
+// Loads installed models from disk without the hub. Stored files are verified just like new downloads.
 import { mkdir } from 'node:fs/promises'
 
 import { type LoadingContext, loaded, tryOutIfInterrupted } from './loading.ts'
@@ -7,7 +7,7 @@ import { ModelRefused, type RefusalReason, asModelRefused } from './refusals.ts'
 import { readRolloutState } from './rollout-record.ts'
 import { type ModelName, checkManifest, checkModel } from './verify.ts'
 
-/** Loads the installed models that do not answer yet. */
+/** Loads the installed models that are not serving yet. */
 export async function restoreModels(context: LoadingContext): Promise<void> {
   await mkdir(context.downloadFolder, { recursive: true })
   for (const model of await context.store.models()) {
@@ -16,7 +16,7 @@ export async function restoreModels(context: LoadingContext): Promise<void> {
   }
 }
 
-/** Loads models again whose thread has died. */
+/** Reloads models whose thread has died. */
 export async function reviveModels(context: LoadingContext): Promise<void> {
   for (const { manifest, thread } of context.catalogue.all()) {
     if (!thread.alive) await restoreModel(context, manifest)
@@ -28,7 +28,7 @@ async function restoreModel(context: LoadingContext, { namespace, name }: ModelN
   const { store, catalogue } = context
   const candidates = await store.candidates(model)
   const rolledBack = await findRolledBack(context, model, candidates)
-  // A version that was rolled back is better than none.
+  // Try a rolled-back version last: it is better than serving nothing.
   const ordered = candidates.toSorted(
     (a, b) => Number(a === rolledBack?.stored) - Number(b === rolledBack?.stored),
   )
@@ -36,7 +36,7 @@ async function restoreModel(context: LoadingContext, { namespace, name }: ModelN
   for (const candidate of ordered) {
     const refusal = await restoreVersion(context, model, candidate)
     if (refusal === undefined) {
-      // The next version to come keeps the one on disk that it follows: that must be one that answers.
+      // The next install keeps only the `current` version as its fallback, so that must be one that works.
       if (isSetAside) await store.prefer(model, candidate)
       if (rolledBack) catalogue.refuse({ ...model, version: rolledBack.stored.version }, rolledBack.refusal)
       return true
@@ -61,13 +61,13 @@ async function findRolledBack(
       const { failure } = await readRolloutState(store, manifest)
       if (failure !== undefined) return { stored, refusal: new ModelRefused('ModelFailing', failure) }
     } catch {
-      // Logged when the version is loaded.
+      // The error is logged when the version is loaded.
     }
   }
   return undefined
 }
 
-/** Why the version does not answer; undefined when it does. */
+/** Returns the rejection reason, or undefined if the version is now serving. */
 export async function restoreVersion(
   context: LoadingContext,
   model: ModelName,
@@ -86,16 +86,16 @@ export async function restoreVersion(
       return await loaded(context, verified, envelope)
     })
     serving.thread.observe(await firstMinutes.begin(model, digest, { isNew: false }))
-    // Not awaited: a stalled upload to the replaced version must not delay what follows.
+    // Not awaited: a stalled upload to the replaced version must not block the caller.
     catalogue
       .serve(serving)
       ?.thread.retire()
       .catch(() => undefined)
-    log.info(identity, 'installed model serves')
+    log.info(identity, 'restored installed model')
     return undefined
   } catch (error) {
     const { reason, message } = asModelRefused(error)
-    log.error({ ...identity, reason, detail: message }, 'installed model refused')
+    log.error({ ...identity, reason, detail: message }, 'failed to restore installed model')
     return reason
   }
 }

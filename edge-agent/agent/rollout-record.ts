@@ -1,5 +1,5 @@
-// What the node knows about the rollout of its latest versions, kept in the model's folder so that it holds after a restart without a
-// hub: whether a version is a canary, which attempt it is on, and whether the node rolled it back.
+// Persists the rollout state of a model's recent versions, so that it survives a restart without the hub: whether a
+// version is a canary, its attempt number, and whether the node rolled it back.
 import { join } from 'node:path'
 
 import { z } from 'zod'
@@ -44,12 +44,12 @@ export async function writeRolloutState(
   await writeRecord(fileOf(store, manifest), { versions })
 }
 
-/** A damaged file must not stop the node from serving. The hub repeats what it needs. */
+/** A corrupt file must not prevent serving. The hub resends the rollout rules. */
 async function readVersions(store: ModelStore, manifest: ModelVersionManifest) {
   return (await readExpendableRecord(fileOf(store, manifest), RolloutRecord, store.log))?.versions ?? []
 }
 
-/** A recreated EdgeModel can have the same number and bytes. */
+/** Includes the UID, because a recreated EdgeModel can have the same version number and digest. */
 function keyOf(manifest: ModelVersionManifest): string {
   return `${versionName(manifest)} ${manifest.uid ?? ''}`
 }

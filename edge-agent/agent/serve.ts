@@ -1,11 +1,11 @@
-// The agent's serving process: the node's models, for whoever asks, with neither hub nor token. Further versions come from
-// the process that fetches them.
+// The server process: serves the node's models, with no hub connection and no hub token. The fetcher process supplies
+// new versions.
 import { once } from 'node:events'
 
 import { takeWishes } from './hand-over.ts'
 import { type ServingOptions, whileServing } from './serving.ts'
 
-/** Rejects with the signal's reason, or when the port or the state folder cannot be used. */
+/** Rejects with the signal's reason, or if the port or the state directory is unusable. */
 export async function runServing(options: ServingOptions): Promise<never> {
   const { signal } = options
   return await whileServing(options, async (context) => {

@@ -1,5 +1,5 @@
-// The models of this node as the process that fetches them sees them: another process serves them. What that one says of
-// itself is passed on; when it says nothing, nothing counts as loaded.
+// The fetcher's client for the server process. Relays the server's reports; if the server does not respond, no model is
+// reported as loaded.
 import { once } from 'node:events'
 import { type IncomingMessage, request } from 'node:http'
 
@@ -20,7 +20,7 @@ const ANSWER_MS = 5_000
 const LOOK_MS = 1_000
 
 export interface ServingLinkOptions {
-  /** That the serving process has, too. */
+  /** The state directory shared with the server. */
   readonly stateFolder: string
   readonly download: InstallerContext['download']
   readonly log: Logger
@@ -35,15 +35,14 @@ export class ServingLink implements NodeModels {
     this.#options = options
   }
 
-  /** Resolves once the serving process answers. */
+  /** Resolves once the server responds. */
   async ready(signal: AbortSignal): Promise<void> {
     for (let looks = 0; ; looks++) {
       try {
         await this.#ask(PATHS.report, Report)
         return
       } catch (error) {
-        if (looks === 0)
-          this.#options.log.info({ error: String(error) }, 'waiting for the process that serves')
+        if (looks === 0) this.#options.log.info({ error: String(error) }, 'waiting for the server process')
         await sleep(LOOK_MS, signal)
       }
     }
@@ -69,10 +68,10 @@ export class ServingLink implements NodeModels {
     return await installWhileFetching(pass, this.#options.download, signal)
   }
 
-  /** Every model is named, so that the hub does not take the node for one that has none. */
+  /** Reports every known model as failed, so that the hub does not assume the node has no models. */
   #silent(message: string): ServedModel[] {
     const failureReason: RefusalReason = 'AgentSilent'
-    const failureMessage = `the process that serves on this node does not answer: ${message}`
+    const failureMessage = `the server process on this node is not responding: ${message}`
     const versions = new Map([...this.#known, ...this.#wanted].map((model) => [keyOf(model), model]))
     return [...versions.values()].map(({ namespace, name, version }) => {
       return {
@@ -87,7 +86,7 @@ export class ServingLink implements NodeModels {
     })
   }
 
-  /** Without a wish the answer must come at once; a pass may have large models to load. */
+  /** Report requests have a timeout. Sync requests do not, because they may load large models. */
   async #ask<Schema extends z.ZodType>(
     path: string,
     schema: Schema,
@@ -97,11 +96,11 @@ export class ServingLink implements NodeModels {
       socketPath: socketOf(this.#options.stateFolder),
       path,
       method: pass ? 'POST' : 'GET',
-      // A kept connection may end at the moment when it is used again.
+      // No keep-alive: a pooled connection may close just as it is reused.
       agent: false,
       signal: pass?.signal ?? AbortSignal.timeout(ANSWER_MS),
     })
-    // Whoever reads the answer hears of what happens after its beginning.
+    // Errors after the response has started surface when its body is read.
     outgoing.on('error', () => {})
     outgoing.end(pass && JSON.stringify(pass.wish))
     const [response] = (await once(outgoing, 'response')) as [IncomingMessage]
@@ -116,7 +115,8 @@ async function textOf(response: IncomingMessage): Promise<string> {
   let size = 0
   for await (const part of response as AsyncIterable<Buffer>) {
     size += part.byteLength
-    if (size > MAXIMUM_MESSAGE_BYTES) throw new Error(`an answer of more than ${MAXIMUM_MESSAGE_BYTES} bytes`)
+    if (size > MAXIMUM_MESSAGE_BYTES)
+      throw new Error(`the response is larger than ${MAXIMUM_MESSAGE_BYTES} bytes`)
     parts.push(part)
   }
   return Buffer.concat(parts).toString('utf8')

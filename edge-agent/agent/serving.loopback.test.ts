@@ -10,7 +10,7 @@ import type { ModelVersionManifest } from '#federation/artefact/manifest.ts'
 import { AnswerDrift } from './answer-drift.ts'
 import { whileServing } from './serving.ts'
 
-it('keeps what was counted of a model that cannot be loaded for now', async () => {
+it('keeps the drift counts of an installed model that fails to load', async () => {
   const stateFolder = await mkdtemp(join(tmpdir(), 'tributary-serving-'))
   await mkdir(join(stateFolder, 'models', 'city', 'traffic'), { recursive: true })
   const file = join(stateFolder, 'answer-drift.json')

@@ -1,5 +1,5 @@
-// What serves on a node: the models that are installed there, answered over HTTP, and loaded again when their thread
-// dies. It needs no hub and no token; whoever has them brings further versions to its installer.
+// Starts and stops the model server: restores the installed models, opens the HTTP port and runs periodic maintenance.
+// Needs neither the hub nor its token.
 import type { KeyObject } from 'node:crypto'
 import { mkdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -31,22 +31,22 @@ import { UnseenTrials } from './unseen-trials.ts'
 
 export interface ServingOptions {
   readonly keys: readonly KeyObject[]
-  /** UID of the own pod. */
+  /** UID of this pod. */
   readonly pod?: string | undefined
-  /** Whether models answer on a GPU where one works. */
+  /** Whether to use a GPU if a working one is available. */
   readonly gpu?: boolean
-  /** Keeps models and downloads. */
+  /** Directory for models and downloads. */
   readonly stateFolder: string
-  /** Address to listen on; all unless given. */
+  /** Address to listen on; defaults to all interfaces. */
   readonly host?: string | undefined
   readonly port: number
-  /** Has `tls.crt` and `tls.key`; plain HTTP unless given. */
+  /** Directory with `tls.crt` and `tls.key`. If unset, the port serves plain HTTP. */
   readonly tlsFolder?: string | undefined
-  /** Has `inference` or `feedback`, or both; no authentication unless given. */
+  /** Directory with the token files `inference`, `feedback` or both. If unset, authentication is disabled. */
   readonly tokensFolder?: string | undefined
   /** Called once the port is open. */
   readonly onListening?: (port: number) => void
-  /** Module that imports thread.ts. */
+  /** Module that imports worker.ts. */
   readonly threadEntry: URL
   readonly softwareVersion: string
   readonly log: Logger
@@ -56,11 +56,11 @@ export interface ServingOptions {
 const MAXIMUM_BODY_BYTES = 16 * 1024 * 1024
 const REVIVE_INTERVAL_MS = 10_000
 const CANARY_INTERVAL_MS = 2_000
-/** Polled, as the kubelet updates a mounted Secret by swapping links. */
+/** Polled, because the kubelet updates a mounted Secret by swapping symlinks. */
 const SECRETS_INTERVAL_MS = 2_000
-/** What an installed model was refused for may pass, such as a lack of memory while all pods of a node start. */
+/** A failed restore may be transient, for example from low memory while all pods of a node start. */
 const RESTORE_INTERVAL_MS = 3_600_000
-/** A crash loses what was counted since. */
+/** A crash loses the drift counts since the last save. */
 const SAVE_DRIFT_INTERVAL_MS = 3_600_000
 
 interface ProcessContext extends ServingContext {
@@ -69,32 +69,32 @@ interface ProcessContext extends ServingContext {
 }
 
 /**
- * Serves for as long as the work takes, which starts once the installed models answer.
- * Rejects when the port or the state folder cannot be used.
+ * Restores the installed models, then serves until `work` settles. Rejects if the port or the state directory is
+ * unusable.
  */
 export async function whileServing<Outcome>(
   options: ServingOptions,
   work: (context: ServingContext) => Promise<Outcome>,
 ): Promise<Outcome> {
   const { stateFolder, log, signal } = options
-  // Only a crash for lack of memory counts against the model being loaded: a restart is no evidence.
+  // Only an out-of-memory kill counts against the model being loaded; an ordinary restart does not.
   const journal = await Journal.open(join(stateFolder, 'journal'), Date.now, memoryKills)
   const drift = new AnswerDrift({ file: join(stateFolder, 'answer-drift.json') })
   await drift.load(log)
   await emptyProfileFolder(options)
   const context = loadingContext(options, journal, drift)
   const { catalogue, store, passes } = context
-  // What is loaded, or being loaded, when the process is told to end did not end it.
+  // A graceful shutdown must not count as a crash of the models that are loaded or loading.
   const close = async () => {
     context.firstMinutes.close()
     context.trials.close()
     await journal.close()
   }
   const onAbort = () => {
-    close().catch((error: unknown) => log.error({ error: String(error) }, 'closing the journal failed'))
+    close().catch((error: unknown) => log.error({ error: String(error) }, 'failed to close the journal'))
   }
   signal.addEventListener('abort', onAbort, { once: true })
-  // Also of installed models that cannot be loaded for now: they may be later.
+  // Keep the counts of installed models that failed to load, because they may load later.
   const saveDrift = async () => await drift.save(await store.models())
   const inTurn = (task: typeof reviveModels) => async () => await passes.run(async () => await task(context))
   const tasks = [
@@ -117,7 +117,7 @@ export async function whileServing<Outcome>(
     for (const task of tasks) task.stop()
     port.close()
     await saveDrift().catch((error: unknown) =>
-      log.warn({ error: String(error) }, 'counts of answers are lost'),
+      log.warn({ error: String(error) }, 'failed to persist drift counts'),
     )
     await context.shadow.close()
     await Promise.all(catalogue.all().map(async ({ thread }) => await thread.terminate()))
@@ -149,8 +149,8 @@ function loadingContext(options: ServingOptions, journal: Journal, drift: Answer
   const circumstances = `${memoryBytes} ${softwareVersion} ${pod}`
   const onLoaded = (reason: string | undefined): void =>
     reason === undefined
-      ? log.info('the model answers on the GPU')
-      : log.warn({ reason }, 'the model answers on the CPU')
+      ? log.info('model is running on the GPU')
+      : log.warn({ reason }, 'model is running on the CPU')
   const gpu = options.gpu ? { onLoaded } : undefined
   const budget = new RequestBudget(memoryBytes)
   const profileFolder = profileFolderOf(options)
@@ -214,7 +214,7 @@ async function listen(
   return { close }
 }
 
-/** Runs a task every so often, never twice at once. */
+/** Runs a task at an interval, skipping a tick while the previous run is in progress. */
 function repeatedly(task: () => Promise<void>, intervalMs: number, { log }: ServingOptions) {
   let timer: NodeJS.Timeout | undefined
   let under = false

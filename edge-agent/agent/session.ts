@@ -1,5 +1,5 @@
-// A model's ONNX Runtime session: made from bytes in memory, described in plain terms, tried once on zeros before it is
-// called loaded. ONNX Runtime blocks the thread that it runs on, so this belongs into a thread of its own.
+// Wraps a model's ONNX Runtime session: creates it from bytes, describes its inputs and outputs, and runs it once on
+// zeros. ONNX Runtime blocks its thread, so use this only in a worker thread or child process.
 import { type DataDescription, descriptionIn } from '#training/data/data-description.ts'
 import * as ort from '#training/runtime/onnx-runtime.ts'
 
@@ -12,7 +12,7 @@ import {
 } from './model-jobs.ts'
 import { Profile } from './working-memory.ts'
 
-/** Bounds the memory that trying a fixed batch size takes. */
+/** Limits the memory used to probe a fixed batch size. */
 const MAXIMUM_FIXED_BATCH = 4096
 
 export class Session {
@@ -30,8 +30,8 @@ export class Session {
   }
 
   /**
-   * The bytes are gone afterwards.
-   * @param profileFolder where given, the model's working memory is measured
+   * Detaches the buffer of `bytes`.
+   * @param profileFolder if given, the model's working memory is measured
    */
   static async load(bytes: Uint8Array, gpu = false, profileFolder?: string): Promise<Session> {
     const profile =
@@ -57,14 +57,14 @@ export class Session {
       intraOpNumThreads: 1,
       interOpNumThreads: 1,
       executionMode: 'sequential',
-      // The arena would keep the memory of the largest batch for ever.
+      // The arena would never release the memory of the largest batch.
       enableCpuMemArena: false,
       ...profile?.sessionOptions,
-      // Errors are thrown. In the log they would quote what was asked.
+      // Errors are thrown anyway, and ONNX Runtime's log would quote request data.
       logSeverityLevel: 4,
     })
     const probe = () => feedsOf(onCpu.inputMetadata.map(describe).map(someNumbers))
-    // Agents without a GPU do not load that code.
+    // Imported lazily, so that agents without a GPU do not load it.
     const chosen = gpu
       ? await (await import('./gpu-session.ts')).preferGpu(bytes, onCpu, probe())
       : { session: onCpu }
@@ -79,9 +79,9 @@ export class Session {
   }
 
   /**
-   * Some exports declare a dynamic batch, but have one size as a constant in their graph, which shows in the outputs. The inputs
-   * are then described with that size, so that a request with another one is the client's error and not the model's.
-   * @returns whether the model runs with such a size
+   * Some exporters declare a dynamic batch but hard-code one size in the graph, which shows in the output shapes. The
+   * inputs are then described with that size, so that any other size is a client error and not a model failure.
+   * @returns whether the model runs with that size
    */
   async #fixBatchSize(): Promise<boolean> {
     const { inputs: declared, outputs } = this.description
@@ -100,7 +100,7 @@ export class Session {
     return true
   }
 
-  /** @param outputs names of the outputs wanted; none means all */
+  /** @param outputs names of the requested outputs; empty means all */
   async run(inputs: readonly TensorValue[], outputs: readonly string[]): Promise<TensorValue[]> {
     const feeds = feedsOf(inputs)
     const fetches = outputs.length > 0 ? outputs : this.#session.outputNames
@@ -109,7 +109,7 @@ export class Session {
   }
 }
 
-/** ONNX Runtime has its own copy of the weights; JavaScript would keep this one for long. */
+/** Frees the buffer now instead of waiting for garbage collection. ONNX Runtime has its own copy of the weights. */
 function release({ buffer, byteLength }: Uint8Array): void {
   if (buffer instanceof ArrayBuffer && buffer.byteLength === byteLength) buffer.transfer(0)
 }
@@ -120,14 +120,14 @@ function describe(metadata: ort.InferenceSession.ValueMetadata): TensorDescripti
   const type = metadata.type
   if (type !== 'string' && !(type in ELEMENT_ARRAYS)) {
     throw new Error(
-      `${name} has elements of type ${type}; served are ${Object.keys(ELEMENT_ARRAYS).join(', ')} and string`,
+      `${name} has elements of type ${type}; supported types are ${Object.keys(ELEMENT_ARRAYS).join(', ')} and string`,
     )
   }
   const shape = metadata.shape.map((size) => (typeof size === 'number' ? size : -1))
   return { name, type: type as ElementType, shape }
 }
 
-/** Several inputs have theirs side by side. */
+/** Attaches column metadata. With several inputs, each takes the next consecutive range of columns. */
 function withColumns(
   inputs: readonly TensorDescription[],
   { columns, window }: DataDescription = {},
@@ -149,7 +149,7 @@ function zeros({ name, type, shape }: TensorDescription, batchSize = 1): TensorV
   return { name, type, shape: sizes, data }
 }
 
-/** Zeros would hide a wrong product. Integers stay 0, as they may be indices. */
+/** Builds a nonzero input, because zeros would hide a wrong product. Integers stay 0, as they may be indices. */
 function someNumbers(input: TensorDescription): TensorValue {
   const value = zeros(input)
   const { data } = value
@@ -163,7 +163,7 @@ function feedsOf(inputs: readonly TensorValue[]): Record<string, ort.Tensor> {
 }
 
 function fromTensor(name: string, tensor: ort.OnnxValue | undefined): TensorValue {
-  if (!tensor) throw new Error(`the session gave no output ${name}`)
+  if (!tensor) throw new Error(`the session returned no output ${name}`)
   const { type, dims, data } = tensor
   return { name, type: type as ElementType, shape: dims, data: data }
 }

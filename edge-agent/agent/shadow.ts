@@ -1,6 +1,6 @@
-// Another version answers some of the requests as well, unseen, to see how often both agree: the one before, or the next one before it
-// takes over. Clients have their answers first, and none waits for it: while either version has other work, or where memory is short,
-// nothing is compared.
+// Mirrors a sample of requests to a shadow model (the previous or the next version) to measure how often the two agree.
+// Clients never wait for it: the comparison runs after the response, and is skipped if either version is busy or memory
+// is low.
 import type { Logger } from 'pino'
 
 import { memoryLimit } from '#federation/process/memory.ts'
@@ -16,26 +16,26 @@ import type { RememberedAnswer } from './remembered-answers.ts'
 import type { RequestBudget } from './request-budget.ts'
 import { type ModelName, keyOf } from './verify.ts'
 
-/** An answer that a client has. */
+/** A completed inference, with its inputs. */
 export interface Answered extends RememberedAnswer {
   readonly thread: Serving['thread']
   readonly inputs: readonly TensorValue[]
-  /** Of the outputs; none means all. */
+  /** Requested output names; empty means all. */
   readonly names: readonly string[]
 }
 
-/** A version on the node's disk that should answer as well. */
+/** A stored version that should receive mirrored requests. */
 export interface Companion {
   readonly manifest: Serving['manifest']
-  /** Of the requests. */
+  /** Percentage of requests to mirror. */
   readonly percent: number
-  /** It takes over afterwards. */
+  /** True for the next version, false for the previous one. */
   readonly isNext: boolean
   readonly load: () => Promise<Serving['thread']>
 }
 
 interface Loaded extends Companion {
-  /** Undefined where it could not be loaded: it is not tried again. */
+  /** Undefined if loading failed; the load is not retried. */
   readonly thread: Serving['thread'] | undefined
 }
 
@@ -46,11 +46,11 @@ interface Answering extends Companion {
 export interface ShadowOptions {
   readonly counts: AnswerCounts
   readonly log: Logger
-  /** A comparison needs as much memory as its request did. */
+  /** A comparison needs as much memory as the original request. */
   readonly budget?: RequestBudget | undefined
   /** Uniform in [0, 1). */
   readonly random?: () => number
-  /** Bytes that this process may still use. */
+  /** Returns the bytes still available to this process. */
   readonly memoryLeft?: () => number
 }
 
@@ -64,8 +64,8 @@ export class Shadow {
   }
 
   /**
-   * From now on this version answers as well. One that cannot be loaded is not compared, and the log says why.
-   * @returns whether it answers
+   * Starts mirroring requests to this version. If it cannot be loaded, the reason is logged.
+   * @returns whether the shadow model is running
    */
   async accompany(companion: Companion): Promise<boolean> {
     const key = keyOf(companion.manifest)
@@ -76,7 +76,7 @@ export class Shadow {
     return thread !== undefined
   }
 
-  /** Frees the memory of all versions but these. */
+  /** Unloads all shadow models except these. */
   async keep(companions: readonly Companion[]): Promise<void> {
     for (const [key, loaded] of this.#loaded) {
       if (companions.some((companion) => isSame(companion, loaded))) continue
@@ -85,12 +85,12 @@ export class Shadow {
     }
   }
 
-  /** Frees the memory of this model's other version. */
+  /** Unloads this model's shadow. */
   async drop(model: ModelName): Promise<void> {
     await this.keep([...this.#loaded].flatMap(([key, loaded]) => (key === keyOf(model) ? [] : loaded)))
   }
 
-  /** To be called with every answer. */
+  /** Call after every successful inference. */
   offer(answered: Answered): void {
     const { random, log } = this.#options
     const loaded = this.#loaded.get(keyOf(answered.manifest))
@@ -100,7 +100,7 @@ export class Shadow {
       const isGone = this.#loaded.get(keyOf(answered.manifest))?.thread !== thread
       if (isGone || answered.thread.isBusy || thread.isBusy) return
       this.#compare({ ...loaded, thread }, answered).catch((error: unknown) => {
-        log.debug({ error: String(error) }, 'an answer was not compared')
+        log.debug({ error: String(error) }, 'shadow comparison failed')
       })
     })
   }
@@ -116,11 +116,11 @@ export class Shadow {
     const left = memoryLeft()
     try {
       if (needed <= left) return await load()
-      const sizes = `it needs ${mebibytes(needed)} of memory, and ${mebibytes(left)} are left`
-      throw new Error(`${sizes}; give agents more (agent.resources.limits.memory)`)
+      const sizes = `the shadow model needs ${mebibytes(needed)} of memory, but only ${mebibytes(left)} are free`
+      throw new Error(`${sizes}; raise agent.resources.limits.memory`)
     } catch (error) {
       const detail = error instanceof Error ? error.message : String(error)
-      log.warn({ namespace, name, version, detail }, 'agreement with this version is not counted')
+      log.warn({ namespace, name, version, detail }, 'failed to load shadow model; agreement is not measured')
       return undefined
     }
   }
@@ -138,7 +138,7 @@ export class Shadow {
     this.#options.counts.add(judged, 'agreement', differences(predictions, others))
   }
 
-  /** What the next version does unseen counts as if a client had seen it. */
+  /** Shadow inferences of the next version count toward its error rate and latency like real ones. */
   async #counted<Outcome>(next: Serving['manifest'], infer: () => Promise<Outcome>): Promise<Outcome> {
     const { counts } = this.#options
     try {

@@ -9,12 +9,12 @@ it.each([
   { before: TENS, now: [0, ...new Array<number>(8).fill(100), 200], want: 0.596414 },
   { before: [500, 500], now: [700, 300], want: 0.1691 },
   { before: [20, 10], now: [20, 10], want: 0 },
-])('the stability index of $now after $before is $want', ({ before, now, want }) => {
+])('computes the index of $now against the baseline $before as $want', ({ before, now, want }) => {
   expect(stabilityIndex(before, now)).toBeCloseTo(want, 6)
 })
 
-describe('groups of answers', () => {
-  it('have a tenth of the numbers each', () => {
+describe('computeBins', () => {
+  it('splits numbers into deciles', () => {
     const numbers = Array.from({ length: 1000 }, (_, index) => (index * 7) % 1000)
     const groups = groupsOf(numbers, true)
     expect(groups).toEqual([99, 199, 299, 399, 499, 599, 699, 799, 899])
@@ -22,7 +22,7 @@ describe('groups of answers', () => {
     expect(countedIn(groups, [-5, 99, 99.5, 1e9], true)).toEqual([2, 1, 0, 0, 0, 0, 0, 0, 0, 1])
   })
 
-  it('are the 15 most frequent classes, and all others', () => {
+  it('gives the 15 most frequent classes their own bins and pools the rest', () => {
     const classes = Array.from({ length: 20 }, (_, index) => new Array<string>(index + 1).fill(`${index}`))
     const groups = groupsOf(classes.flat(), false)
     expect(groups).toEqual(Array.from({ length: 15 }, (_, index) => `${19 - index}`))

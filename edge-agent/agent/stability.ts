@@ -1,13 +1,13 @@
-// How much answers differ from earlier ones, as the population stability index (PSI): the sum of (a − b) · ln(a / b) over the shares a
-// and b of each group of answers. Below 0.1 they are alike, above 0.2 they are not.
+// Computes the population stability index (PSI): the sum of (a − b) · ln(a / b) over the bins of two distributions,
+// where a and b are the bin's shares. Below 0.1 the distributions are similar; above 0.2 they differ.
 
 export type Answer = number | string
 
-/** Classes with a group of their own; all others share one. Of more groups chance alone makes an index that is not small. */
+/** Classes with their own bin; the rest share one. With more bins, sampling noise alone would inflate the index. */
 const MOST_CLASSES = 15
 const TENTHS = [1, 2, 3, 4, 5, 6, 7, 8, 9]
 
-/** For numbers the limits of ten groups of about the same size, for classes the most frequent ones. */
+/** Returns the decile boundaries for numbers, or the most frequent values for classes. */
 export function groupsOf(sample: readonly Answer[], isOrdered: boolean): Answer[] {
   if (isOrdered) {
     const sorted = Float64Array.from(sample, Number).sort()
@@ -19,7 +19,7 @@ export function groupsOf(sample: readonly Answer[], isOrdered: boolean): Answer[
   return frequent.slice(0, MOST_CLASSES).map(([answer]) => answer)
 }
 
-/** The last group has what is above all limits, or of no class that is known. */
+/** The last bin holds values above all boundaries, and all other classes. */
 export function groupOf(answer: Answer, groups: readonly Answer[], isOrdered: boolean): number {
   const group = isOrdered ? groups.findIndex((limit) => answer <= limit) : groups.indexOf(answer)
   return group < 0 ? groups.length : group
@@ -38,7 +38,7 @@ export function countedIn(
   return counts
 }
 
-/** @param before and now: answers in each group, of which any may have none */
+/** Both arguments are counts per bin. Empty bins are allowed. */
 export function stabilityIndex(before: readonly number[], now: readonly number[]): number {
   const [earlier, later] = [sharesOf(before), sharesOf(now)]
   return earlier.reduce((sum, a, group) => {

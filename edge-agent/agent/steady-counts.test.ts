@@ -20,7 +20,7 @@ const served = (version: number, total: number): ServedModel => ({
   },
 })
 
-it('tells new counts once a minute and at once when a version changes, and everything else at once', () => {
+it('refreshes counts once a minute or on a version change, and passes other fields through', () => {
   let now = 0
   const counts = new SteadyCounts(
     () => 0.5,
@@ -39,7 +39,7 @@ it('tells new counts once a minute and at once when a version changes, and every
   expect(told(served(2, 2))).toEqual(details(1, 2, 2))
 })
 
-it('passes on a model of which a serving process of an older release says nothing more', () => {
+it('passes through a model without details, as an older server reports it', () => {
   const { details: _, ...older } = served(1, 0)
   expect(new SteadyCounts(() => 0).in([older])).toEqual([older])
 })

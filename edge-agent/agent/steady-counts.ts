@@ -1,5 +1,5 @@
-// Counts change with each answer. They are reported once a minute, at once when another version is loaded, and with every report
-// while the node is on a rollout step. In between, a report repeats the last counts, so that it is not sent.
+// Throttles inference counts, which change with every request, so that they do not trigger a report each time. Counts
+// are refreshed once a minute, when the loaded version changes, and on every report during a rollout step.
 import type { ServedModel } from '#federation/wire/generated/tributary.ts'
 
 import { keyOf } from './verify.ts'
@@ -15,20 +15,20 @@ export class SteadyCounts {
 
   /**
    * @param random uniform in [0, 1)
-   * @param now milliseconds of a clock that does not jump
+   * @param now monotonic clock, in milliseconds
    */
   constructor(random: () => number, now: () => number = () => performance.now()) {
     this.#random = random
     this.#now = now
   }
 
-  /** The models with the counts to report now. */
+  /** Returns the models with the counts to report now. */
   in(models: readonly ServedModel[], isMeasuring = false): ServedModel[] {
     const loaded = JSON.stringify(models.map((model) => [keyOf(model), model.version, model.digest]))
     if (isMeasuring || loaded !== this.#loaded || this.#now() >= this.#due) {
       this.#loaded = loaded
       this.#told = models
-      // Agents that a new version reached together do not go on in step.
+      // Jitter, so that agents that received a version together do not report in lockstep.
       this.#due = this.#now() + INTERVAL_MS * (0.75 + this.#random() / 2)
     }
     return models.map(({ details, ...model }, index) => {

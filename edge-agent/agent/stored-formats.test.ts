@@ -1,4 +1,4 @@
-// The agent's files accept a version marker, and are written without one.
+// The server's state files may contain `formatVersion`, but are written without it.
 import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
@@ -26,19 +26,22 @@ it.each([
   { formatVersion: undefined, want: 0.5 },
   { formatVersion: 1, want: 0.5 },
   { formatVersion: 2, want: undefined },
-])('answer-drift.json of format $formatVersion gives the index $want', async ({ formatVersion, want }) => {
-  const file = join(folder, 'answer-drift.json')
-  const counts = { sinceMs: 0, total: 0, sample: [], reference: [], counts: [], index: 0.5 }
-  const watch = { digest: manifest.model.digest, output: 'y', isOrdered: true, ...counts }
-  await writeFile(file, JSON.stringify({ formatVersion, 'city/traffic': watch }))
-  const drift = new AnswerDrift({ file })
-  await drift.load()
-  expect(drift.of(manifest)).toBe(want)
-  await drift.save([manifest])
-  expect(await readFile(file, 'utf8')).not.toContain('formatVersion')
-})
+])(
+  'reads answer-drift.json with formatVersion $formatVersion as index $want',
+  async ({ formatVersion, want }) => {
+    const file = join(folder, 'answer-drift.json')
+    const counts = { sinceMs: 0, total: 0, sample: [], reference: [], counts: [], index: 0.5 }
+    const watch = { digest: manifest.model.digest, output: 'y', isOrdered: true, ...counts }
+    await writeFile(file, JSON.stringify({ formatVersion, 'city/traffic': watch }))
+    const drift = new AnswerDrift({ file })
+    await drift.load()
+    expect(drift.of(manifest)).toBe(want)
+    await drift.save([manifest])
+    expect(await readFile(file, 'utf8')).not.toContain('formatVersion')
+  },
+)
 
-it('owner.json is read with the marker 1, and rejected with a higher one', async () => {
+it('accepts owner.json with formatVersion 1 and rejects a higher one', async () => {
   const store = new ModelStore(folder)
   const file = join(store.folder(manifest), 'owner.json')
   await mkdir(store.folder(manifest), { recursive: true })
@@ -64,18 +67,21 @@ it.each<{ file: string; content: string; read: (store: ModelStore) => Promise<un
     content: NEWER,
     read: (store) => new FirstMinutes({ store, circumstances: '' }).admit(manifest, ''),
   },
-])('$file is ignored with a warning if it is newer or damaged', async ({ file, content, read }) => {
-  const warn = vi.fn()
-  const store = new ModelStore(folder, { warn })
-  const path = join(folder, file)
-  await mkdir(dirname(path), { recursive: true })
-  await read(store)
-  for (const text of [content, '{']) {
-    await writeFile(path, text)
+])(
+  'ignores $file with a warning if it is from a newer release or corrupt',
+  async ({ file, content, read }) => {
+    const warn = vi.fn()
+    const store = new ModelStore(folder, { warn })
+    const path = join(folder, file)
+    await mkdir(dirname(path), { recursive: true })
     await read(store)
-  }
-  expect(warn.mock.calls.map(([details]: unknown[]) => details)).toEqual([
-    { file: path, error: expect.stringContaining('newer release') as string },
-    { file: path, error: expect.stringContaining('damaged') as string },
-  ])
-})
+    for (const text of [content, '{']) {
+      await writeFile(path, text)
+      await read(store)
+    }
+    expect(warn.mock.calls.map(([details]: unknown[]) => details)).toEqual([
+      { file: path, error: expect.stringContaining('newer release') as string },
+      { file: path, error: expect.stringContaining('damaged') as string },
+    ])
+  },
+)

@@ -1,29 +1,29 @@
-// Which version of a model may follow the one that a node has. Versions of one EdgeModel only go up and never change, unless the hub
-// signs a lower one later. An EdgeModel that was deleted and made anew begins again at version 1, under another UID.
+// Downgrade protection. Versions of an EdgeModel are immutable and only increase, unless the hub signs a lower one more
+// recently. A deleted and recreated EdgeModel starts again at version 1 with a new UID.
 import type { ModelVersionManifest } from '#federation/artefact/manifest.ts'
 
 import { ModelRefused } from './refusals.ts'
 
-/** What versions are compared by. */
+/** The manifest fields used to order versions. */
 export type SignedVersion = Pick<ModelVersionManifest, 'uid' | 'version' | 'created' | 'model'>
 
-/** @param last that the node has, or had when it gave the model up */
+/** @param last the node's installed version, or the last one before the model was removed */
 export function refuseStepBack(last: SignedVersion | undefined, wanted: SignedVersion): void {
   if (!last || isSignedLater(wanted, last) || isHigher(wanted, last)) return
   if (!isOfSameModel(wanted, last)) {
-    const models = `version ${wanted.version} is of an EdgeModel that was made anew or is gone (UID ${wanted.uid ?? 'unknown'})`
+    const models = `version ${wanted.version} belongs to a recreated or deleted EdgeModel (UID ${wanted.uid ?? 'unknown'})`
     throw new ModelRefused('VersionRollback', `${models}, and was not signed later than ${described(last)}`)
   }
   if (wanted.version < last.version) {
-    const wish = `version ${wanted.version} is wanted, signed ${wanted.created}`
-    throw new ModelRefused('VersionRollback', `${wish}, and this node has ${described(last)}`)
+    const wish = `the desired version is ${wanted.version}, signed ${wanted.created}`
+    throw new ModelRefused('VersionRollback', `${wish}, but this node has ${described(last)}`)
   }
   if (wanted.model.digest === last.model.digest) return
-  const digests = `digest ${last.model.digest}, and the manifest signs ${wanted.model.digest}`
+  const digests = `digest ${last.model.digest}, but the manifest declares ${wanted.model.digest}`
   throw new ModelRefused('VersionConflict', `version ${wanted.version} is loaded with ${digests}`)
 }
 
-/** Whether the hub takes the node back to a version before. */
+/** Whether the desired version is an earlier version of the same model. */
 export function isGoingBack(last: SignedVersion, wanted: SignedVersion): boolean {
   return isOfSameModel(wanted, last) && wanted.version < last.version
 }
@@ -36,7 +36,7 @@ function isHigher(wanted: SignedVersion, last: SignedVersion): boolean {
   return isOfSameModel(wanted, last) && wanted.version > last.version
 }
 
-/** Hubs until release 9a42cf6 signed no UID: whatever follows such a version may be of the same model. */
+/** Hubs up to release 9a42cf6 did not sign a UID, so any successor of such a version may be the same model. */
 function isOfSameModel(wanted: SignedVersion, last: SignedVersion): boolean {
   return last.uid === undefined || wanted.uid === last.uid
 }

@@ -6,47 +6,47 @@ const RULES = { window: undefined, confirm: false }
 const CLOSED = { opensInSeconds: 60, lastsSeconds: 600 }
 const OPEN = { opensInSeconds: 0, lastsSeconds: 600 }
 
-describe('a version that was tried', () => {
+describe('canActivate', () => {
   const cases: { name: string; given: Partial<Candidate>; want: boolean }[] = [
     { name: 'without rules', given: {}, want: true },
-    { name: 'with rules that ask for nothing', given: { rules: RULES }, want: true },
-    { name: 'in its window', given: { rules: { ...RULES, window: OPEN } }, want: true },
-    { name: 'that has to answer unseen first', given: { rules: RULES, isTried: false }, want: false },
-    { name: 'before its window', given: { rules: { ...RULES, window: CLOSED } }, want: false },
+    { name: 'with empty rules', given: { rules: RULES }, want: true },
+    { name: 'inside the window', given: { rules: { ...RULES, window: OPEN } }, want: true },
+    { name: 'before the shadow trial is complete', given: { rules: RULES, isTried: false }, want: false },
+    { name: 'before the window', given: { rules: { ...RULES, window: CLOSED } }, want: false },
     {
-      name: 'after its window',
+      name: 'after the window',
       given: { rules: { ...RULES, window: { opensInSeconds: 0, lastsSeconds: 0 } } },
       want: false,
     },
-    { name: 'before its owner has confirmed it', given: { rules: { ...RULES, confirm: true } }, want: false },
+    { name: 'before confirmation', given: { rules: { ...RULES, confirm: true } }, want: false },
     {
-      name: 'when its owner has confirmed another one',
+      name: 'when a different version is confirmed',
       given: { rules: { ...RULES, confirm: true }, word: { confirmed: '2-1' } },
       want: false,
     },
     {
-      name: 'once its owner has confirmed it',
+      name: 'after confirmation',
       given: { rules: { ...RULES, confirm: true }, word: { confirmed: '3-1' } },
       want: true,
     },
     {
-      name: 'that its owner has confirmed before its window',
+      name: 'after confirmation but before the window',
       given: { rules: { ...RULES, confirm: true, window: CLOSED }, word: { confirmed: '3-1' } },
       want: false,
     },
     {
-      name: 'that was there before, whatever the window and the confirmation',
+      name: 'for a rollback, regardless of window and confirmation',
       given: { isGoingBack: true, rules: { ...RULES, confirm: true, window: CLOSED } },
       want: true,
     },
-    { name: 'while its owner holds the node', given: { word: { heldSinceUnixMs: 1 } }, want: false },
+    { name: 'while the model is on hold', given: { word: { heldSinceUnixMs: 1 } }, want: false },
     {
-      name: 'that was there before, while the node is held',
+      name: 'for a rollback while the model is on hold',
       given: { isGoingBack: true, word: { heldSinceUnixMs: 1 } },
       want: false,
     },
   ]
-  it.each(cases)('$name: takes over $want', ({ given, want }) => {
+  it.each(cases)('$name: returns $want', ({ given, want }) => {
     const candidate = {
       name: '3-1',
       isGoingBack: false,
@@ -65,6 +65,6 @@ it.each([
   { seconds: 60, want: { opensInSeconds: 0, lastsSeconds: 600 } },
   { seconds: 659, want: { opensInSeconds: 0, lastsSeconds: 1 } },
   { seconds: 9_999, want: { opensInSeconds: 0, lastsSeconds: 0 } },
-])('a window that opens in a minute, $seconds s later', ({ seconds, want }) => {
+])('advances a window that opens in a minute by $seconds s', ({ seconds, want }) => {
   expect(windowAfter(CLOSED, seconds)).toEqual(want)
 })

@@ -1,19 +1,19 @@
-// When a version that was fetched and tried may take over from the one that answers.
+// Decides when a staged version may replace the active one.
 import type { SwitchRules, SwitchWindow } from '#federation/wire/generated/tributary.ts'
 
 import type { OwnersWord } from './owners-word.ts'
 
 export interface Candidate {
-  /** Of the version and its bytes. */
+  /** The version's name in the store. */
   readonly name: string
   readonly isGoingBack: boolean
-  /** It has answered unseen, or need not. */
+  /** True if the shadow trial is complete or not required. */
   readonly isTried: boolean
   readonly rules: Pick<SwitchRules, 'window' | 'confirm'> | undefined
   readonly word: OwnersWord
 }
 
-/** Going back waits for nothing of this. Whoever holds the node keeps what it has, also then. */
+/** A rollback skips the trial, the window and the confirmation. A local hold blocks everything, even a rollback. */
 export function mayTakeOver({ name, isGoingBack, isTried, rules, word }: Candidate): boolean {
   if (word.heldSinceUnixMs !== undefined) return false
   if (isGoingBack || !rules) return true
@@ -24,7 +24,7 @@ function isOpen(window: SwitchWindow | undefined): boolean {
   return !window || (window.opensInSeconds <= 0 && window.lastsSeconds > 0)
 }
 
-/** The same window, so many seconds later. */
+/** Returns the window as seen `seconds` later. */
 export function windowAfter({ opensInSeconds, lastsSeconds }: SwitchWindow, seconds: number): SwitchWindow {
   const open = Math.max(0, seconds - opensInSeconds)
   return {

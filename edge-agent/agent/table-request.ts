@@ -1,5 +1,5 @@
-// A request with a tensor for each column, as clients make it of a table: KServe's, MLServer's, and whoever has a reading of each sensor.
-// Columns come in any order and as any type of number, texts as what they are; the model's input is made of them.
+// Converts a table request (one tensor per column, as KServe and MLServer clients send it) into the model's inputs.
+// Columns may come in any order and with any numeric type, and categories may be strings.
 import type { DescribedColumn } from '#training/data/data-description.ts'
 import { valuesOf } from '#training/data/windows.ts'
 
@@ -12,12 +12,12 @@ import { BadTensor, DATATYPES, flatten, fromJson } from './tensors.ts'
 
 type Cell = number | bigint | string | boolean
 
-/** An input whose columns the model knows. */
+/** A model input with column metadata. */
 export interface TableInput extends TensorDescription {
   readonly columns: readonly DescribedColumn[]
 }
 
-/** Undefined where the request has the model's own inputs. */
+/** Returns undefined if the request uses the model's own inputs instead of columns. */
 export function tableInputs(
   given: readonly GivenTensor[],
   inputs: readonly TensorDescription[],
@@ -25,7 +25,7 @@ export function tableInputs(
   const known = inputs.flatMap(({ columns, ...input }) => (columns ? [{ ...input, columns }] : []))
   if (known.length < inputs.length) return undefined
   const names = new Set(known.flatMap(({ columns }) => columns.map(({ name }) => name)))
-  // A column may be called as an input is.
+  // A column may have the same name as a model input.
   const isColumn = ({ name, datatype }: GivenTensor): boolean => {
     const own = inputs.find((input) => input.name === name)
     return !own || (datatype !== DATATYPES[own.type] && names.has(name))
@@ -53,7 +53,7 @@ interface Table {
   readonly rows: number
 }
 
-/** A sample may have several rows, which follow one another. */
+/** Builds one model input. A windowed sample spans several consecutive rows. */
 function inputOf(input: TableInput, { values, rows }: Table): TensorValue {
   const { columns, window = { rows: 1, order: 'RowsFirst' } } = input
   if (rows % window.rows !== 0)
@@ -67,7 +67,7 @@ function inputOf(input: TableInput, { values, rows }: Table): TensorValue {
   return fromJson({ ...input, datatype: DATATYPES[input.type], shape, data }, input)
 }
 
-/** All columns, and nothing else. */
+/** Indexes the tensors by column name. Rejects unknown, duplicate and missing columns. */
 function byName(
   given: readonly GivenTensor[],
   inputs: readonly TableInput[],
@@ -76,9 +76,7 @@ function byName(
   const unknown = given.find(({ name }) => !known.has(name))
   if (unknown) {
     const expected = `expected ${listed(inputs.map(({ name }) => name))}, or the columns ${listed([...known])}`
-    throw new BadTensor(
-      `input ${unknown.name} is neither the model's own nor one of its columns; ${expected}`,
-    )
+    throw new BadTensor(`input ${unknown.name} is neither a model input nor a column; ${expected}`)
   }
   const tensors = new Map(given.map((tensor) => [tensor.name, tensor]))
   const twice = given.find((tensor) => tensors.get(tensor.name) !== tensor)
@@ -88,7 +86,7 @@ function byName(
   return tensors
 }
 
-/** As many as a message can have. */
+/** Maximum number of names listed in an error message. */
 const MOST_SHOWN = 20
 
 export function listed(names: readonly string[]): string {
@@ -98,7 +96,7 @@ export function listed(names: readonly string[]): string {
 
 const quoted = (column: DescribedColumn | undefined): string => JSON.stringify(column?.name)
 
-/** Texts are read as in the data that the model learnt from. */
+/** Strings are interpreted as they were in the training data. */
 function numbersIn(given: GivenTensor, column: DescribedColumn): number[] {
   const { categories, optional } = column
   const classes = categories && new Classes(categories)
@@ -108,7 +106,7 @@ function numbersIn(given: GivenTensor, column: DescribedColumn): number[] {
     const isNothing = isMissing(String(cell ?? ''))
     if (isNothing && optional) return NaN
     const where = `column ${quoted(column)}: element ${index} is`
-    if (isNothing) throw new BadTensor(`${where} missing, and the model fills in nothing there`)
+    if (isNothing) throw new BadTensor(`${where} missing, but the column is not optional`)
     const expected = categories ? `one of ${listed(categories)}` : 'a number'
     throw new BadTensor(`${where} ${JSON.stringify(String(cell)).slice(0, 40)}, expected ${expected}`)
   })
@@ -120,7 +118,7 @@ function numberOf(cell: Cell | null): number | undefined {
 
 const TYPES = new Map(Object.entries(DATATYPES).map(([type, datatype]) => [datatype, type as ElementType]))
 
-/** Null where the value is missing. */
+/** Missing values are null. */
 function cellsIn(given: GivenTensor): (Cell | null)[] {
   const { name, shape, datatype, data } = given
   const type = TYPES.get(datatype)
@@ -139,7 +137,7 @@ function elementsOf({ type, data }: TensorValue): Cell[] {
   return type === 'bool' ? elements.map(Boolean) : elements
 }
 
-/** The model's own input has categories by their indices. Others would be none of them, unseen. */
+/** A raw model input encodes categories as indices. An out-of-range index would silently match no category. */
 export function checkCategories({ data }: TensorValue, input: TensorDescription): void {
   if (!input.columns?.some(({ categories }) => categories)) return
   for (const [index, element] of data.entries()) {

@@ -22,7 +22,7 @@ describe('fromJson', () => {
         [3, 4],
       ],
     },
-  ])('takes $name data', ({ data }) => {
+  ])('accepts $name data', ({ data }) => {
     expect(fromJson(given({ data }), input())).toEqual({
       name: 'x',
       type: 'float32',
@@ -31,7 +31,7 @@ describe('fromJson', () => {
     })
   })
 
-  it('takes a scalar', () => {
+  it('accepts a scalar', () => {
     expect(fromJson(given({ shape: [], data: [7] }), input('float32', [])).data).toEqual(Float32Array.of(7))
   })
 
@@ -44,7 +44,7 @@ describe('fromJson', () => {
     { type: 'uint64', data: ['18446744073709551615'], want: BigUint64Array.of(2n ** 64n - 1n) },
     { type: 'bool', data: [true], want: Uint8Array.of(1) },
     { type: 'string', data: ['é'], want: ['é'] },
-  ])('makes what the session takes of $type', ({ type, data, want }) => {
+  ])('converts $type elements for the session', ({ type, data, want }) => {
     expect(fromJson(given({ datatype: DATATYPES[type], shape: [1], data }), input(type, [1])).data).toEqual(
       want,
     )
@@ -57,12 +57,12 @@ describe('fromJson', () => {
     want: string
   }[] = [
     {
-      name: 'another datatype',
+      name: 'the wrong datatype',
       change: { datatype: 'FP64' },
       want: 'input x: datatype FP64 given, FP32 expected',
     },
-    { name: 'another rank', change: { shape: [4] }, want: 'shape [4] given, [-1, 2] expected' },
-    { name: 'another size', change: { shape: [2, 3] }, want: 'shape [2, 3] given, [-1, 2] expected' },
+    { name: 'the wrong rank', change: { shape: [4] }, want: 'shape [4] given, [-1, 2] expected' },
+    { name: 'the wrong size', change: { shape: [2, 3] }, want: 'shape [2, 3] given, [-1, 2] expected' },
     {
       name: 'an empty batch',
       change: { shape: [0, 2], data: [] },
@@ -80,7 +80,7 @@ describe('fromJson', () => {
       want: 'a list of 1 where a list of 2 is expected',
     },
     {
-      name: 'data nested half way',
+      name: 'partially nested data',
       change: { data: [[1, 2], 3] },
       want: 'a single value where a list of 2 is expected',
     },
@@ -95,14 +95,14 @@ describe('fromJson', () => {
       want: 'element 0 is a list, expected a finite number',
     },
     {
-      name: 'a word',
+      name: 'a string',
       change: { data: [1, 'two', 3, 4] },
       want: 'element 1 is "two", expected a finite number within FP32',
     },
     { name: 'null', change: { data: [1, null, 3, 4] }, want: 'element 1 is null, expected a finite number' },
-    { name: 'a number beyond the type', change: { data: [1, 2, 3, 1e39] }, want: 'element 3 is 1e+39' },
+    { name: 'an out-of-range float', change: { data: [1, 2, 3, 1e39] }, want: 'element 3 is 1e+39' },
     {
-      name: 'an integer beyond the type',
+      name: 'an out-of-range integer',
       change: { datatype: 'INT8', shape: [1], data: [128] },
       expected: input('int8', [1]),
       want: 'element 0 is 128, expected an integer from -128 to 127',
@@ -114,7 +114,7 @@ describe('fromJson', () => {
       want: 'element 0 is 0.5, expected an integer',
     },
     {
-      name: 'a number that may have lost digits',
+      name: 'a number that may have lost precision',
       change: { datatype: 'INT64', shape: [1], data: [2 ** 53] },
       expected: input('int64', [1]),
       want: 'element 0 is 9007199254740992, expected an integer',
@@ -126,15 +126,18 @@ describe('fromJson', () => {
       want: 'element 0 is "18446744073709551616", expected an integer from 0 to 18446744073709551615',
     },
     {
-      name: 'a number for a truth value',
+      name: 'a number for a boolean',
       change: { datatype: 'BOOL', shape: [1], data: [1] },
       expected: input('bool', [1]),
       want: 'element 0 is 1, expected true or false',
     },
   ]
-  it.each(refusals)('refuses $name, with what was given and expected', ({ change, expected, want }) => {
-    expect(() => fromJson(given(change), expected ?? input())).toThrow(want)
-  })
+  it.each(refusals)(
+    'rejects $name and states the given and expected values',
+    ({ change, expected, want }) => {
+      expect(() => fromJson(given(change), expected ?? input())).toThrow(want)
+    },
+  )
 })
 
 describe('toJsonElements', () => {
@@ -147,12 +150,12 @@ describe('toJsonElements', () => {
     expect(toJsonElements({ name: 'y', type, shape: [want.length], data })).toEqual(want)
   })
 
-  it('refuses a number that JSON would turn into null', () => {
+  it('rejects a number that JSON would turn into null', () => {
     const broken = { name: 'y', type: 'float32', shape: [2], data: Float32Array.of(1, NaN) } as const
     expect(() => toJsonElements(broken, 1)).toThrow('output y: element 1 is NaN')
   })
 
-  it('gives back what was read, through JSON', () => {
+  it('round-trips finite values through JSON', () => {
     const finite = fc.float({ noNaN: true, noDefaultInfinity: true }).filter((value) => !Object.is(value, -0))
     fc.assert(
       fc.property(fc.array(finite, { minLength: 2, maxLength: 40 }), (values) => {

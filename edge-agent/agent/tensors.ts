@@ -1,5 +1,5 @@
-// Tensors as the Open Inference Protocol writes them in JSON, to and from typed arrays. Whatever does not fit is refused
-// with a sentence that names the tensor, what was given and what was expected.
+// Converts between the Open Inference Protocol's JSON tensors and typed arrays. Errors name the tensor, the given value
+// and the expected one.
 import { writeInteger } from './long-integers.ts'
 import {
   columnOf,
@@ -10,12 +10,12 @@ import {
   type TensorValue,
 } from './model-jobs.ts'
 
-/** A request that the model cannot take; the message is for the person who wrote it. */
+/** An invalid request tensor. The message is returned to the client. */
 export class BadTensor extends Error {
   override readonly name = 'BadTensor'
 }
 
-/** An output that the response cannot express, such as NaN in JSON. */
+/** An output that the response cannot represent, such as NaN in JSON. */
 export class BadOutput extends Error {
   override readonly name = 'BadOutput'
 }
@@ -58,14 +58,14 @@ const INTEGERS: Partial<Record<ElementType, IntegerRange>> = {
   uint64: { minimum: 0, maximum: 2n ** 64n - 1n },
 }
 
-/** Checks a given tensor against the model's input and makes it what the session takes. */
+/** Validates a request tensor against the model's input and converts it for the session. */
 export function fromJson(given: JsonTensor, expected: TensorDescription): TensorValue {
   assertFits(given, expected)
   const { name, type } = expected
   return { name, type, shape: given.shape, data: toArray(flatten(given, name), expected) }
 }
 
-/** Datatype and shape, however the data come. */
+/** Validates datatype and shape, for JSON and binary tensors alike. */
 export function assertFits(given: Omit<JsonTensor, 'data'>, expected: TensorDescription): void {
   const { name, type } = expected
   const datatype = DATATYPES[type]
@@ -79,22 +79,22 @@ export function assertFits(given: Omit<JsonTensor, 'data'>, expected: TensorDesc
   }
 }
 
-/** The elements from `start` up to `end`. @throws BadOutput */
+/** Converts the elements from `start` up to `end`. @throws InvalidOutputError */
 export function toJsonElements({ name, type, data }: TensorValue, start = 0, end = data.length): unknown[] {
   const values = Array.from(data.slice(start, end) as Iterable<unknown>, (value) => fromElement(value, type))
   const broken = values.findIndex((value) => typeof value === 'number' && !Number.isFinite(value))
   if (broken < 0) return values
   const element = `element ${start + broken} is ${String(values[broken])}`
-  throw new BadOutput(`output ${name}: ${element}, which JSON cannot hold; ask for binary data`)
+  throw new BadOutput(`output ${name}: ${element}, which JSON cannot represent; request binary output`)
 }
 
-/** -1 in the model's shape takes any size from 1. */
+/** -1 in the model's shape matches any size of at least 1. */
 function fits(given: readonly number[], expected: readonly number[]): boolean {
   if (given.length !== expected.length) return false
   return given.every((size, axis) => (expected[axis] === -1 ? size >= 1 : size === expected[axis]))
 }
 
-/** Data come flat in row-major order, or nested as the shape says. */
+/** Accepts flat row-major data, or data nested according to the shape. */
 export function flatten({ data, shape }: JsonTensor, name: string): readonly unknown[] {
   const count = shape.reduce((product, size) => product * size, 1)
   if (!data.some((item) => Array.isArray(item))) {
@@ -144,7 +144,7 @@ function toArray(given: readonly unknown[], expected: TensorDescription): Tensor
   }
 }
 
-/** JSON has no NaN, which is what models fill in: null stands for it. */
+/** Converts null to NaN, which models treat as a missing value but JSON cannot represent. */
 function withMissing(
   values: readonly unknown[],
   { name, type, columns, window }: TensorDescription,
@@ -155,7 +155,7 @@ function withMissing(
     const column = columnOf(index, { columns, window })
     if (column?.optional) return NaN
     const where = `element ${index}, of column ${JSON.stringify(column?.name)}, is null`
-    throw new BadTensor(`input ${name}: ${where}; the model fills in nothing there, so send a number`)
+    throw new BadTensor(`input ${name}: ${where}; the column is not optional, so send a number`)
   })
 }
 
@@ -169,7 +169,7 @@ function isElement(value: unknown, type: ElementType): boolean {
   return Number.isFinite(type === 'float32' ? Math.fround(value) : value)
 }
 
-/** Of 64 bits: a number where it loses no digit, or a string of digits. */
+/** A 64-bit integer is either a safe JavaScript integer or a string of digits. */
 function isLong(value: unknown, type: 'int64' | 'uint64'): boolean {
   if (typeof value === 'number') return Number.isSafeInteger(value) && (type === 'int64' || value >= 0)
   if (typeof value !== 'string' || !/^-?\d{1,20}$/.test(value)) return false

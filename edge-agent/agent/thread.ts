@@ -1,5 +1,5 @@
-// The thread of one loaded model. Importing this file does nothing but in a thread that was started for a model, or in a process
-// that tries one.
+// The worker thread of one loaded model. Importing this file has no effect except in a model thread or a smoke-test
+// process.
 import { type MessagePort, isMainThread, parentPort, workerData } from 'node:worker_threads'
 
 import { collectGarbage } from '#federation/process/memory.ts'
@@ -10,7 +10,7 @@ import { bytesOf } from './input-traits.ts'
 import type { ModelReply, ModelRequest, ModelThreadSettings } from './model-jobs.ts'
 import { Session } from './session.ts'
 
-/** An idle thread never collects garbage, and the tensors of past requests would stay in memory. */
+/** An idle thread never collects garbage, so the tensors of past requests would stay in memory. */
 const COLLECT_AFTER_BYTES = 16 * 1024 * 1024
 
 function serveModel(port: MessagePort, { gpu = false, profileFolder }: Partial<ModelThreadSettings>): void {

@@ -1,5 +1,5 @@
-// The process that tries a model before the serving one loads it. Importing this file does nothing but in a process that was
-// started for that.
+// Child process that smoke-tests a model before the server loads it. Importing this file has no effect unless the
+// process was started in that role.
 import { ownRole } from '#federation/process/role.ts'
 import { serveParent } from '#federation/process/serve-parent.ts'
 

@@ -1,4 +1,4 @@
-// `serve` and `fetch` as their pods run them: processes that share a folder, start in any order and are killed at any moment.
+// Runs `serve` and `fetch` as separate processes that share a directory, start in any order and are killed at any time.
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -47,8 +47,8 @@ const fetchModels = async () => {
 const reported = () => distribution.reported?.version
 const answering = async () => await versionAnswering(port)
 
-describe('an agent of two processes', () => {
-  it('reports what the serving one has loaded, and nothing of one that is dead', async () => {
+describe('server and fetcher as separate processes', () => {
+  it("reports the server's loaded version, and AgentSilent while the server is down", async () => {
     distribution.want({ version: 1 })
     await fetchModels()
     const first = serve()
@@ -65,7 +65,7 @@ describe('an agent of two processes', () => {
     expect(await answering()).toBe(2)
   })
 
-  it('serves after a restart with neither hub nor token, nor the process that has them', async () => {
+  it('serves after a restart without the hub, the token or the fetcher', async () => {
     distribution.want({ version: 1 })
     const fetching = await fetchModels()
     const first = serve()
@@ -79,14 +79,14 @@ describe('an agent of two processes', () => {
     expect(await second.kill('SIGTERM')).toBe(143)
   })
 
-  it('goes on serving when the token has expired, and the process that has it ends', async () => {
+  it('keeps serving when the fetcher exits because its token expired', async () => {
     distribution.want({ version: 1 })
     const before = await fetchModels()
     serve()
     await expect.poll(reported).toBe(1)
     await before.kill('SIGKILL')
     const { hub } = distribution
-    // Good for a second, wherever the clock of this machine stands.
+    // The token is valid for one second, regardless of this machine's clock.
     const inAYear = Math.floor(Date.now() / 1000) + 31_536_000
     const token = new UnsecuredJWT({}).setAudience('tributary-hub').setIssuedAt(inAYear - 1)
     const readToken = async () => Promise.resolve(token.setExpirationTime(inAYear).encode())
@@ -98,7 +98,7 @@ describe('an agent of two processes', () => {
     expect(await answering()).toBe(1)
   })
 
-  it('has a whole version answer whenever either is killed', async () => {
+  it('serves a complete version after both processes are killed during an update', async () => {
     distribution.want({ version: 1 })
     let pair = [await fetchModels(), serve()]
     await expect.poll(reported).toBe(1)
@@ -113,7 +113,7 @@ describe('an agent of two processes', () => {
     }
   })
 
-  it('holds no restart against a new version', async () => {
+  it('does not count server restarts against a new version', async () => {
     distribution.want({ version: 1 })
     const fetching = await fetchModels()
     let serving = serve()
@@ -131,7 +131,7 @@ describe('an agent of two processes', () => {
     await expect.poll(() => distribution.reported).toMatchObject({ version: 2, failureReason: '' })
   })
 
-  it('says why a version cannot be had, and goes on with the one before', async () => {
+  it('reports a failed download and keeps serving the previous version', async () => {
     distribution.want({ version: 1 })
     await fetchModels()
     serve()
@@ -143,7 +143,7 @@ describe('an agent of two processes', () => {
     expect(await answering()).toBe(1)
   })
 
-  it('makes a version from the one before where the hub offers the difference', async () => {
+  it('builds a version from the previous one when the hub offers a delta', async () => {
     const [base, next] = [largeModel(1), largeModel(2)]
     distribution.want({ version: 1, model: base })
     await fetchModels()
@@ -151,7 +151,7 @@ describe('an agent of two processes', () => {
     await expect.poll(reported).toBe(1)
     const { wanted, envelope } = publish({ version: 2, model: next })
     const delta = (await encodeModelDelta(base, next))!
-    // The hub has no whole file.
+    // The hub does not have the full model file.
     for (const blob of [envelope, delta]) distribution.hub.addBlob(blob)
     const blob = { digest: digestOf(delta), size: delta.length }
     distribution.desire([{ ...wanted, deltas: [{ baseDigest: digestOf(base), blob }] }])
@@ -159,7 +159,7 @@ describe('an agent of two processes', () => {
     expect(await answering()).toBe(2)
   })
 
-  it('reports how the version before has answered as soon as another is loaded', async () => {
+  it("reports the previous version's counts as soon as a new version is loaded", async () => {
     distribution.want({ version: 1 })
     await fetchModels()
     serve()
@@ -173,11 +173,11 @@ describe('an agent of two processes', () => {
     expect(distribution.reported).toMatchObject({ details: { counts } })
     const metrics = await (await fetch(`http://127.0.0.1:${port}/metrics`)).text()
     const silence = /^tributary_agent_hub_silence_seconds (.+)$/m.exec(metrics)?.[1]
-    // The hub was heard since version 1 answered, which `fetch` alone knows.
+    // Only the fetcher knows that there was hub contact after the inference, so it must have told the server.
     expect(Number(silence)).toBeLessThan((performance.now() - before) / 1000)
   })
 
-  it('takes over the folder of an agent of one process, and gives it back', async () => {
+  it('shares its state directory format with the single-process agent', async () => {
     const flags = ['agent', '--state-folder', stateFolder(), '--port', String(port)]
     const { endpoint } = distribution.hub
     const startAgent = async () =>

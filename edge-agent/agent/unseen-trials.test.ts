@@ -11,7 +11,7 @@ import { ModelStore } from './model-store.ts'
 import { UnseenTrials } from './unseen-trials.ts'
 
 const { manifest } = publish()
-/** Its first inference begins at once, and never ends. */
+/** A fake thread whose first inference starts immediately and never ends. */
 const thread: Pick<ModelThread, 'observe'> = { observe: (observer) => void observer() }
 const load = async () => Promise.resolve(thread as ModelThread)
 
@@ -23,11 +23,11 @@ afterEach(async () => {
   await rm(folder, { recursive: true })
 })
 
-/** Of a process that has just started. */
+/** Simulates a newly started process. */
 const start = (now = () => 0) =>
   new UnseenTrials({ store: new ModelStore(folder), circumstances: 'a pod', counts: new AnswerCounts(), now })
 
-it('a trial ends after an hour, however few requests came', async () => {
+it('ends a trial after an hour, regardless of the number of requests', async () => {
   let now = 0
   const trials = start(() => now)
   expect(trials.isOver(manifest)).toBe(false)
@@ -39,12 +39,12 @@ it('a trial ends after an hour, however few requests came', async () => {
   expect(trials.isOver(publish({ version: 2 }).manifest)).toBe(false)
 })
 
-it('a version that ends the process three times is refused', async () => {
+it('rejects a version that crashes the process three times', async () => {
   for (let death = 0; death < 3; death++) await start().begin(manifest, load)
   const trials = start()
   const refusal = {
     reason: 'ModelSetAside',
-    message: expect.stringContaining('3 times while it answered requests unseen') as string,
+    message: expect.stringContaining('3 times during its shadow trial') as string,
   }
   await expect(trials.begin(manifest, load)).rejects.toMatchObject(refusal)
   trials.skip(manifest)
@@ -55,7 +55,7 @@ it('a version that ends the process three times is refused', async () => {
   await expect(trials.begin(manifest, load)).resolves.toBeDefined()
 })
 
-it('a process that ends in order, or after the trial, was not ended by the version', async () => {
+it('does not count a graceful shutdown or an exit after the trial as a crash', async () => {
   for (let restart = 0; restart < 4; restart++) {
     const trials = start()
     await trials.begin(manifest, load)

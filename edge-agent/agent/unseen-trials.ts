@@ -1,5 +1,5 @@
-// The next version of a model answers requests unseen before it takes over, where the hub wants that: a hundred, or as many as come
-// within an hour. One that fails most of them, or ends the process three times meanwhile, is refused before any client meets it.
+// Shadow trials: if the hub requests it, the next version handles mirrored requests before activation, 100 of them or
+// as many as arrive in an hour. A version that fails most of them, or crashes the process three times, is rejected.
 import type { AnswerCounts } from './answer-counts.ts'
 import type { Serving } from './catalogue.ts'
 import { FirstMinutes, type FirstMinutesOptions } from './first-minutes.ts'
@@ -17,14 +17,14 @@ interface Trial {
 
 export interface UnseenTrialsOptions extends Pick<FirstMinutesOptions, 'store' | 'circumstances'> {
   readonly counts: AnswerCounts
-  /** Milliseconds of a clock that does not jump. */
+  /** Monotonic clock, in milliseconds. */
   readonly now?: () => number
 }
 
 export class UnseenTrials {
   readonly #counts: AnswerCounts
   readonly #now: () => number
-  /** Notes, over the death of the process, what it died of. */
+  /** Counts crashes during a trial across restarts. */
   readonly #minutes: FirstMinutes
   readonly #trials = new Map<string, Trial>()
   /** Models whose next version is loaded for its trial. */
@@ -33,12 +33,12 @@ export class UnseenTrials {
   constructor({ store, circumstances, counts, now = () => performance.now() }: UnseenTrialsOptions) {
     this.#counts = counts
     this.#now = now
-    const period = 'while it answered requests unseen'
+    const period = 'during its shadow trial'
     const file = 'unseen-minutes.json'
     this.#minutes = new FirstMinutes({ store, circumstances, file, period })
   }
 
-  /** Loads the version for its trial, which begins with that. */
+  /** Loads the version and starts its trial. */
   async begin(next: Serving['manifest'], load: () => Promise<Serving['thread']>): Promise<Serving['thread']> {
     const { digest } = next.model
     try {
@@ -56,19 +56,19 @@ export class UnseenTrials {
     return thread
   }
 
-  /** The node cannot have both versions in memory: the next one takes over without a trial. */
+  /** Skips the trial, because both versions do not fit in memory. */
   skip({ model, ...name }: Serving['manifest']): void {
     if (this.#trials.get(keyOf(name))?.digest !== model.digest)
       this.#trials.set(keyOf(name), { digest: model.digest, untilMs: 0 })
   }
 
-  /** The next version answers no more, for whatever reason. */
+  /** Call when the next version stops receiving shadow requests, for any reason. */
   end(model: ModelName): void {
     this.#running.delete(keyOf(model))
     this.#minutes.end(model)
   }
 
-  /** The version gets a new trial. One that is under way continues, as its thread stays loaded. */
+  /** Allows a new trial. A running trial continues, because its thread stays loaded. */
   async forget(next: Serving['manifest']): Promise<void> {
     const { digest } = next.model
     const key = keyOf(next)
@@ -76,7 +76,7 @@ export class UnseenTrials {
     await this.#minutes.forget(next, digest)
   }
 
-  /** Whether the version has to answer further requests. */
+  /** Whether the trial needs more requests. */
   isOpen(next: Serving['manifest']): boolean {
     try {
       return !this.isOver(next)
@@ -85,12 +85,12 @@ export class UnseenTrials {
     }
   }
 
-  /** Before the process ends in order. */
+  /** Call before a graceful shutdown. */
   close(): void {
     this.#minutes.close()
   }
 
-  /** Throws ModelRefused when the version has failed. */
+  /** Throws ModelRejectedError if the version failed its trial. */
   isOver(next: Serving['manifest']): boolean {
     const trial = this.#trials.get(keyOf(next))
     if (trial?.digest !== next.model.digest) return false
@@ -98,6 +98,6 @@ export class UnseenTrials {
     const { bad, total } = this.#counts.of(next, 'errorRate')
     if (total < REQUESTS) return this.#now() >= trial.untilMs
     if (bad <= total / 2) return true
-    throw new ModelRefused('ModelUnusable', `it failed ${bad} of ${total} requests that it answered unseen`)
+    throw new ModelRefused('ModelUnusable', `the version failed ${bad} of ${total} shadow requests`)
   }
 }

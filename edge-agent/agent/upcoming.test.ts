@@ -35,7 +35,7 @@ async function pass(model: WantedModel, failure?: Error): Promise<boolean> {
   return await keepUpcoming(context, [model], new AbortController().signal)
 }
 
-it('fetches the next version once, and keeps it for as long as it is next', async () => {
+it('downloads the upcoming version once and deletes it when it is no longer upcoming', async () => {
   const early = { ...present, upcoming: { blobs } }
   expect([await pass(early), await pass(early), fetched]).toEqual([true, true, names])
   expect((await readdir(downloadFolder)).toSorted()).toEqual(names.toSorted())
@@ -43,7 +43,7 @@ it('fetches the next version once, and keeps it for as long as it is next', asyn
   expect(await readdir(downloadFolder)).toEqual([])
 })
 
-it('keeps what has arrived of it when the link breaks, and asks for another pass', async () => {
+it('keeps a partial download and reports an incomplete pass when the connection fails', async () => {
   const part = `${names[1]}.partial`
   await writeFile(join(downloadFolder, part), '')
   expect(await pass({ ...present, upcoming: { blobs } }, new Error('link broken'))).toBe(false)

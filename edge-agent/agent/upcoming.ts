@@ -1,5 +1,5 @@
-// What stays in the download folder once all is installed: the blobs of versions whose turn has not come. Nothing of them is read or
-// loaded before that, so a bad version does no harm here.
+// Prefetches the blobs of versions that the rollout will reach later. They are not parsed or loaded until then, so a
+// bad version does no harm here.
 import { readdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 
@@ -7,7 +7,7 @@ import { digestHex } from '#federation/wire/digest.ts'
 
 import { type InstallerContext, NotFetched, type WantedModel } from './installation.ts'
 
-/** Fetches those blobs and removes all others. Resolves with whether all are there. */
+/** Downloads the upcoming blobs and deletes all other downloads. Resolves to true if all are present. */
 export async function keepUpcoming(
   { download, downloadFolder, log }: Pick<InstallerContext, 'download' | 'downloadFolder' | 'log'>,
   wanted: readonly WantedModel[],
@@ -17,7 +17,7 @@ export async function keepUpcoming(
     ({ upcoming, mirror }) => upcoming?.blobs.map((blob) => ({ blob, mirror })) ?? [],
   )
   const present = await readdir(downloadFolder)
-  // A part of a blob begins with its name.
+  // A partial download's file name starts with the blob's digest.
   const isKept = (name: string): boolean => blobs.some(({ blob }) => name.startsWith(digestHex(blob.digest)))
   for (const name of present) if (!isKept(name)) await rm(join(downloadFolder, name), { force: true })
   let complete = true
@@ -27,7 +27,7 @@ export async function keepUpcoming(
       signal.throwIfAborted()
       complete = false
       if (!(error instanceof NotFetched))
-        log.warn({ error: String(error) }, 'fetching the next version early')
+        log.warn({ error: String(error) }, 'failed to prefetch the next version')
     })
   }
   return complete

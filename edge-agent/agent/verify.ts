@@ -1,5 +1,5 @@
-// The one gate before a model is loaded: a trusted signature over a manifest for exactly this model, and bytes with the
-// digest that it signs. What is returned is the buffer that was checked; whoever loads it loads nothing else.
+// Verifies a model before it is loaded: a trusted key must have signed a manifest for exactly this model, and the bytes
+// must match its digest. Returns the verified buffer; callers must load that buffer and not reread the file.
 import type { KeyObject } from 'node:crypto'
 
 import { EnvelopeError } from '#federation/artefact/dsse.ts'
@@ -13,7 +13,7 @@ export interface ModelName {
   readonly name: string
 }
 
-/** A slash is in neither part. */
+/** Unambiguous, because neither part can contain a slash. */
 export function keyOf({ namespace, name }: ModelName): string {
   return `${namespace}/${name}`
 }
@@ -27,7 +27,7 @@ export interface VerifiedModel<Manifest = ModelVersionManifest> {
   readonly bytes: Uint8Array
 }
 
-/** A manifest that one of the keys signed and that is for this model and version. */
+/** Returns the manifest if a trusted key signed it and it is for the expected model and version. */
 export function checkManifest(
   envelope: Uint8Array,
   expected: ModelIdentity,
@@ -44,7 +44,7 @@ export function checkManifest(
   return manifest
 }
 
-/** The bytes with the manifest that vouches for them. */
+/** Verifies the size and digest of the bytes against the manifest. */
 export function checkModel<Manifest extends Pick<ModelVersionManifest, 'model'>>(
   manifest: Manifest,
   bytes: Uint8Array,
@@ -53,12 +53,15 @@ export function checkModel<Manifest extends Pick<ModelVersionManifest, 'model'>>
   if (bytes.byteLength !== size) {
     throw new ModelRefused(
       'DigestMismatch',
-      `the model has ${bytes.byteLength} bytes, its manifest says ${size}`,
+      `the model has ${bytes.byteLength} bytes, but its manifest declares ${size}`,
     )
   }
   const actual = digestOf(bytes)
   if (actual === digest) return { manifest, bytes }
-  throw new ModelRefused('DigestMismatch', `the model has the digest ${actual}, its manifest says ${digest}`)
+  throw new ModelRefused(
+    'DigestMismatch',
+    `the model has the digest ${actual}, but its manifest declares ${digest}`,
+  )
 }
 
 function trustedManifest(envelope: Uint8Array, keys: readonly KeyObject[]): ModelVersionManifest {

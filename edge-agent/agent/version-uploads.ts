@@ -1,5 +1,5 @@
-// Lets a hub that lost its data recover versions from this node: lists the signed manifests on the disk, and uploads the file that
-// the hub asks for. The hub verifies both. Only published models leave the node.
+// Helps a hub that lost its data recover versions from this node: lists the stored signed manifests and uploads the
+// model file that the hub requests. The hub verifies both. Only published models leave the node.
 import { createReadStream } from 'node:fs'
 import { join } from 'node:path'
 import type { Writable } from 'node:stream'
@@ -30,7 +30,7 @@ export interface VersionUploadsOptions {
 export class VersionUploads {
   readonly #options: VersionUploadsOptions
   readonly #store: ModelStore
-  /** The last request on this stream. The hub repeats it in each message until the upload has ended. */
+  /** Serial of the last request on this stream. The hub repeats a request in every message until the upload ends. */
   #serial: number | undefined
 
   constructor(options: VersionUploadsOptions) {
@@ -38,24 +38,24 @@ export class VersionUploads {
     this.#store = new ModelStore(join(options.stateFolder, 'models'))
   }
 
-  /** The current version of each model comes before its others. */
+  /** Lists each model's current version before its other versions. */
   async listEnvelopes(): Promise<Buffer[]> {
     return (await this.#list()).map(({ envelope }) => Buffer.from(envelope))
   }
 
-  /** Another hub process counts its requests from 1 again. */
+  /** A restarted hub numbers its requests from 1 again. */
   onStreamOpened(): void {
     this.#serial = undefined
   }
 
-  /** Uploads in the background. After a failure the hub asks again, or asks another node. */
+  /** Uploads in the background. After a failure, the hub retries with this or another node. */
   handle(request: UploadRequest | undefined): void {
     if (!request || request.serial === this.#serial) return
     this.#serial = request.serial
     const { log } = this.#options
     const { manifestDigest } = request
     this.#upload(manifestDigest).then(
-      () => log.info({ manifestDigest }, 'uploaded a version that the hub had lost'),
+      () => log.info({ manifestDigest }, 'uploaded model version for hub recovery'),
       (error: unknown) =>
         log.warn({ manifestDigest, error: String(error) }, 'failed to upload a version to the hub'),
     )
@@ -66,7 +66,7 @@ export class VersionUploads {
     const found = []
     for (const model of await store.models()) {
       for (const candidate of await store.candidates(model)) {
-        // The serving process may be removing it, and logs a manifest that is damaged.
+        // Ignore errors: the server may be deleting the version, and it logs corrupt manifests itself.
         const envelope = await store.readManifest(candidate).catch(() => undefined)
         if (envelope) found.push({ envelope, file: store.modelFile(candidate) })
       }

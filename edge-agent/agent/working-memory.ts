@@ -1,6 +1,6 @@
-// Measures how much working memory a model needs for each further sample of a batch: a convolution can turn 16 MiB of input into
-// gigabytes. ONNX Runtime's profiler reports the tensor sizes of each node, and two runs show which of them grow with the batch. The
-// result is a lower bound, so that no request is rejected that would have fitted.
+// Measures a model's working memory per additional sample in a batch: a convolution can turn 16 MiB of input into
+// gigabytes. ONNX Runtime's profiler reports each node's tensor sizes, and two runs show which ones grow with the
+// batch. The result is a lower bound, so a request that would fit is never rejected.
 import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 
@@ -8,7 +8,7 @@ import { z } from 'zod'
 
 import { memoryLimit, privateMemory } from '#federation/process/memory.ts'
 
-/** As in the protobuf: the field op_type, its length, its value. A profile has an event for each iteration, without bound. */
+/** Protobuf encodings of op_type (tag, length, value). Profiling a loop emits an unbounded number of events. */
 const LOOPS = ['\x22\x04Loop', '\x22\x04Scan']
 
 const NodeEvent = z.object({
@@ -22,7 +22,7 @@ export interface Profiled {
   readonly endProfiling: () => void
 }
 
-/** Where ONNX Runtime writes the profile of one session. */
+/** The temporary directory for one session's ONNX Runtime profile. */
 export class Profile {
   readonly #folder: string
 
@@ -30,7 +30,7 @@ export class Profile {
     this.#folder = folder
   }
 
-  /** Undefined if the model has loops or the disk is not writable: the model is served without an estimate. */
+  /** Returns undefined if the model has loops or the disk is not writable; it is then served without an estimate. */
   static async create(model: Uint8Array, parent: string): Promise<Profile | undefined> {
     const bytes = Buffer.from(model.buffer, model.byteOffset, model.byteLength)
     if (LOOPS.some((loop) => bytes.includes(loop))) return undefined
@@ -43,11 +43,11 @@ export class Profile {
   }
 
   /**
-   * Undefined if the model takes no second sample, or has no memory for one.
+   * Returns undefined if the model cannot run two samples or they would not fit in memory.
    * @throws if the model fails on one sample
    */
   async measureBytesPerSample({ run, endProfiling }: Profiled): Promise<number | undefined> {
-    // Resets the process's peak resident size. Without that the peak below is too high, which is safe.
+    // Resets the process's peak RSS. If that fails, the peak below is overestimated, which is safe.
     await writeFile('/proc/self/clear_refs', '5').catch(() => undefined)
     await run(1)
     const fitsTwo = privateMemory() + 3 * (await peakAboveCurrent()) < memoryLimit()
@@ -83,7 +83,7 @@ function largestGrowth(events: readonly z.infer<typeof NodeEvent>[]): number {
   const first = new Map<string, number>()
   let growth = 0
   for (const { name, args } of events) {
-    // A node whose output has the size of its input usually works in place.
+    // A node whose output is the same size as its input usually runs in place.
     const bytes = args.output_size + (args.activation_size === args.output_size ? 0 : args.activation_size)
     growth = Math.max(growth, bytes - (first.get(name) ?? bytes))
     first.set(name, bytes)
