@@ -1,6 +1,6 @@
-// Gives collectors what they need to reach a protected agent. A pod can mount only Secrets of its own namespace, so the
-// operator copies the certificates and the inference tokens there. The kubelet mounts just those into the operator: it
-// has no right to read the agents' Secrets, and sees neither the private key nor the feedback tokens.
+// Gives collectors the credentials for a protected agent. A pod can mount only Secrets in its own namespace, so the
+// operator copies the certificates and inference tokens there. Only those keys are mounted into the operator: it has no
+// permission to read the agents' Secrets, and never sees the private key or the feedback tokens.
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { API_VERSION, COMPONENTS, LABELS } from '#crds/names.ts'
@@ -14,7 +14,7 @@ import type { DeviceProfileResource } from '#operator/resources.ts'
 /** The only Secret that the operator may write outside its own namespace. */
 export const AGENT_ACCESS_SECRET = 'tributary-agent-access'
 
-/** Where the operator finds parts of the agents' Secrets. At least one is set. */
+/** Directories where keys of the agents' Secrets are mounted in the operator. At least one is set. */
 export interface AgentProtection {
   readonly tlsFolder?: string | undefined
   readonly tokensFolder?: string | undefined
@@ -23,7 +23,7 @@ export interface AgentProtection {
 /** Only actuators call the agent. */
 export const callsAgent = ({ spec }: Pick<DeviceProfileResource, 'spec'>): boolean => !!spec.actuators?.length
 
-/** The operator does not watch Secrets, so this is how a deleted or edited copy is repaired. */
+/** The operator does not watch Secrets, so it reapplies the copy at this interval to undo edits and deletions. */
 const REAPPLY_MS = 5 * 60_000
 
 const CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g
@@ -37,7 +37,7 @@ interface Options {
 
 export class AgentAccess {
   readonly #options: Options
-  /** By namespace. */
+  /** The last applied Secret, by namespace. */
   readonly #written = new Map<string, { content: string; atMs: number }>()
   #last: Promise<unknown> = Promise.resolve()
 
@@ -45,7 +45,7 @@ export class AgentAccess {
     this.#options = options
   }
 
-  /** Creates, updates or deletes the namespace's copy. Calls run in turn, because its profiles share it. */
+  /** Creates, updates or deletes the namespace's Secret. Calls are serialized because profiles share the Secret. */
   sync(namespace: string): Promise<void> {
     const done = this.#last.then(() => this.#sync(namespace))
     this.#last = done.catch(() => undefined)
@@ -82,7 +82,7 @@ export class AgentAccess {
 }
 
 async function readData({ tlsFolder, tokensFolder }: AgentProtection): Promise<Record<string, string>> {
-  // Some tools put the private key into the certificate's file.
+  // Copy only certificate blocks: some tools put the private key in the same file.
   const certificates = async (name: string) =>
     [...(await read(tlsFolder, name)).matchAll(CERTIFICATE)].map(([pem]) => `${pem}\n`).join('')
   const files = {
@@ -94,7 +94,7 @@ async function readData({ tlsFolder, tokensFolder }: AgentProtection): Promise<R
   return Object.fromEntries(present.map(([name, text]) => [name, Buffer.from(text).toString('base64')]))
 }
 
-/** Empty if the Secret has no such key. */
+/** Returns an empty string if the Secret has no such key. */
 async function read(folder: string | undefined, name: string): Promise<string> {
   if (folder === undefined) return ''
   try {

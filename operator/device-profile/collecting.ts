@@ -1,4 +1,4 @@
-// The condition Collecting: whether a profile's sensors are heard, and what stands in the way where they are not.
+// Computes the Collecting condition: whether a profile's sensors deliver readings and, if not, why.
 import type { Reason } from '#crds/reasons.ts'
 import type { CollectionState } from '#federation/wire/generated/tributary.ts'
 import { hubUnreachable } from '#operator/conditions.ts'
@@ -10,7 +10,7 @@ import type { Models } from './collection.ts'
 import { nameOfDaemonSet } from './daemon-set.ts'
 import type { Collection } from './observe.ts'
 
-/** What collectors report: edge-agent/collect/problems.ts. */
+/** Reasons that collectors report; must match the collector's PROBLEMS list. */
 const REPORTED = [
   'SourceUnreachable',
   'SecretNotFound',
@@ -25,14 +25,13 @@ const REPORTED = [
   'ModelMismatch',
 ] as const satisfies readonly Reason[]
 
-/** @param nodes that the profile selects */
+/** @param nodes the nodes that the profile selects */
 export function collecting(
   profile: DeviceProfile,
   nodes: readonly NodeView[],
   collection: Collection,
 ): Verdict {
-  if (nodes.length === 0)
-    return no('NoNodesMatched', 'no node has the labels that spec.nodeSelector asks for')
+  if (nodes.length === 0) return no('NoNodesMatched', 'no node matches spec.nodeSelector')
   const text = textOfCollection(profile, collection.models, collection.settings.agentProtection)
   const unfit = startTrouble(profile, text)
   if (unfit !== undefined) return no('CollectorsFailing', unfit)
@@ -48,7 +47,7 @@ function whatTheySay(profile: DeviceProfile, nodes: readonly NodeView[], collect
   if (hub?.kind !== 'known') return hubUnreachable(hub?.message ?? '')
   const { state } = hub
   if (!state) {
-    const message = 'the hub does not hear collectors: it is of an older release'
+    const message = 'the hub runs an older release that does not support collector reports'
     return { status: 'Unknown', reason: 'HubOutdated', message }
   }
   const trouble = reportedTrouble(state)
@@ -58,11 +57,11 @@ function whatTheySay(profile: DeviceProfile, nodes: readonly NodeView[], collect
     ({ ready, taints }) => ready === 'True' && taints.every((taint) => tolerates(tolerations, taint)),
   ).length
   if (state.collectors < expected || state.collectors === 0) {
-    const message = `${state.collectors} of ${expected} collectors have reached the hub; see DaemonSet ${nameOfDaemonSet(profile)}`
+    const message = `${state.collectors} of ${expected} collectors have connected to the hub; see DaemonSet ${nameOfDaemonSet(profile)}`
     return { status: 'Unknown', reason: 'CollectorsStarting', message }
   }
-  if (state.devices === 0) return no('NoReadings', 'no device has sent anything lately')
-  return { status: 'True', reason: 'Collecting', message: 'devices are heard' }
+  if (state.devices === 0) return no('NoReadings', 'no device has sent readings recently')
+  return { status: 'True', reason: 'Collecting', message: 'receiving readings from devices' }
 }
 
 const no = (reason: Reason, message: string): Verdict => ({ status: 'False', reason, message })
@@ -72,7 +71,7 @@ function actuatorTrouble({ namespace, spec }: DeviceProfile, models: Models): Ve
     const { name, model } = actuator
     const found = models.get(model)
     if (!found) {
-      const message = `actuator ${name}: there is no EdgeModel ${model} in namespace ${namespace}`
+      const message = `actuator ${name}: EdgeModel ${model} not found in namespace ${namespace}`
       return no('ModelNotFound', message)
     }
     const [input] = found.inputs ?? []
@@ -81,14 +80,14 @@ function actuatorTrouble({ namespace, spec }: DeviceProfile, models: Models): Ve
     const known = new Set(sensor?.properties.map((property) => property.name))
     const missing = input.columns.filter((column) => !known.has(column.name)).map((column) => column.name)
     if (missing.length > 0) {
-      const message = `actuator ${name}: EdgeModel ${model} takes ${listed(missing)}, which sensor ${sensor?.name ?? ''} has not`
+      const message = `actuator ${name}: EdgeModel ${model} needs ${listed(missing)}, which sensor ${sensor?.name ?? ''} does not provide`
       return no('ModelMismatch', message)
     }
   }
   return undefined
 }
 
-/** On nodes that are not Ready nothing is expected to run. */
+/** Ignores pods on nodes that are not Ready, where no pod is expected to run. */
 function podTrouble(nodes: readonly NodeView[], { pods }: Collection): Verdict | undefined {
   const ready = new Set(nodes.filter((node) => node.ready === 'True').map(({ name }) => name))
   const failing = pods.filter(({ node, reason, deleting }) => ready.has(node) && reason !== '' && !deleting)
@@ -97,7 +96,7 @@ function podTrouble(nodes: readonly NodeView[], { pods }: Collection): Verdict |
   return no('CollectorsFailing', listed(told, '; '))
 }
 
-/** The reason is the one of most problems that are told. */
+/** Uses the most frequently reported reason as the condition's reason. */
 function reportedTrouble({ problems, troubled, collectors }: CollectionState): Verdict | undefined {
   const [first] = problems
   if (!first) return undefined

@@ -1,4 +1,4 @@
-// What the operator writes is what collectors read.
+// Checks that the collector's schema parses the configuration that the operator writes.
 import { describe, expect, it } from 'vitest'
 import { CollectionConfiguration } from '#edge-agent/collect/configuration.ts'
 import { startTrouble, textOfCollection } from './collection.ts'
@@ -10,8 +10,8 @@ const models = new Map([['traffic', modelOf('speed', 'service')]])
 const told = (spec: Record<string, unknown> = {}, known = models): CollectionConfiguration =>
   CollectionConfiguration.parse(JSON.parse(textOfCollection(aListeningProfile(spec), known)))
 
-describe('collectors are told', () => {
-  it('where sensors are, what a row has, and what of it is kept', () => {
+describe('collector configuration', () => {
+  it("includes each sensor's address, properties and retention", () => {
     expect(told().sensors).toMatchObject([
       {
         name: 'segments',
@@ -24,7 +24,7 @@ describe('collectors are told', () => {
     ])
   })
 
-  it('what an actuator does with the answers of its model, and what that is asked', () => {
+  it("includes each actuator's model input and switching rules", () => {
     expect(told().actuators).toEqual([
       {
         name: 'signals',
@@ -41,19 +41,19 @@ describe('collectors are told', () => {
     ])
   })
 
-  it('of a set point and how often it is repeated', () => {
+  it('includes the set point and repeat interval', () => {
     const [actuator] = listeningProfile().spec['actuators'] as object[]
     const fields = { setPoint: { maximum: 30 }, repeatSeconds: 0 }
     const noSwitch = { switchOn: undefined, switchOff: undefined, holdSeconds: undefined }
     expect(told({ actuators: [{ ...actuator, ...noSwitch, ...fields }] }).actuators).toMatchObject([fields])
   })
 
-  it('of a model that is not there yet only its name', () => {
+  it('includes only the name of a model that does not exist yet', () => {
     const [actuator] = told({}, new Map()).actuators
     expect([actuator?.model, actuator?.input]).toEqual(['city.traffic', undefined])
   })
 
-  it('of a PLC what is read and written there', () => {
+  it('includes the OPC UA connections of sensors and actuators', () => {
     const opcua = { address: 'opc.tcp://10.0.0.9:4840/plant' }
     const sensors = [{ name: 'segments', opcua, properties: [{ name: 'speed', field: 'ns=2;s=Speed' }] }]
     const [actuator] = listeningProfile().spec['actuators'] as object[]
@@ -68,9 +68,9 @@ it.each([
   { names: ['speed', 'service'], trouble: undefined },
   {
     names: ['speed', 'Speed'],
-    trouble: expect.stringContaining('speed and Speed differ in capitals alone') as unknown,
+    trouble: expect.stringContaining('speed and Speed differ only in case') as unknown,
   },
-])('collectors that run are not replaced by ones that cannot start: $names', ({ names, trouble }) => {
+])('rejects property names only if they differ just in case: $names', ({ names, trouble }) => {
   const mqtt = { address: 'mqtt://127.0.0.1', topic: 'traffic/{device}' }
   const profile = aListeningProfile({
     sensors: [{ name: 'segments', mqtt, properties: names.map((name) => ({ name })) }],

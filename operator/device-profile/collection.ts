@@ -1,4 +1,4 @@
-// What collectors are told of sensors and actuators. edge-agent/collect/configuration.ts reads it.
+// Builds the sensor and actuator configuration that collectors read from TRIBUTARY_COLLECTION.
 import type { Actuator } from '#crds/actuators.ts'
 import type { EdgeModelSpec } from '#crds/edge-model.ts'
 import { parseQuantity } from '#crds/quantity.ts'
@@ -7,20 +7,20 @@ import type { DeviceProfile } from '#operator/objects.ts'
 import { AGENT_ACCESS_SECRET, callsAgent } from './agent-access.ts'
 import type { AgentProtection } from './agent-access.ts'
 
-/** EdgeModels in the namespace of the profile, by name. */
+/** EdgeModels in the profile's namespace, by name. */
 export type Models = ReadonlyMap<string, Pick<EdgeModelSpec, 'inputs'>>
 
-/** Linux starts no program with a longer variable. */
+/** Linux fails to start a process if a single environment variable exceeds 128 KiB. */
 const MOST_BYTES = 130_000
 
-/** Why collectors would not start with this text; undefined when they would. */
+/** Returns why collectors could not start with this configuration, or undefined if it is valid. */
 export function startTrouble({ spec }: DeviceProfile, text: string): string | undefined {
   const bytes = Buffer.byteLength(text)
   if (bytes <= MOST_BYTES) return spec.sensors?.map(columnTrouble).find((trouble) => trouble !== undefined)
-  return `sensors and actuators take ${bytes} bytes, and a pod is told at most ${MOST_BYTES}: divide them among several DeviceProfiles`
+  return `the sensor and actuator configuration is ${bytes} bytes, above the limit of ${MOST_BYTES} per pod: split it across several DeviceProfiles`
 }
 
-/** To SQLite, names that differ in capitals alone are one column. Comparing all pairs is more than the API server allows a rule. */
+/** SQLite column names are case-insensitive. Checked here because a pairwise CEL rule exceeds the cost limit. */
 function columnTrouble({ name, properties }: Sensor): string | undefined {
   const columns = Map.groupBy(
     properties.map((property) => property.name),
@@ -29,11 +29,11 @@ function columnTrouble({ name, properties }: Sensor): string | undefined {
   const alike = [...columns.values()].find(({ length }) => length > 1)
   return (
     alike &&
-    `sensor ${name}: the properties ${alike.join(' and ')} differ in capitals alone: rename one, and give the message's name in field`
+    `sensor ${name}: properties ${alike.join(' and ')} differ only in case: rename one, and set its "field" to the name used in the message`
   )
 }
 
-/** The same profile and models give the same text: another one starts all collectors anew. */
+/** The output must be deterministic, because any change to it restarts all collectors. */
 export function textOfCollection(
   { namespace, spec }: DeviceProfile,
   models: Models,
@@ -49,7 +49,7 @@ export function textOfCollection(
   return JSON.stringify({ sensors: sensors.map(sensorPart), actuators: told, agent })
 }
 
-/** Whose rows the actuator sees. */
+/** Finds the sensor whose readings are the actuator's model input. */
 export function sensorOf(
   { dataset }: Actuator,
   { sensors, datasets }: Pick<DeviceProfile['spec'], 'sensors' | 'datasets'>,
@@ -86,7 +86,7 @@ function actuatorPart(actuator: Actuator, { namespace, sensor, model }: Surround
   }
 }
 
-/** As training pods cut samples: edge-agent/train/windows/samples.ts. */
+/** Must match how training pods build sample windows. */
 function inputPart(
   { columns, window }: NonNullable<EdgeModelSpec['inputs']>[number],
   stepSeconds: number | undefined,

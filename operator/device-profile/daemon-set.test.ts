@@ -11,8 +11,8 @@ function podOf(spec: Record<string, unknown> = {}, changes: Partial<CollectorPod
   return made?.template?.spec as PodSpec
 }
 
-describe('the pod of a collector', () => {
-  it('has the settings that the program reads', async () => {
+describe('collector pod', () => {
+  it("sets environment variables that the collector's settings schema accepts", async () => {
     const { authority } = await testCertificate()
     const { containers } = podOf({}, { pods: { ...settings.pods, hubCertificateAuthority: authority } })
     const fields: Record<string, string> = { 'status.hostIP': '192.0.2.7', 'spec.nodeName': 'edge-a' }
@@ -29,7 +29,7 @@ describe('the pod of a collector', () => {
     })
   })
 
-  it('writes to the folder of its profile alone, which a first container prepares', () => {
+  it("writes only to /tmp and its profile's directory, which an init container prepares", () => {
     const { initContainers, volumes, containers } = podOf()
     const path = '/var/lib/tributary-readings/city_gateway'
     expect(volumes).toContainEqual({ name: 'readings', hostPath: { path, type: 'DirectoryOrCreate' } })
@@ -42,7 +42,7 @@ describe('the pod of a collector', () => {
     expect(containers[0]?.ports).toBeUndefined()
   })
 
-  it('keeps the key for OPC UA where training pods do not see it', () => {
+  it('stores the OPC UA key in a directory that training pods do not mount', () => {
     const opcua = { address: 'opc.tcp://10.0.0.9:4840' }
     const properties = [{ name: 'speed', field: 'ns=2;s=Speed' }]
     const sensors = [...(aListeningProfile().spec.sensors ?? []), { name: 'press', opcua, properties }]
@@ -56,7 +56,7 @@ describe('the pod of a collector', () => {
     expect(containers[0]?.volumeMounts).toContainEqual({ name: 'certificates', mountPath: '/certificates' })
   })
 
-  it('gets each Secret once, also one that is not there yet', () => {
+  it('mounts each Secret once, as an optional volume', () => {
     const [sensor] = aListeningProfile().spec.sensors ?? []
     const other = { ...sensor, name: 'other', mqtt: { ...sensor?.mqtt, secretRef: { name: 'site' } } }
     const { volumes, containers } = podOf({ sensors: [sensor, other] })
@@ -90,7 +90,7 @@ describe('the pod of a collector', () => {
       },
       want: required({ key: 'edge', operator: 'In', values: [''] }, { key: 'old', operator: 'DoesNotExist' }),
     },
-  ])('runs on the nodes of the profile: $name', ({ selector, want }) => {
+  ])("converts the profile's node selector to node affinity: $name", ({ selector, want }) => {
     expect(podOf({ nodeSelector: selector }).affinity).toEqual(want)
   })
 })
@@ -98,8 +98,11 @@ describe('the pod of a collector', () => {
 it.each([
   { priorityClassName: 'sensors', want: 'sensors' },
   { priorityClassName: '', want: undefined },
-])('gives collectors the PriorityClass "$priorityClassName"', ({ priorityClassName, want }) => {
-  const collector = { ...settings.collector, priorityClassName }
-  const { spec } = daemonSet(aListeningProfile(), '{}', { ...settings, collector })
-  expect(spec?.template?.spec?.priorityClassName).toBe(want)
-})
+])(
+  'applies the priorityClassName setting "$priorityClassName" to collector pods',
+  ({ priorityClassName, want }) => {
+    const collector = { ...settings.collector, priorityClassName }
+    const { spec } = daemonSet(aListeningProfile(), '{}', { ...settings, collector })
+    expect(spec?.template?.spec?.priorityClassName).toBe(want)
+  },
+)

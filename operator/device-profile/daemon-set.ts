@@ -1,5 +1,5 @@
-// The manifest of a profile's collectors: one pod on each node that the profile selects. They may as little as training pods, open no
-// port, and write to one folder of the node, or two with OPC UA. The kubelet brings them the Secrets.
+// Builds the DaemonSet that runs a collector on each node that a profile selects. Collectors are as restricted as
+// training pods, open no port, and write to one host directory (two with OPC UA). The kubelet mounts their Secrets.
 import { API_VERSION, COMPONENTS, LABELS } from '#crds/names.ts'
 import type { LabelSelector } from '#crds/kubernetes.ts'
 import { folderOfProfile } from '#crds/readings.ts'
@@ -22,9 +22,9 @@ import type { AgentProtection } from './agent-access.ts'
 export interface CollectorPods {
   readonly pods: EdgePodSettings
   readonly collector: CollectorSettings
-  /** Of the agents, on their nodes. */
+  /** The port on which the agent listens on each node. */
   readonly agentPort: number
-  /** Absent: the agents' port has neither TLS nor tokens. */
+  /** Absent if the agents' port uses neither TLS nor tokens. */
   readonly agentProtection?: AgentProtection | undefined
 }
 
@@ -34,7 +34,7 @@ const SECRETS = '/secrets'
 
 export const nameOfDaemonSet = ({ name }: { name: string }): string => `${name}-collector`
 
-/** @param collection what the collectors are told */
+/** @param collection the collector configuration as JSON */
 export function daemonSet(
   profile: DeviceProfile,
   collection: string,
@@ -58,7 +58,7 @@ export function daemonSet(
     },
     spec: {
       selector: { matchLabels: { [LABELS.deviceProfile]: uid } },
-      // Each node collects for itself: there is nothing to wait for.
+      // Collectors are independent of each other, so all can be replaced at once.
       updateStrategy: { type: 'RollingUpdate', rollingUpdate: { maxUnavailable: '100%' } },
       template: { metadata: { labels }, spec: podSpec(profile, collection, settings) },
     },
@@ -106,14 +106,14 @@ function podSpec(profile: DeviceProfile, collection: string, settings: Collector
       ...folders.map(({ mount, path }) => ({
         ...{ name: mount.name, hostPath: { path, type: 'DirectoryOrCreate' } },
       })),
-      // For what SQLite sorts.
+      // Temporary files for SQLite sorts.
       { name: 'tmp', emptyDir: { sizeLimit: '64Mi' } },
       ...secrets,
     ],
   }
 }
 
-/** Training pods see the folder of readings, and run as the same user: the key for OPC UA lies beside it. */
+/** The OPC UA key gets its own directory, because training pods mount the readings and run as the same user. */
 function foldersOf(profile: DeviceProfile, storePath: string) {
   const path = folderOfProfile(storePath, profile)
   const hasKey = partsOf(profile).some(({ opcua }) => opcua !== undefined)
@@ -140,17 +140,17 @@ function container(
       { name: 'TRIBUTARY_NODE_ADDRESS', valueFrom: { fieldRef: { fieldPath: 'status.hostIP' } } },
       { name: 'TRIBUTARY_AGENT_PORT', value: String(agentPort) },
       { name: 'TRIBUTARY_COLLECTION', value: collection },
-      // Messages leave little behind, often: Node.js would let it pile up to a hundred megabytes.
+      // Each message creates short-lived garbage; by default Node.js lets it grow to about 100 MB.
       { name: 'NODE_OPTIONS', value: '--max-semi-space-size=1' },
     ],
     resources: collector.resources,
-    // The log stays on the node.
+    // Keeps log output out of the pod status, so that it never leaves the node.
     terminationMessagePolicy: 'File',
     securityContext: containerSecurity,
   }
 }
 
-/** Optional, so that one that is missing stops neither the pod nor its other sensors: the collector reports it by name. */
+/** Optional volumes: a missing Secret must not block the pod or other sensors. The collector reports its name. */
 function secretVolumes(profile: DeviceProfile, { agentProtection }: CollectorPods): Volume[] {
   const names = partsOf(profile).flatMap(({ mqtt, opcua }) => (mqtt ?? opcua)?.secretRef?.name ?? [])
   if (agentProtection && callsAgent(profile)) names.push(AGENT_ACCESS_SECRET)
@@ -159,7 +159,7 @@ function secretVolumes(profile: DeviceProfile, { agentProtection }: CollectorPod
   }))
 }
 
-/** An empty selector selects every node, an empty affinity none. */
+/** An empty selector matches every node but an empty affinity matches none, so omit the affinity in that case. */
 function affinityOf({ matchLabels = {}, matchExpressions = [] }: LabelSelector): Pick<PodSpec, 'affinity'> {
   const equal = Object.entries(matchLabels).map(([key, value]) => ({ key, operator: 'In', values: [value] }))
   const expressions = [...equal, ...matchExpressions]

@@ -9,8 +9,8 @@ import { decide, transitions } from './decide.ts'
 import type { Observation } from './observe.ts'
 import { aCollection, aListeningProfile, modelOf, settings } from './testing/listening.ts'
 
-describe('decide on a DeviceProfile', () => {
-  it('counts the nodes that match and those that are Ready', () => {
+describe('DeviceProfile decide', () => {
+  it('counts matching nodes and Ready nodes', () => {
     const nodes = [
       aNode('a'),
       aNode('b', { ready: 'Unknown' }),
@@ -22,13 +22,13 @@ describe('decide on a DeviceProfile', () => {
     expect(status.conditions).toMatchObject([{ type: 'Ready', status: 'True', reason: 'NodesMatched' }])
   })
 
-  it('says that no node matches, and tells it as a warning', () => {
+  it('reports NoNodesMatched and emits a warning if no node matches', () => {
     const { status } = decide({ now: T0, profile: aProfile(), nodes: [] })
     expect(status.conditions).toMatchObject([{ status: 'False', reason: 'NoNodesMatched' }])
     expect(transitions(undefined, status)).toMatchObject([{ type: 'Warning', reason: 'NoNodesMatched' }])
   })
 
-  it('warns of a spec that cannot work, until it is corrected, and collects all the same', () => {
+  it('reports Misconfigured until the spec is corrected, and still runs collectors', () => {
     const mqtt = { address: 'mqtt://127.0.0.1:99999', topic: 'traffic/{device}' }
     const sensors = [{ name: 'segments', mqtt, properties: [{ name: 'speed' }, { name: 'service' }] }]
     const seen = { now: T0, nodes: [aNode('a')], collection: aCollection() }
@@ -41,7 +41,7 @@ describe('decide on a DeviceProfile', () => {
     expect(corrected.conditions?.map(({ type }) => type)).toEqual(['Ready', 'Collecting'])
   })
 
-  it('says the same again when nothing has changed', () => {
+  it('returns the same status when nothing has changed', () => {
     const first = decide({ now: T0, profile: aProfile(), nodes: [aNode('a')] }).status
     const again = decide({
       now: T0 + 9 * SECOND,
@@ -52,7 +52,7 @@ describe('decide on a DeviceProfile', () => {
   })
 })
 
-describe('the collectors of a DeviceProfile', () => {
+describe('DeviceProfile collectors', () => {
   const seen = (changes: Partial<Observation> = {}): Observation => ({
     ...{ now: T0, profile: aListeningProfile(), nodes: [aNode('a')], collection: aCollection() },
     ...changes,
@@ -69,18 +69,18 @@ describe('the collectors of a DeviceProfile', () => {
     { name: 'made', change: {}, want: [{ kind: 'apply', desired: { kind: 'DaemonSet' } }] },
     { name: 'kept', change: { collection: withSet('uid-profile') }, want: [{ kind: 'apply' }] },
     {
-      name: 'removed first if they are of an earlier profile',
+      name: 'deleted first if they belong to an earlier profile of the same name',
       change: { collection: withSet('old') },
       want: [gone],
     },
     {
-      name: 'removed with the sensors',
+      name: 'deleted when the sensors are removed',
       change: { profile: aProfile(), collection: withSet('uid-profile') },
       want: [gone],
     },
-    { name: 'none without sensors', change: { profile: aProfile() }, want: [] },
-    { name: 'none where nobody collects', change: { collection: undefined }, want: [] },
-  ])('are $name', ({ change, want }) => {
+    { name: 'not created for a profile without sensors', change: { profile: aProfile() }, want: [] },
+    { name: 'not created when collection is disabled', change: { collection: undefined }, want: [] },
+  ])('collectors are $name', ({ change, want }) => {
     expect(decide(seen(change)).actions).toMatchObject(want)
   })
 
@@ -93,15 +93,15 @@ describe('the collectors of a DeviceProfile', () => {
   const failing = aPod('a', { reason: 'ImagePullBackOff', message: 'no such image' })
 
   it.each<{ change: Partial<Observation>; want: [string, string, string] }>([
-    { change: {}, want: ['True', 'Collecting', 'devices are heard'] },
+    { change: {}, want: ['True', 'Collecting', 'receiving readings from devices'] },
     { change: { nodes: [] }, want: ['False', 'NoNodesMatched', 'spec.nodeSelector'] },
     {
       change: { collection: aCollection({}, { models: new Map() }) },
-      want: ['False', 'ModelNotFound', 'actuator signals: there is no EdgeModel traffic in namespace city'],
+      want: ['False', 'ModelNotFound', 'actuator signals: EdgeModel traffic not found in namespace city'],
     },
     {
       change: { collection: aCollection({}, { models: new Map([['traffic', modelOf('speed', 'lane')]]) }) },
-      want: ['False', 'ModelMismatch', 'takes lane, which sensor segments has not'],
+      want: ['False', 'ModelMismatch', 'needs lane, which sensor segments does not provide'],
     },
     {
       change: { collection: aCollection({}, { models: new Map([['traffic', {}]]) }) },
@@ -137,7 +137,7 @@ describe('the collectors of a DeviceProfile', () => {
     },
     {
       change: { nodes: [aNode('a'), aNode('b')] },
-      want: ['Unknown', 'CollectorsStarting', '1 of 2 collectors have reached the hub'],
+      want: ['Unknown', 'CollectorsStarting', '1 of 2 collectors have connected to the hub'],
     },
     {
       change: {
@@ -147,30 +147,33 @@ describe('the collectors of a DeviceProfile', () => {
     },
     {
       change: { collection: aCollection({ devices: 0 }) },
-      want: ['False', 'NoReadings', 'no device has sent anything'],
+      want: ['False', 'NoReadings', 'no device has sent readings'],
     },
-  ])('Collecting is $want.0, $want.1: $want.2', ({ change, want: [status, reason, message] }) => {
-    const { conditions } = decide(seen(change)).status
-    expect(conditions?.[1]).toMatchObject({ type: 'Collecting', status, reason })
-    expect(conditions?.[1]?.message).toContain(message)
-  })
+  ])(
+    'sets Collecting to $want.0 with reason $want.1: $want.2',
+    ({ change, want: [status, reason, message] }) => {
+      const { conditions } = decide(seen(change)).status
+      expect(conditions?.[1]).toMatchObject({ type: 'Collecting', status, reason })
+      expect(conditions?.[1]?.message).toContain(message)
+    },
+  )
 
-  it.each(PROBLEMS)('Collecting shows the reason %s that collectors report', (reason) => {
+  it.each(PROBLEMS)('copies the reported reason %s to the Collecting condition', (reason) => {
     const { conditions } = decide(seen(reports(problem('a', reason)))).status
     expect(conditions?.[1]?.reason).toBe(reason)
   })
 
-  it('are left as they are when the profile says more than a pod can be told', () => {
+  it('leaves collectors unchanged when the configuration exceeds the size limit', () => {
     const properties = Array.from({ length: 256 }, (_, place) => ({ name: `${'n'.repeat(60)}${place}` }))
     const mqtt = { address: 'mqtt://127.0.0.1', topic: 'a' }
     const sensors = Array.from({ length: 6 }, (_, place) => ({ name: `sensor-${place}`, mqtt, properties }))
     const profile = aListeningProfile({ sensors, datasets: [], actuators: [] })
     const { actions, status } = decide(seen({ profile }))
     expect(actions).toEqual([])
-    expect(status.conditions?.[1]?.message).toContain('divide them among several DeviceProfiles')
+    expect(status.conditions?.[1]?.message).toContain('split it across several DeviceProfiles')
   })
 
-  it('show what they skip, guess and ignore, also while the hub is silent', () => {
+  it('reports skipped, guessed and ignored counts, and keeps them while the hub is unreachable', () => {
     const counts = {
       skipped: { late: 3 },
       guessed: { carried: 2 },
@@ -184,7 +187,7 @@ describe('the collectors of a DeviceProfile', () => {
     expect(decide(seen()).status).not.toHaveProperty('skipped')
   })
 
-  it('are counted, with their devices, also while the hub is silent', () => {
+  it('reports collector and device counts, and keeps them while the hub is unreachable', () => {
     const { status } = decide(seen())
     expect(status).toMatchObject({ collectors: 1, devices: 3 })
     const silent = aCollection({}, { hub: { kind: 'unreachable', message: 'UNAVAILABLE' } })
@@ -207,18 +210,21 @@ describe('with a protected agent', () => {
   it.each([
     { protection: { tlsFolder: '/tls' }, tls: true },
     { protection: { tokensFolder: '/tokens' }, tls: false },
-  ])('collectors get its Secret first, and rotation is polled: $protection', ({ protection, tls }) => {
-    const { pod, ...decision } = decideWith(protection)
-    const secret = 'tributary-agent-access'
-    expect(decision).toEqual({
-      kinds: ['syncAgentAccess', 'apply'],
-      requeueAfterMs: 30_000,
-      agent: { secret, tls },
-    })
-    expect(pod?.volumes?.at(-1)?.secret).toEqual({ secretName: secret, optional: true })
-  })
+  ])(
+    'syncs the access Secret before the DaemonSet and polls for rotation: $protection',
+    ({ protection, tls }) => {
+      const { pod, ...decision } = decideWith(protection)
+      const secret = 'tributary-agent-access'
+      expect(decision).toEqual({
+        kinds: ['syncAgentAccess', 'apply'],
+        requeueAfterMs: 30_000,
+        agent: { secret, tls },
+      })
+      expect(pod?.volumes?.at(-1)?.secret).toEqual({ secretName: secret, optional: true })
+    },
+  )
 
-  it('collectors without actuators get nothing and are not restarted', () => {
+  it('leaves the pod spec unchanged for a profile without actuators', () => {
     const spec = { actuators: undefined }
     const { pod, requeueAfterMs } = decideWith({ tlsFolder: '/tls' }, spec)
     expect([pod, requeueAfterMs]).toEqual([decideWith(undefined, spec).pod, undefined])

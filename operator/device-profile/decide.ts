@@ -1,4 +1,4 @@
-// What to say about a DeviceProfile, and which collectors it needs.
+// Decides a DeviceProfile's status and which collector DaemonSet it needs. Pure.
 import type { DeviceProfileStatus } from '#crds/device-profile.ts'
 import { profileWarnings } from '#crds/profile-warnings.ts'
 import { commonStatus, type ConditionFacts, type Verdict } from '#operator/conditions.ts'
@@ -26,7 +26,7 @@ export interface Decision {
   requeueAfterMs?: number
 }
 
-/** No event announces that the kubelet has updated the agents' Secrets in the operator's pod. */
+/** Polled because no event fires when the kubelet updates the agents' Secrets mounted in the operator's pod. */
 const ROTATION_POLL_MS = 30_000
 
 export function decide(seen: Observation): Decision {
@@ -44,13 +44,13 @@ export function decide(seen: Observation): Decision {
       readyNodes: matching.filter(isReady).length,
       ...(wanted && heard(profile, wanted)),
     },
-    // The Secret comes first, so that new pods start with it.
+    // Sync the Secret first, so that new pods start with it.
     actions: isProtected ? [{ kind: 'syncAgentAccess' }, ...actionsFor(seen)] : actionsFor(seen),
     ...(isProtected && callsAgent(profile) && { requeueAfterMs: ROTATION_POLL_MS }),
   }
 }
 
-/** Undefined where the profile has no sensors, or nobody collects. */
+/** Returns undefined if the profile has no sensors or collectors are disabled. */
 function wantedCollection({ profile, collection }: Observation): Collection | undefined {
   return profile.spec.sensors?.length ? collection : undefined
 }
@@ -61,7 +61,7 @@ function matched({ length }: readonly NodeView[]): Verdict {
     : {
         status: 'False',
         reason: 'NoNodesMatched',
-        message: 'no node has the labels that spec.nodeSelector asks for',
+        message: 'no node matches spec.nodeSelector',
       }
 }
 
@@ -70,7 +70,7 @@ function misconfigured({ spec }: DeviceProfile): ConditionFacts[] {
   return message === '' ? [] : [{ type: 'Misconfigured', status: 'True', reason: 'SpecWarnings', message }]
 }
 
-/** As before while the hub is silent. */
+/** Keeps the previous counts while the hub is unreachable. */
 function heard({ status }: DeviceProfile, { hub }: Collection): DeviceProfileStatus {
   const {
     collectors,
@@ -96,14 +96,14 @@ function actionsFor(seen: Observation): Action[] {
   const known = collection?.daemonSet
   const isOwn = known?.metadata.ownerReferences?.some(({ uid }) => uid === profile.uid)
   const wanted = wantedCollection(seen)
-  // One of a profile that was deleted and made anew goes first: its end wakes this profile.
+  // Also removes the DaemonSet of a deleted profile with the same name; the deletion requeues this profile.
   if (known && !(isOwn && wanted)) {
     const { name, uid } = known.metadata
     return [{ kind: 'delete', name, uid }]
   }
   if (!wanted) return []
   const collected = textOfCollection(profile, wanted.models, wanted.settings.agentProtection)
-  // What runs goes on.
+  // Leave the running collectors alone if the new configuration is invalid.
   if (startTrouble(profile, collected) !== undefined) return []
   return [{ kind: 'apply', desired: daemonSet(profile, collected, wanted.settings) }]
 }

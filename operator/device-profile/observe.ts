@@ -1,4 +1,4 @@
-// Reads what a decision about a DeviceProfile needs: from the caches, and of its collectors from the hub.
+// Gathers the input for a DeviceProfile decision: objects from the caches, and collector reports from the hub.
 import { COMPONENTS, LABELS } from '#crds/names.ts'
 import type { CollectionState } from '#federation/wire/generated/tributary.ts'
 import { ask } from '#operator/hub-client/from-hub.ts'
@@ -18,7 +18,7 @@ export interface Sources {
   profiles: ReadonlyCache<DeviceProfileResource>
   models: ReadonlyCache<EdgeModelResource>
   nodes: ReadonlyCache<Node>
-  /** Those of collectors that do not run are among them. */
+  /** Includes collector pods that are not running. */
   pods: ReadonlyCache<Pod>
   daemonSets: ReadonlyCache<DaemonSet>
   hub: Pick<HubClient, 'readCollection'>
@@ -29,7 +29,7 @@ export interface Observation {
   now: number
   profile: DeviceProfile
   nodes: readonly NodeView[]
-  /** Absent where nobody collects: on one machine data sets of sensors are files. */
+  /** Absent when collectors are disabled, as in a local run, where sensor data sets are plain files. */
   collection?: Collection | undefined
 }
 
@@ -37,9 +37,9 @@ export interface Collection {
   settings: CollectorPods
   models: Models
   daemonSet: DaemonSet | undefined
-  /** Those that do not run. */
+  /** Collector pods that are not running. */
   pods: readonly PodView[]
-  /** What collectors say; undefined: the hub is too old to hear them. Absent without sensors. */
+  /** Collector reports. Absent without sensors; the state is undefined if the hub is too old to support them. */
   hub?: FromHub<CollectionState | undefined> | undefined
 }
 

@@ -1,4 +1,4 @@
-// A DeviceProfile's parts, put together for the shared frame.
+// Wires the DeviceProfile's observe, decide and act steps into the shared reconcile loop.
 import type { DeviceProfileStatus } from '#crds/device-profile.ts'
 import type { KubeClient } from '#operator/kube/api.ts'
 import { ensureObject } from '#operator/kube/apply.ts'
@@ -14,7 +14,7 @@ import type { Observation, Sources } from './observe.ts'
 
 export interface ActContext {
   client: KubeClient
-  /** Absent where nobody collects. */
+  /** Absent when collectors are disabled. */
   collectors?: CollectorPods | undefined
 }
 
@@ -30,7 +30,7 @@ export function deviceProfileReconciler(
     subject: (seen) => seen.profile,
     decide,
     transitions,
-    // Sensors are collected even if a quota rejects the Secret.
+    // Collectors must still be deployed if a quota rejects the Secret.
     isOptional: ({ kind }) => kind === 'syncAgentAccess',
     act: async (action, { profile: { namespace }, collection }) => {
       if (action.kind === 'syncAgentAccess') {

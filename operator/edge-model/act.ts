@@ -1,4 +1,4 @@
-// Does what was decided about an EdgeModel, one action at a time. Each may be repeated without harm.
+// Executes one decided action for an EdgeModel. Every action is idempotent.
 import { setFinalizer } from '#operator/finalizers.ts'
 import type { HubClient } from '#operator/hub-client/hub-client.ts'
 import type { KubeClient } from '#operator/kube/api.ts'
@@ -21,7 +21,7 @@ export async function act(
     case 'deleteModel':
       return context.hub.deleteModel(action.uid)
     case 'createCampaign':
-      // Created, never applied: the API server refuses a second one of this name.
+      // Create instead of apply, so that the API server rejects a duplicate with the same name.
       await ensureCreated(context.client, federatedRounds, action.campaign)
       return
     case 'deleteCampaign':

@@ -1,5 +1,5 @@
-// A copy of an ended campaign, as the API server gets it. Pure. Its name has the time when it was due, so that it is made once,
-// however often that is tried.
+// Builds the manifest that copies a finished campaign for retraining. Pure. The name includes the due time, so retries
+// cannot create a second copy.
 import { hash } from 'node:crypto'
 import { API_VERSION, COPY_OF_LABEL, REASON_ANNOTATION } from '#crds/names.ts'
 import type { Applied } from '#operator/kube/types.ts'
@@ -7,10 +7,10 @@ import type { EdgeModel } from '#operator/objects.ts'
 import type { FederatedRoundResource } from '#operator/resources.ts'
 import type { CampaignView } from './decision.ts'
 
-/** What a FederatedRound may have, less `-20261222-0200`. */
+/** The maximum length of a FederatedRound name, minus a suffix such as `-20261222-0200`. */
 const LONGEST_NAME = 63 - 14
 
-/** In UTC, as a time of day may come twice where clocks go back. */
+/** Uses UTC because a local time can occur twice when daylight saving time ends. */
 export function copyName(original: string, dueMs: number): string {
   const time = new Date(dueMs).toISOString().replace(/[-:]/g, '').replace('T', '-').slice(0, 13)
   return `${shortened(original)}-${time}`
@@ -34,7 +34,7 @@ export function copyOf(
     metadata: {
       name,
       namespace: model.namespace,
-      // No others: they may say whose the original is, such as a tool's that would delete the copy.
+      // Do not copy the original's labels: a tool that claims objects by label might prune the copy.
       labels: { [COPY_OF_LABEL]: original },
       annotations: { [REASON_ANNOTATION]: reason },
       ownerReferences: [{ ...owner, controller: true, blockOwnerDeletion: false }],

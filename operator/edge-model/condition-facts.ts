@@ -1,4 +1,5 @@
-// The conditions of an EdgeModel, and its phase: said of what the hub answers alone, but for agents that Kubernetes knows not to run. Pure.
+// Computes an EdgeModel's conditions and phase from the hub's state, plus Kubernetes' view of agents that are not
+// running. Pure.
 import { ModelState_Phase as Phase } from '#federation/wire/generated/tributary.ts'
 import { RECOVERY_REASONS } from '#crds/recovery.ts'
 import type { ConditionFacts, Verdict } from '#operator/conditions.ts'
@@ -9,12 +10,12 @@ import { recoveryVerdict } from './recovery.ts'
 import type { Attention, Rollout } from './rollout.ts'
 import { gatesFact, isOutdated, stagedFact, stagedOf } from './staged.ts'
 
-/** Entries in status.agents at most. */
+/** Maximum number of entries in status.agents. */
 export const MAXIMUM_AGENTS = 50
 
 const OFFLINE = ['NodeNotReady', 'NodeUnreachable']
 
-/** Reasons of agents that pass by themselves. */
+/** Agent reasons that resolve on their own and need no warning event. */
 export const NO_WARNING = [...OFFLINE, 'NotLoadedYet', 'NotConnected', 'Held']
 
 export function conditionFacts(seen: Observation, rollout: Rollout | undefined): ConditionFacts[] {
@@ -32,7 +33,7 @@ export function conditionFacts(seen: Observation, rollout: Rollout | undefined):
   ]
 }
 
-/** Counts by their reason the agents that status.agents has no room for. */
+/** Appends counts, by reason, of the agents that do not fit in status.agents. */
 function withUnlisted(verdict: Verdict, rollout: Rollout | undefined): Verdict {
   const unlisted = rollout ? [...rollout.behind, ...rollout.silent].slice(MAXIMUM_AGENTS) : []
   if (unlisted.length === 0) return verdict
@@ -51,7 +52,7 @@ function admittedFact({ hub }: Observation): Verdict {
       return {
         status: 'True',
         reason: 'Admitted',
-        message: `the model has ${hub.state.parameterCount} parameters that train`,
+        message: `the model has ${hub.state.parameterCount} trainable parameters`,
       }
     case Phase.REFUSED:
       return { status: 'False', reason: 'ModelRefused', message: `${reason}: ${message}` }
@@ -59,18 +60,19 @@ function admittedFact({ hub }: Observation): Verdict {
       return {
         status: 'False',
         reason: 'SourceUnreachable',
-        message: `${reason}: ${message}; the hub tries again`,
+        message: `${reason}: ${message}; the hub will retry`,
       }
     default:
-      return { status: 'Unknown', reason: 'Admitting', message: 'the hub is reading the file' }
+      return { status: 'Unknown', reason: 'Admitting', message: 'the hub is reading the model file' }
   }
 }
 
 function rolledOutFact(seen: Observation, rollout: Rollout | undefined): Verdict {
   const { hub, model } = seen
   if (hub.kind === 'unreachable') return hubUnreachable(hub.message)
-  if (!rollout?.latest) return { status: 'False', reason: 'Admitting', message: 'there is no version yet' }
-  if (!model.spec.serving) return { status: 'True', reason: 'NotServed', message: 'spec.serving is absent' }
+  if (!rollout?.latest)
+    return { status: 'False', reason: 'Admitting', message: 'no version has been published yet' }
+  if (!model.spec.serving) return { status: 'True', reason: 'NotServed', message: 'spec.serving is not set' }
   const staged = stagedOf(seen)
   if (staged) return stagedFact(staged)
   if (isOutdated(seen)) return HUB_OUTDATED
@@ -79,7 +81,11 @@ function rolledOutFact(seen: Observation, rollout: Rollout | undefined): Verdict
   if (behind.length === 0) return { status: 'True', reason: 'AllAgentsUpdated', message: count }
   const waitingOnly = (reasons: string[]) => behind.every((agent) => reasons.includes(agent.reason))
   if (waitingOnly(OFFLINE))
-    return { status: 'False', reason: 'NodesNotReady', message: `${count}; the others' nodes are not Ready` }
+    return {
+      status: 'False',
+      reason: 'NodesNotReady',
+      message: `${count}; the remaining nodes are not Ready`,
+    }
   if (waitingOnly([...OFFLINE, 'NotConnected']))
     return { status: 'False', reason: 'AgentsNotConnected', message: `${count}; ${UNHEARD}` }
   if (waitingOnly([...NO_WARNING, 'NoAgent']))
@@ -87,7 +93,7 @@ function rolledOutFact(seen: Observation, rollout: Rollout | undefined): Verdict
   return {
     status: 'False',
     reason: 'AgentsFailing',
-    message: `${count}; status.agents says why others have not`,
+    message: `${count}; see status.agents for the failures`,
   }
 }
 
@@ -95,14 +101,14 @@ const HUB_OUTDATED: Verdict = {
   status: 'Unknown',
   reason: 'HubOutdated',
   message:
-    'the hub is of an older release that does not know spec.rollout: upgrade it; no version is published until then',
+    'the hub runs an older release that does not support spec.rollout: upgrade it; no version is published until then',
 }
 
 const UNHEARD = 'the others are not connected to the hub, see status.agents'
 
-/** An agent that has loaded the version serves it offline, too. But one that is silent on a Ready node may have failed: that is Unknown. */
+/** Agents keep serving offline. A disconnected agent on a Ready node may have crashed, though, so report Unknown. */
 function readyFact(fact: Verdict, rollout: Rollout | undefined): Verdict {
-  // A fleet that has given a version back serves the one before.
+  // After a rollback the fleet serves the previous version, so the model is Ready.
   const rolledOut: Verdict = fact.reason === 'RolledBack' ? { ...fact, status: 'True' } : fact
   if (rolledOut.status !== 'True' || !rollout || rollout.silent.length === 0) return rolledOut
   const { silent, serving, updated, latest, behind } = rollout
@@ -113,17 +119,17 @@ function readyFact(fact: Verdict, rollout: Rollout | undefined): Verdict {
     return {
       status: 'False',
       reason: 'AgentsFailing',
-      message: `${count}; status.agents says why others do not`,
+      message: `${count}; see status.agents for the failures`,
     }
   if (has((reason) => reason === 'NotConnected'))
     return { status: 'Unknown', reason: 'AgentsNotConnected', message: `${count}; ${UNHEARD}` }
-  // In steps, nodes that are offline may not have it yet.
+  // In a staged rollout, offline nodes may not have the version yet.
   if (behind.length > 0) return rolledOut
   const offline = updated === 0 ? 'all nodes' : 'the other nodes'
   return { ...rolledOut, message: `${count}; ${offline} have loaded it and are offline` }
 }
 
-/** One word for people. */
+/** Summarizes the Ready condition as status.phase. */
 export function phaseOf(facts: ConditionFacts[]): string {
   const ready = facts.find((fact) => fact.type === 'Ready')
   if (ready?.status === 'True') return ready.reason === 'RolledBack' ? 'RolledBack' : 'Ready'

@@ -7,12 +7,12 @@ const source = { storageUri: 'configmap://model/model.onnx' }
 it.each([
   { what: 'nothing', spec: {}, data: '' },
   {
-    what: 'names of columns',
+    what: 'column names',
     spec: { inputs: [{ columns: [{ name: 'b' }, { name: 'a', scale: {}, missing: {} }] }] },
     data: '{"columns":[{"name":"b"},{"name":"a"}]}',
   },
   {
-    what: 'scales, and what stands for missing values',
+    what: 'scales and substitutes for missing values',
     spec: {
       inputs: [
         {
@@ -33,7 +33,7 @@ it.each([
     data: '{"columns":[{"name":"a","categories":["N","E"],"optional":true}]}',
   },
   {
-    what: 'that it sees several rows at once',
+    what: 'a window of several rows',
     spec: {
       inputs: [
         {
@@ -50,6 +50,6 @@ it.each([
     spec: { outputs: [{ classes: ['free', 'jammed'] }] },
     data: '{"classes":["free","jammed"]}',
   },
-])('a model that says $what gives the hub the same text for ever', ({ spec, data }) => {
+])('serializes a spec that declares $what to stable JSON', ({ spec, data }) => {
   expect(dataOf(EdgeModelSpec.parse({ source, ...spec }))).toBe(data)
 })

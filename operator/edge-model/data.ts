@@ -1,11 +1,12 @@
-// What an EdgeModel says of its data, as the hub takes it: once applied it cannot change, so that the same spec gives the same text for ever.
+// Serializes an EdgeModel's inputs and outputs for the hub. The value is immutable once applied, so the same spec must
+// produce the same JSON in every release.
 import type { EdgeModelSpec } from '#crds/edge-model.ts'
 import { isLearnt } from '#crds/model-inputs.ts'
 import type { PlannedData } from '#training/data/described-model.ts'
 
 type Input = NonNullable<EdgeModelSpec['inputs']>[number]
 
-/** JSON; empty where it says nothing: then the hub keeps the file as it came. */
+/** Returns an empty string if the spec has no inputs or outputs; the hub then stores the model file unchanged. */
 export function dataOf({ inputs, outputs }: Pick<EdgeModelSpec, 'inputs' | 'outputs'>): string {
   if (!inputs && !outputs) return ''
   const [input] = inputs ?? []

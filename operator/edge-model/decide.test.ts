@@ -68,46 +68,46 @@ function aSight(state: Partial<ModelState> | 'silent', changes: Partial<Observat
 const loaded = (node: string, version: ModelVersion) =>
   AgentState.fromPartial({ node, version: version.version, digest: version.digest, connected: true })
 
-describe('decide on an EdgeModel', () => {
+describe('EdgeModel decide', () => {
   it.each([
     {
-      name: 'is admitting while the hub reads the file',
+      name: 'is Admitting while the hub reads the model file',
       state: { phase: Phase.ADMITTING },
       want: 'Admitting Admitting',
     },
     {
-      name: 'is admitting when the hub has not heard of it',
+      name: 'is Admitting when the hub has no record of the model',
       state: { phase: Phase.UNKNOWN },
       want: 'Admitting Admitting',
     },
     {
-      name: 'is refused with the reason',
+      name: 'is Refused when the hub rejects the model',
       state: { phase: Phase.REFUSED, reason: 'OperatorUnsupported', message: 'TopK' },
       want: 'Refused ModelRefused',
     },
     {
-      name: 'waits for a source that cannot be read',
+      name: 'waits when the model source is unreachable',
       state: { phase: Phase.UNREACHABLE, reason: 'NotFound' },
       want: 'Waiting SourceUnreachable',
     },
-    { name: 'waits for a silent hub', state: 'silent' as const, want: 'Waiting HubUnreachable' },
+    { name: 'waits when the hub is unreachable', state: 'silent' as const, want: 'Waiting HubUnreachable' },
     {
-      name: 'is ready when every agent has loaded the latest',
+      name: 'is Ready when every agent has loaded the latest version',
       state: { phase: Phase.READY, versions: [V2, V1], agents: [loaded('a', V2), loaded('b', V2)] },
       want: 'Ready AllAgentsUpdated',
     },
     {
-      name: 'is rolling out while one has not',
+      name: 'is RollingOut while an agent still has an older version',
       state: { phase: Phase.READY, versions: [V2, V1], agents: [loaded('a', V2), loaded('b', V1)] },
       want: 'RollingOut RollingOut',
     },
     {
-      name: 'is rolling out while an agent was never heard',
+      name: 'is RollingOut while an agent has never reported',
       state: { phase: Phase.READY, versions: [V1], agents: [loaded('a', V1)] },
       want: 'RollingOut RollingOut',
     },
     {
-      name: 'is degraded when an agent refuses the version',
+      name: 'is Degraded when an agent rejects the version',
       state: {
         phase: Phase.READY,
         versions: [V2],
@@ -119,7 +119,7 @@ describe('decide on an EdgeModel', () => {
       want: 'Degraded AgentsFailing',
     },
     {
-      name: 'does not hold an old failure against the new version',
+      name: "ignores an agent's failure to load an older version",
       state: {
         phase: Phase.READY,
         versions: [V2],
@@ -131,7 +131,7 @@ describe('decide on an EdgeModel', () => {
       want: 'RollingOut RollingOut',
     },
     {
-      name: 'judges by digest, not by number',
+      name: 'compares loaded versions by digest, not just by number',
       state: {
         phase: Phase.READY,
         versions: [V2],
@@ -145,7 +145,7 @@ describe('decide on an EdgeModel', () => {
     expect(`${status?.phase ?? ''} ${ready?.reason ?? ''}`).toBe(want)
   })
 
-  it('names the unreachable node as the reason, not its agent', () => {
+  it('reports NodeUnreachable for a disconnected agent on an unreachable node', () => {
     const nodes = [aNode('a'), aNode('b', { ready: 'Unknown' })]
     const agents = [loaded('a', V2), { ...loaded('b', V1), connected: false }]
     const { status } = decide(aSight({ phase: Phase.READY, versions: [V2], agents }, { nodes }))
@@ -154,8 +154,7 @@ describe('decide on an EdgeModel', () => {
         node: 'b',
         version: 1,
         reason: 'NodeUnreachable',
-        message:
-          'the node has not been heard since 2026-01-01T00:00:00Z; version 1 answered there until then',
+        message: 'the node has been unreachable since 2026-01-01T00:00:00Z; last seen serving version 1',
       },
     ])
     expect(status?.updated).toBe('1/2')
@@ -164,7 +163,7 @@ describe('decide on an EdgeModel', () => {
     )
   })
 
-  it('hands the hub the nodes that serve, sorted', () => {
+  it('sends the hub the sorted list of serving nodes', () => {
     const nodes = [aNode('b'), aNode('a'), aNode('elsewhere', { labels: {} })]
     const { actions } = decide(aSight({ phase: Phase.READY, versions: [V1] }, { nodes }))
     expect(actions).toMatchObject([
@@ -172,7 +171,7 @@ describe('decide on an EdgeModel', () => {
     ])
   })
 
-  it('is ready without serving', () => {
+  it('is Ready without spec.serving', () => {
     const { status, requeueAfterMs } = decide(
       aSight({ phase: Phase.READY, versions: [V1] }, { model: aModel({}, 'nowhere') }),
     )
@@ -180,7 +179,7 @@ describe('decide on an EdgeModel', () => {
     expect(requeueAfterMs).toBeUndefined()
   })
 
-  it('shows version and metric in the columns', () => {
+  it('reports the latest version and its metric in the status', () => {
     const { status } = decide(aSight({ phase: Phase.READY, versions: [V2, V1], agents: [] }))
     expect(status).toMatchObject({ latestVersion: 'v2', metric: '0.942', updated: '0/2' })
     expect(status?.versions?.[0]).toMatchObject({ version: 2, parentDigest: 'sha256:1', participants: 4 })
@@ -191,7 +190,7 @@ describe('decide on an EdgeModel', () => {
     })
   })
 
-  it('keeps what it knew while the hub is silent', () => {
+  it('keeps the last known status while the hub is unreachable', () => {
     const before = decide(
       aSight({ phase: Phase.READY, versions: [V2, V1], agents: [loaded('a', V2), loaded('b', V2)] }),
     ).status
@@ -199,7 +198,7 @@ describe('decide on an EdgeModel', () => {
     expect(silent).toMatchObject({ latestVersion: 'v2', updated: '2/2', phase: 'Waiting' })
   })
 
-  it('says the same again when nothing has changed', () => {
+  it('returns the same status when nothing has changed', () => {
     const seen = aSight({ phase: Phase.READY, versions: [V2, V1], agents: [loaded('a', V1)] })
     const first = decide(seen).status
     expect(decide({ ...seen, now: seen.now + 60 * SECOND, model: aModel({ status: first }) }).status).toEqual(
@@ -207,15 +206,15 @@ describe('decide on an EdgeModel', () => {
     )
   })
 
-  it('deletes the data in the hub before it lets the object go', () => {
+  it("deletes the model's data from the hub before removing the finalizer", () => {
     const { actions, status } = decide(aSight({}, { model: aModel({ deleting: true }) }))
     expect(actions.map((action) => action.kind)).toEqual(['deleteModel', 'removeFinalizer'])
     expect(status).toBeUndefined()
   })
 })
 
-describe('events of an EdgeModel', () => {
-  it('says what a person wants to see, once', () => {
+describe('EdgeModel events', () => {
+  it('emits publish, admission and rollout events once each', () => {
     const admitting = decide(aSight({ phase: Phase.ADMITTING })).status
     const ready = decide(
       aSight(
@@ -232,7 +231,7 @@ describe('events of an EdgeModel', () => {
     expect(transitions(ready, ready)).toEqual([])
   })
 
-  it('warns of a refused model', () => {
+  it('emits a warning for a rejected model', () => {
     const refused = decide(
       aSight({ phase: Phase.REFUSED, reason: 'OperatorUnsupported', message: 'TopK' }),
     ).status

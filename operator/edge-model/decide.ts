@@ -1,5 +1,5 @@
-// What to do about an EdgeModel: a pure function of one observation. The hub admits the file, keeps its versions and
-// hears the agents; this decides what it is told and what people are told.
+// Decides an EdgeModel's actions and status as a pure function of one observation. The hub admits the model file,
+// stores versions and tracks agents; this module builds the plan sent to the hub and the status shown to users.
 import type { EdgeModelStatus } from '#crds/edge-model.ts'
 import { FINALIZER } from '#crds/names.ts'
 import type { ModelPlan } from '#federation/wire/generated/tributary.ts'
@@ -15,10 +15,10 @@ import { mayFallSilent } from './rollout.ts'
 import { isUnanswered } from './staged.ts'
 import { statusOf } from './status.ts'
 
-/** Phases in which nothing happens until something changes. */
+/** Phases that need no polling: only an external change can end them. */
 const AT_REST = ['Ready', 'Refused', 'RolledBack']
 
-/** How soon to look again while something is still to happen; the hub's change stream is usually faster. */
+/** Polling interval while work is pending; the hub's change stream usually triggers a reconcile sooner. */
 const LOOK_AGAIN_MS = 15_000
 
 export function decide(seen: Observation): Decision {
@@ -37,7 +37,7 @@ export function decide(seen: Observation): Decision {
   return {
     actions: [
       ...(held ? [] : [{ kind: 'addFinalizer' as const }]),
-      // A hub that has just not answered would not answer this either.
+      // Skip the plan if the hub was unreachable during observe: this call would fail too.
       ...(seen.hub.kind === 'known'
         ? [{ kind: 'applyModel' as const, plan: modelPlan(model, serving, status) }]
         : []),
@@ -48,7 +48,7 @@ export function decide(seen: Observation): Decision {
   }
 }
 
-/** Nodes whose agent should serve the model, sorted by name; none without spec.serving. */
+/** Returns the nodes that should serve the model, sorted by name; empty without spec.serving. */
 function servingNodes({ spec }: EdgeModel, nodes: readonly NodeView[]): readonly NodeView[] {
   return spec.serving ? selectedNodes(spec.serving.nodeSelector, nodes) : []
 }

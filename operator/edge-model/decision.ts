@@ -1,4 +1,4 @@
-// The vocabulary between observe, decide and act of an EdgeModel.
+// Types shared by the EdgeModel's observe, decide and act steps.
 import type { EdgeModelStatus } from '#crds/edge-model.ts'
 import type { ModelPlan, ModelState } from '#federation/wire/generated/tributary.ts'
 import type { FromHub } from '#operator/hub-client/from-hub.ts'
@@ -12,7 +12,7 @@ export interface CampaignView extends Pick<
   'name' | 'uid' | 'createdAt' | 'deleting' | 'spec'
 > {
   hasEnded: boolean
-  /** Why this EdgeModel made it; undefined when somebody else did. */
+  /** Why this EdgeModel created the campaign; undefined if it did not create it. */
   copiedFor: string | undefined
 }
 
@@ -20,9 +20,9 @@ export interface Observation {
   now: number
   model: EdgeModel
   nodes: readonly NodeView[]
-  /** Of the namespace; none are read without spec.retraining. */
+  /** Campaigns in the model's namespace; empty without spec.retraining. */
   campaigns: readonly CampaignView[]
-  /** EdgeModels that agents would serve under one of this model's names. */
+  /** Other EdgeModels whose serving name collides with this model's short or qualified name. */
   namesakes?: readonly EdgeModel[]
   agentPods: AgentPods
   hub: FromHub<ModelState>

@@ -1,5 +1,5 @@
-// Whether the answers of a model have changed since the first day of its version, on as many nodes as its EdgeModel names. The hub knows
-// on how many. Pure.
+// Computes the Drifted condition: whether predictions have drifted from the version's first day on at least
+// spec.retraining.drift.nodesPercent of the nodes. The hub counts the drifted nodes. Pure.
 import type { DriftState } from '#federation/wire/generated/tributary.ts'
 import type { ConditionFacts, Verdict } from '#operator/conditions.ts'
 import { hubUnreachable } from '#operator/conditions.ts'
@@ -7,11 +7,11 @@ import type { Observation } from './decision.ts'
 
 export interface Drift {
   fact: ConditionFacts
-  /** Undefined while the hub does not say. */
+  /** Number of drifted nodes; undefined until the hub reports it. */
   nodes: number | undefined
 }
 
-/** Undefined without spec.retraining.drift. @param serving how many nodes should serve the model */
+/** Returns undefined without spec.retraining.drift. @param serving number of nodes that should serve the model */
 export function driftOf({ model, hub }: Observation, serving: number): Drift | undefined {
   const wanted = model.spec.retraining?.drift
   if (!wanted) return undefined
@@ -19,14 +19,14 @@ export function driftOf({ model, hub }: Observation, serving: number): Drift | u
   if (hub.kind === 'unreachable') return told(hubUnreachable(hub.message))
   const { drift } = hub.state
   if (!drift || drift.judged === 0) {
-    const message = 'no node has given enough answers yet, on the first day of the version and on a later one'
+    const message = "no node has made enough predictions yet on both the version's first day and a later day"
     return told({ status: 'Unknown', reason: 'NotEnoughData', message }, drift?.drifted)
   }
   return told(verdictOf(drift, serving, wanted.nodesPercent), drift.drifted)
 }
 
 function verdictOf({ drifted, version }: DriftState, serving: number, percent: number): Verdict {
-  const message = `${drifted} of ${serving} nodes answer unlike on the first day of version ${version}`
+  const message = `predictions on ${drifted} of ${serving} nodes have drifted since the first day of version ${version}`
   return drifted > 0 && drifted * 100 >= percent * serving
     ? { status: 'True', reason: 'Drifted', message }
     : { status: 'False', reason: 'NotDrifted', message }

@@ -1,5 +1,5 @@
-// Agents serve a model as `<namespace>.<name>` and, if that is unambiguous on the node, as `<name>`. A second team can thus break
-// the first team's clients without touching its objects; both are told. Pure.
+// Detects serving-name conflicts. Agents serve a model as `<namespace>.<name>` and, if unambiguous on the node, as
+// `<name>`, so one team's new model can break another team's clients. Both models get a condition. Pure.
 import { type NamedModel, qualifiedName } from '#federation/model-name.ts'
 import type { ConditionFacts } from '#operator/conditions.ts'
 import { selectedNodes } from '#operator/nodes.ts'
@@ -13,7 +13,7 @@ export function isNamesake(one: NamedModel, other: NamedModel): boolean {
   return one.name === qualifiedName(other) || qualifiedName(one) === other.name
 }
 
-/** The condition exists only while it is True. */
+/** The condition is omitted unless it is True. */
 export function nameConflictFacts(
   { model, nodes, namesakes = [] }: Observation,
   serving: readonly NodeView[],

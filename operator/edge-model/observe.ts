@@ -1,4 +1,4 @@
-// Reads everything that a decision about an EdgeModel needs: from the caches, and from the hub.
+// Gathers the input for an EdgeModel decision from the caches and the hub.
 import { REASON_ANNOTATION } from '#crds/names.ts'
 import { ask } from '#operator/hub-client/from-hub.ts'
 import type { HubClient } from '#operator/hub-client/hub-client.ts'
@@ -26,7 +26,7 @@ export async function observe(sources: Sources, ref: ObjectRef): Promise<Observa
   if (!resource) return undefined
   const model = observedOf(resource)
   const nodes = nodeViews(sources.nodes.list())
-  // Before the hub: it knows the version of a campaign that has ended.
+  // Read campaigns first, so that the hub's state includes the version of every campaign seen as finished.
   const campaigns = campaignsOf(sources, model)
   const hub = await ask(() => sources.hub.getModel(model.uid))
   const namesakes = [...sources.models.values()]

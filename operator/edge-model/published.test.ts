@@ -28,7 +28,7 @@ function aModel(places: string[], status?: EdgeModelStatus): EdgeModel {
   }
 }
 
-/** A model that no node serves: each version counts as rolled out. */
+/** No node serves this model, so every version counts as rolled out. */
 function aSight(model: EdgeModel, places: Partial<PlaceState>[], versions = [3]): Observation {
   const state = ModelState.fromPartial({
     phase: Phase.READY,
@@ -49,13 +49,13 @@ function planOf(seen: Observation) {
 }
 
 describe('spec.publishTo', () => {
-  it('names the version that is rolled out to the hub, and none before', () => {
+  it('sends the hub the rolled-out version, or 0 if there is none', () => {
     const model = aModel([REGISTRY, BUCKET])
     expect(planOf(aSight(model, []))?.publishing).toEqual({ storageUris: [REGISTRY, BUCKET], rolledOut: 3 })
     expect(planOf(aSight(model, [], []))?.publishing?.rolledOut).toBe(0)
   })
 
-  it('leaves plan and status as they are where it is absent', () => {
+  it('adds no export plan or Published condition when unset', () => {
     const seen = aSight(aModel([]), [])
     expect(planOf(seen)).not.toHaveProperty('publishing')
     expect(published(decide(seen).status)).toBeUndefined()
@@ -63,31 +63,35 @@ describe('spec.publishTo', () => {
 
   it.each<{ name: string; places: Partial<PlaceState>[]; want: string }>([
     {
-      name: 'is True with the addresses',
+      name: 'sets Published to True and lists the exported addresses',
       places: [{ version: 3, address: 'registry.example/models/city/digits:v3' }],
       want: 'True Published: registry.example/models/city/digits:v3',
     },
     {
-      name: 'names what is on its way',
+      name: 'reports the version that is being exported',
       places: [{ version: 2, next: 3 }],
-      want: `False Publishing: version 3 is on its way to ${REGISTRY}`,
+      want: `False Publishing: exporting version 3 to ${REGISTRY}`,
     },
     {
-      name: 'says why a version is not there',
+      name: 'reports why an export failed',
       places: [{ next: 3, reason: 'PublishDenied', message: 'the registry answered PUT with 403' }],
-      want: `False PublishDenied: version 3 is not in ${REGISTRY}: the registry answered PUT with 403; the hub tries again`,
+      want: `False PublishDenied: failed to export version 3 to ${REGISTRY}: the registry answered PUT with 403; the hub will retry`,
     },
     {
-      name: 'understands a later hub',
+      name: 'maps an unknown reason from a newer hub to PublishFailed',
       places: [{ next: 3, reason: 'QuotaExceeded', message: 'full' }],
-      want: `False PublishFailed: version 3 is not in ${REGISTRY}: full; the hub tries again`,
+      want: `False PublishFailed: failed to export version 3 to ${REGISTRY}: full; the hub will retry`,
     },
     {
       name: 'waits for the rollout',
       places: [{}],
       want: 'False AwaitingRollout: no version is rolled out yet',
     },
-    { name: 'waits for the hub to hear of it', places: [], want: 'False Publishing: the hub is being told' },
+    {
+      name: 'waits for the hub to receive the plan',
+      places: [],
+      want: 'False Publishing: sending spec.publishTo to the hub',
+    },
   ])('$name', ({ places, want }) => {
     const told = places.map((place) => PlaceState.fromPartial({ storageUri: REGISTRY, ...place }))
     const { status } = decide(aSight(aModel([REGISTRY]), told))
@@ -96,14 +100,14 @@ describe('spec.publishTo', () => {
     expect(status?.phase).toBe('Ready')
   })
 
-  it('says that a hub of an older release does not know it', () => {
+  it('reports HubOutdated if the hub ignores the export plan', () => {
     const before = decide(aSight(aModel([REGISTRY]), []))
     expect(before.requeueAfterMs).toBeGreaterThan(0)
     const { status } = decide(aSight(aModel([REGISTRY], before.status), []))
     expect(published(status)).toMatchObject({ status: 'Unknown', reason: 'HubOutdated' })
   })
 
-  it('is told in events when it succeeds and when it fails', () => {
+  it('emits an event when an export fails and when it succeeds', () => {
     const failed = [PlaceState.fromPartial({ storageUri: REGISTRY, next: 3, reason: 'VersionTaken' })]
     const done = [PlaceState.fromPartial({ storageUri: REGISTRY, version: 3, address: 'x:v3' })]
     const first = decide(aSight(aModel([REGISTRY]), failed)).status ?? { conditions: [] }

@@ -1,4 +1,4 @@
-// spec.publishTo: what the hub is told of it, and what people are told of how far it has come. Pure.
+// Handles spec.publishTo: builds the hub's export plan and the Published condition. Pure.
 import type { EdgeModelStatus } from '#crds/edge-model.ts'
 import type { Reason } from '#crds/reasons.ts'
 import type { PlaceState, PublishingPlan } from '#federation/wire/generated/tributary.ts'
@@ -6,7 +6,7 @@ import { type ConditionFacts, hubUnreachable, isTrue, type Verdict } from '#oper
 import type { EdgeModel } from '#operator/objects.ts'
 import type { Observation } from './decision.ts'
 
-/** @param status with the condition RolledOut, and the version that it is about */
+/** @param status provides the RolledOut condition and the version that it refers to */
 export function publishingPlan(
   { spec }: EdgeModel,
   { conditions, latestVersion }: EdgeModelStatus,
@@ -16,7 +16,7 @@ export function publishingPlan(
   return { storageUris: spec.publishTo.map(({ storageUri }) => storageUri), rolledOut }
 }
 
-/** The hub has not been told of all places yet, or never speaks of them. */
+/** Whether the hub's state lacks a destination: the plan has not reached it yet, or it is an older release. */
 export function isPublishingUnanswered({ model, hub }: Observation): boolean {
   const places = hub.kind === 'known' ? hub.state.places : []
   return model.spec.publishTo?.some(({ storageUri }) => !isAmong(places, storageUri)) ?? false
@@ -25,7 +25,7 @@ export function isPublishingUnanswered({ model, hub }: Observation): boolean {
 const isAmong = (places: readonly PlaceState[], uri: string): boolean =>
   places.some(({ storageUri }) => storageUri === uri)
 
-/** None without spec.publishTo. */
+/** Returns no condition without spec.publishTo. */
 export function publishedFact(seen: Observation): ConditionFacts[] {
   return seen.model.spec.publishTo ? [{ type: 'Published', ...verdictOn(seen) }] : []
 }
@@ -37,18 +37,18 @@ function verdictOn(seen: Observation): Verdict {
     const wasTold = model.status?.observedGeneration === model.generation
     return wasTold
       ? HUB_OUTDATED
-      : { status: 'False', reason: 'Publishing', message: 'the hub is being told' }
+      : { status: 'False', reason: 'Publishing', message: 'sending spec.publishTo to the hub' }
   }
   const { places } = hub.state
   const failed = places.find(({ reason }) => reason !== '')
   if (failed) {
     const { storageUri, next, reason, message } = failed
-    const said = `version ${next} is not in ${storageUri}: ${message}; the hub tries again`
+    const said = `failed to export version ${next} to ${storageUri}: ${message}; the hub will retry`
     return { status: 'False', reason: reasonOf(reason), message: said }
   }
   const open = places.find(({ next }) => next > 0)
   if (open) {
-    const message = `version ${open.next} is on its way to ${open.storageUri}`
+    const message = `exporting version ${open.next} to ${open.storageUri}`
     return { status: 'False', reason: 'Publishing', message }
   }
   if (places.some(({ version }) => version === 0))
@@ -56,7 +56,7 @@ function verdictOn(seen: Observation): Verdict {
   return { status: 'True', reason: 'Published', message: places.map(({ address }) => address).join(', ') }
 }
 
-/** A hub of a later release may have further reasons. */
+/** Maps unknown reasons, which a newer hub may send, to PublishFailed. */
 function reasonOf(reason: string): Reason {
   const known: readonly Reason[] = ['CredentialsMissing', 'PublishDenied', 'VersionTaken']
   return known.find((each) => each === reason) ?? 'PublishFailed'
@@ -65,5 +65,5 @@ function reasonOf(reason: string): Reason {
 const HUB_OUTDATED: Verdict = {
   status: 'Unknown',
   reason: 'HubOutdated',
-  message: 'the hub is of an older release that does not know spec.publishTo: upgrade it',
+  message: 'the hub runs an older release that does not support spec.publishTo: upgrade it',
 }

@@ -54,7 +54,7 @@ const BEFORE = decide(observe(hubWith(6))).status!
 const condition = (status: EdgeModelStatus | undefined, type: string) =>
   status?.conditions?.find((each) => each.type === type)
 
-describe('the status of a model whose hub lost data', () => {
+describe('EdgeModel status after the hub lost data', () => {
   it.each([
     ['an empty volume', { phase: Phase.UNKNOWN }, 'HubDataLost'],
     ['an older backup', hubWith(2, { awaitsPlan: true }), 'HubDataLost'],
@@ -63,9 +63,9 @@ describe('the status of a model whose hub lost data', () => {
       hubWith(6, { awaitsPlan: true, revision: 5 }),
       'HubDataLost',
     ],
-    ['a recovery under way', hubWith(2, { reason: 'HubDataLost', revision: 7 }), 'HubDataLost'],
-    ['an earlier object', hubWith(1, { reason: 'AdoptionRequired' }), 'AdoptionRequired'],
-  ])('keeps its versions and is stalled after %s', (_name, state, reason) => {
+    ['a recovery in progress', hubWith(2, { reason: 'HubDataLost', revision: 7 }), 'HubDataLost'],
+    ['the history of an earlier EdgeModel', hubWith(1, { reason: 'AdoptionRequired' }), 'AdoptionRequired'],
+  ])('keeps the version list and reports Stalled when the hub has %s', (_name, state, reason) => {
     const { status, actions } = decide(observe(state, BEFORE))
     expect(status).toMatchObject({ phase: 'Recovering', versions: BEFORE.versions, history: BEFORE.history })
     expect(condition(status, 'Stalled')).toMatchObject({ status: 'True', reason })
@@ -78,30 +78,30 @@ describe('the status of a model whose hub lost data', () => {
     })
   })
 
-  it('tells the hub the stable, the previous and the rejected versions', () => {
+  it('sends the hub the stable, previous and rejected versions', () => {
     const rollout = { stableVersion: 6, previousVersion: 4, refusedVersions: [5], heldNodes: 0 }
     const history: unknown = JSON.parse(planHistory(aModel('city', 'north'), { ...BEFORE, rollout }))
     expect(history).toMatchObject({ stable: 6, previous: 4, refused: [5] })
   })
 
-  it('does not change after an ordinary restart, before the hub has the plan', () => {
+  it('keeps the status unchanged after a normal hub restart, until the hub receives the plan', () => {
     expect(decide(observe(hubWith(6, { awaitsPlan: true }), BEFORE)).status).toBe(BEFORE)
   })
 
-  it('does not warn of agents that have not reconnected when the recovery ends', () => {
+  it('does not warn about agents that have not reconnected when recovery ends', () => {
     const recovering = decide(observe({ phase: Phase.UNKNOWN }, BEFORE)).status
     expect(BEFORE.agents).toMatchObject([{ reason: 'NoAgent' }])
     expect(transitions(recovering, BEFORE).map(({ reason }) => reason)).not.toContain('NoAgent')
   })
 
-  it('reports an adoption, but not the first status after an upgrade', () => {
+  it('emits VersionsAdopted for an adoption, but not for the first status after an upgrade', () => {
     const { history: _history, ...upgraded } = BEFORE
     const reasons = (before?: EdgeModelStatus) => transitions(before, BEFORE).map(({ reason }) => reason)
     expect(reasons()).toContain('VersionsAdopted')
     expect(reasons(upgraded)).not.toContain('VersionsAdopted')
   })
 
-  it('lists the versions that stay lost, and warns once', () => {
+  it('lists unrecovered versions and warns once', () => {
     const { status } = decide(observe(hubWith(6, { lostVersions: [4, 3] }), BEFORE))
     expect(status?.history?.lostVersions).toEqual([4, 3])
     expect(transitions(BEFORE, status!)).toMatchObject([{ type: 'Warning', reason: 'VersionsLost' }])
@@ -109,18 +109,18 @@ describe('the status of a model whose hub lost data', () => {
   })
 })
 
-describe('models that share a name', () => {
+describe('EdgeModel name conflicts', () => {
   it.each([
     ['plant', 'digits', true],
     ['plant', 'city.digits', true],
     ['city', 'digits', false],
     ['plant', 'traffic', false],
-  ])('%s/%s and city/digits: %s', (namespace, name, expected) => {
+  ])('%s/%s conflicts with city/digits: %s', (namespace, name, expected) => {
     const [one, other] = [{ namespace, name }, aModel('city', 'north')]
     expect([isNamesake(one, other), isNamesake(other, one)]).toEqual([expected, expected])
   })
 
-  it('have a condition with the qualified names only if they share a node', () => {
+  it('reports ShortNameAmbiguous with the qualified names only if the models share a node', () => {
     const withNamesake = (site: string) =>
       condition(
         decide({ ...observe(hubWith(1)), namesakes: [aModel('plant', site)] }).status,

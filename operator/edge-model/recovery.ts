@@ -1,5 +1,5 @@
-// The status is the second copy of a model's history: the hub is compared with it and recovered from it. It must therefore never be
-// overwritten from a hub that may have lost data. Pure.
+// Detects that the hub has lost model history. The status holds a second copy of that history, used to check and
+// recover the hub, so it must never be overwritten from a hub that may have lost data. Pure.
 import type { EdgeModelStatus } from '#crds/edge-model.ts'
 import { RECOVERY_REASONS } from '#crds/recovery.ts'
 import { digestOf } from '#federation/wire/digest.ts'
@@ -14,7 +14,7 @@ import type { EdgeModel } from '#operator/objects.ts'
 import { toSortedJson } from '#operator/sorted-json.ts'
 import type { Observation } from './decision.ts'
 
-/** ModelPlan.history. */
+/** Builds the JSON for ModelPlan.history. */
 export function planHistory({ spec }: EdgeModel, status: EdgeModelStatus): string {
   const { history, versions = [], rollout, parameterCount = 0 } = status
   const { adopt, discard, skipVersions = [] } = spec.recovery ?? {}
@@ -39,7 +39,7 @@ export function planHistory({ spec }: EdgeModel, status: EdgeModelStatus): strin
   return JSON.stringify(planned)
 }
 
-/** Undefined unless the model waits for a recovery or for a person's decision about one. */
+/** Returns undefined unless the model is waiting for a recovery, or for the user to decide on one. */
 export function recoveryVerdict({ hub, model }: Observation): Verdict | undefined {
   if (hub.kind !== 'known') return undefined
   const { history } = hub.state
@@ -51,11 +51,11 @@ export function recoveryVerdict({ hub, model }: Observation): Verdict | undefine
     hub.state.phase === Phase.UNKNOWN
       ? 'has no record of this EdgeModel'
       : 'has an older record of this EdgeModel'
-  const message = `the hub ${finding}, whose status lists version ${newest}; nodes keep serving what they have`
+  const message = `the hub ${finding}, whose status lists version ${newest}; nodes keep serving their current version`
   return { status: 'False', reason: 'HubDataLost', message }
 }
 
-/** Once the hub has the plan, it reports by itself what is missing. */
+/** Only needed until the hub receives the plan; from then on the hub reports missing data itself. */
 function isBehind({ phase, history }: ModelState, status: EdgeModelStatus | undefined): boolean {
   if (phase === Phase.UNKNOWN) return true
   if (!history?.awaitsPlan) return false
@@ -63,7 +63,7 @@ function isBehind({ phase, history }: ModelState, status: EdgeModelStatus | unde
   return history.revision < revision || history.highestVersion < highestVersion
 }
 
-/** The hub has started, and has not yet compared its volume with the status. */
+/** Whether the hub has restarted and not yet compared its volume with the status. */
 export function isHubUnconfirmed({ hub }: Observation): boolean {
   return hub.kind === 'known' && hub.state.history?.awaitsPlan === true
 }

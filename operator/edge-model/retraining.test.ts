@@ -19,7 +19,7 @@ const campaign = (name: string, changes: Partial<CampaignView> = {}): CampaignVi
   ...changes,
 })
 
-/** An EdgeModel that trains again at two in the morning, and whatever its status says of that. */
+/** Observes an EdgeModel that retrains daily at 02:00, with the given retraining status. */
 function sight(
   now: string,
   changes: { retraining?: object; campaigns?: CampaignView[]; status?: object } = {},
@@ -54,15 +54,15 @@ const made = (actions: Action[]) =>
 const deleted = (actions: Action[]) =>
   actions.flatMap((action) => (action.kind === 'deleteCampaign' ? [action.name] : []))
 
-describe('an EdgeModel with a schedule', () => {
-  it('awaits its next time first, however long it has been there', () => {
+describe('scheduled retraining', () => {
+  it('waits for the next scheduled time, regardless of how old the model is', () => {
     const { actions, status, requeueAfterMs } = decide(sight('2026-01-10T01:30:00Z'))
     expect(made(actions)).toEqual([])
     expect(status?.retraining).toEqual(AWAITED)
     expect(requeueAfterMs).toBe(HOUR / 2)
   })
 
-  it('copies the campaign when it is due, with its spec, its reason and its owner', () => {
+  it('copies the campaign when due, with its spec, a reason annotation and an owner reference', () => {
     const original = campaign('digits', {
       spec: FederatedRoundSpec.parse(minimalRound({ rounds: 7, suspend: true }).spec),
     })
@@ -89,7 +89,7 @@ describe('an EdgeModel with a schedule', () => {
     expect(status?.retraining).toEqual(AWAITED)
   })
 
-  it('awaits the time after it once the copy is there, and says so once', () => {
+  it('advances nextTime once the copy exists, and emits RetrainingStarted once', () => {
     const copy = campaign(COPY, { createdAt: at(LATE), hasEnded: false, copiedFor: REASON })
     const seen = sight(LATE, { status: AWAITED, campaigns: [campaign('digits'), copy] })
     const { actions, status } = decide(seen)
@@ -112,26 +112,29 @@ describe('an EdgeModel with a schedule', () => {
     { name: 'the original', running: campaign('digits', { hasEnded: false }) },
     { name: 'a copy', running: campaign('digits-20260109-0200', { hasEnded: false, copiedFor: REASON }) },
     { name: 'another campaign of the model', running: campaign('by-hand', { hasEnded: false }) },
-  ])('leaves the time out while $name has not ended, and says so', ({ running }) => {
+  ])('skips the scheduled run and emits an event while $name is unfinished', ({ running }) => {
     const campaigns = [running, campaign('digits')]
     const seen = sight(LATE, { status: AWAITED, campaigns })
     const { actions, status } = decide(seen)
     expect(made(actions)).toEqual([])
-    const message = `FederatedRound "${running.name}" has not ended`
+    const message = `FederatedRound "${running.name}" has not finished`
     expect(status?.retraining).toEqual({
       nextTime: '2026-01-11T02:00:00Z',
       last: { time: AWAITED.nextTime, message },
     })
     expect(transitions(seen.model.status, status!)).toContainEqual({
       ...{ type: 'Normal', reason: 'RetrainingSkipped' },
-      note: `no campaign at ${AWAITED.nextTime}: ${message}`,
+      note: `skipped retraining at ${AWAITED.nextTime}: ${message}`,
     })
   })
 
   it.each([
-    { name: 'one that is being deleted', other: campaign('gone', { hasEnded: false, deleting: true }) },
     {
-      name: 'one of another model',
+      name: 'a campaign that is being deleted',
+      other: campaign('gone', { hasEnded: false, deleting: true }),
+    },
+    {
+      name: 'a campaign of another model',
       other: campaign('other', { ...aCampaign({ modelRef: { name: 'other' } }), name: 'x', hasEnded: false }),
     },
   ])('does not wait for $name', ({ other }) => {
@@ -139,7 +142,7 @@ describe('an EdgeModel with a schedule', () => {
     expect(made(actions)).toHaveLength(1)
   })
 
-  it('makes one copy for all the times that passed while nobody looked', () => {
+  it('creates a single copy for several missed schedule times', () => {
     const first = sight('2026-01-20T12:00:00Z', { status: AWAITED })
     const [copy] = made(decide(first).actions)
     expect(copy?.metadata.name).toBe(COPY)
@@ -147,19 +150,19 @@ describe('an EdgeModel with a schedule', () => {
     expect(decide({ ...first, campaigns }).status?.retraining?.nextTime).toBe('2026-01-21T02:00:00Z')
   })
 
-  it('forgets the time of an earlier schedule', () => {
+  it('discards the stored time when the schedule changes', () => {
     const seen = sight(LATE, { status: AWAITED, retraining: { schedule: '0 5 * * *' } })
     const { actions, status } = decide(seen)
     expect(made(actions)).toEqual([])
     expect(status?.retraining?.nextTime).toBe('2026-01-10T05:00:00Z')
   })
 
-  it('follows its time zone', () => {
+  it('evaluates the schedule in the configured time zone', () => {
     const seen = sight('2026-01-10T00:30:00Z', { retraining: { timeZone: 'Europe/Vienna' } })
     expect(decide(seen).status?.retraining?.nextTime).toBe('2026-01-10T01:00:00Z')
   })
 
-  it('keeps its last three ended copies, and what it copies', () => {
+  it('deletes all but the three newest finished copies, and never the source campaign', () => {
     const copies = [1, 2, 3, 4, 5, 6].map((day) =>
       campaign(`copy-${day}`, {
         ...{ createdAt: T0 + day * 24 * HOUR, copiedFor: REASON },
@@ -174,9 +177,9 @@ describe('an EdgeModel with a schedule', () => {
 
   it.each([
     {
-      name: 'no campaign',
+      name: 'a missing campaign',
       changes: { campaigns: [] },
-      says: 'CampaignNotFound: there is no FederatedRound "digits"',
+      says: 'CampaignNotFound: FederatedRound "digits" not found',
     },
     {
       name: 'a campaign of another model',
@@ -186,16 +189,16 @@ describe('an EdgeModel with a schedule', () => {
       says: 'CampaignOfOtherModel: FederatedRound "digits" trains the EdgeModel "cars"',
     },
     {
-      name: 'a day that no month has',
+      name: 'a date that never occurs',
       changes: { retraining: { schedule: '0 0 30 2 *' } },
-      says: 'ScheduleUnusable: schedule "0 0 30 2 *" in UTC never comes',
+      says: 'ScheduleUnusable: schedule "0 0 30 2 *" in UTC never fires',
     },
     {
       name: 'a time zone that does not exist',
       changes: { retraining: { timeZone: 'Europe/Vienne' } },
       says: 'ScheduleUnusable: schedule "0 2 * * *" in time zone "Europe/Vienne"',
     },
-  ])('says what is wrong with $name, and makes nothing', ({ changes, says }) => {
+  ])('reports an error for $name and creates no copy', ({ changes, says }) => {
     const { actions, status } = decide(sight(LATE, { status: AWAITED, ...changes }))
     const told = status?.conditions?.find(({ type }) => type === 'RetrainingReady')
     expect(`${told?.reason ?? ''}: ${told?.message ?? ''}`).toContain(says)
@@ -204,13 +207,13 @@ describe('an EdgeModel with a schedule', () => {
   })
 })
 
-describe('an EdgeModel that trains again when its answers have changed', () => {
+describe('drift-triggered retraining', () => {
   const retraining = { schedule: undefined, drift: { nodesPercent: 20 } }
   const NOON = '2026-01-10T12:00:00Z'
   const TODAY = 'digits-20260110-0000'
-  const TOLD = '2 of 10 nodes answer unlike on the first day of version 5'
+  const TOLD = 'predictions on 2 of 10 nodes have drifted since the first day of version 5'
 
-  /** Ten nodes should serve it. */
+  /** Observes a model with ten serving nodes. */
   function drifting(drift: DriftState | 'silent' | undefined, campaigns?: CampaignView[]): Observation {
     const seen = sight(NOON, { retraining, ...(campaigns && { campaigns }) })
     const serving = { nodeSelector: { matchLabels: { site: 'north' } } }
@@ -230,20 +233,20 @@ describe('an EdgeModel that trains again when its answers have changed', () => {
     { drift: enough, want: `True Drifted: ${TOLD}`, copies: 1 },
     {
       drift: { ...enough, drifted: 1 },
-      want: 'False NotDrifted: 1 of 10 nodes answer unlike on the first day of version 5',
+      want: 'False NotDrifted: predictions on 1 of 10 nodes have drifted since the first day of version 5',
       copies: 0,
     },
     { drift: { version: 5, judged: 0, drifted: 0 }, want: 'Unknown NotEnoughData: no node has', copies: 0 },
     { drift: undefined, want: 'Unknown NotEnoughData: no node has', copies: 0 },
     { drift: 'silent' as const, want: 'Unknown HubUnreachable: the hub does not', copies: 0 },
-  ])('says $want', ({ drift, want, copies }) => {
+  ])('sets the Drifted condition to $want', ({ drift, want, copies }) => {
     const { actions, status } = decide(drifting(drift))
     const told = status?.conditions?.find(({ type }) => type === 'Drifted')
     expect(`${told?.status ?? ''} ${told?.reason ?? ''}: ${told?.message ?? ''}`).toContain(want)
     expect(made(actions)).toHaveLength(copies)
   })
 
-  it('names the figure on the copy, in an event and in the status', () => {
+  it('records the drifted node count on the copy, in an event and in the status', () => {
     const [copy] = made(decide(drifting(enough)).actions)
     expect(copy?.metadata).toMatchObject({ name: TODAY, annotations: { 'tributary.dev/reason': TOLD } })
     const there = campaign(TODAY, { createdAt: at(NOON), copiedFor: TOLD })
@@ -259,10 +262,10 @@ describe('an EdgeModel that trains again when its answers have changed', () => {
   })
 
   it.each([
-    { name: 'a second time on one day', other: campaign(TODAY, { copiedFor: TOLD }), copies: 0 },
-    { name: 'while a campaign runs', other: campaign('by-hand', { hasEnded: false }), copies: 0 },
+    { name: 'if a copy was already created today', other: campaign(TODAY, { copiedFor: TOLD }), copies: 0 },
+    { name: 'while another campaign is running', other: campaign('by-hand', { hasEnded: false }), copies: 0 },
     {
-      name: 'again the day after',
+      name: 'if the last copy is from yesterday',
       other: campaign('digits-20260109-0000', { copiedFor: TOLD }),
       copies: 1,
     },
@@ -271,7 +274,7 @@ describe('an EdgeModel that trains again when its answers have changed', () => {
   })
 })
 
-it('names copies within the 63 characters of a FederatedRound, each after its original', () => {
+it('keeps copy names within 63 characters and distinct for long original names', () => {
   const names = ['a', 'b'].map((last) => copyName(`${'long-'.repeat(12)}${last}`, T0))
   for (const name of names) expect(name).toMatch(/^(long-)+[0-9a-f]{8}-20260101-0000$/)
   expect(new Set(names.map((name) => name.length <= 63 && name)).size).toBe(2)

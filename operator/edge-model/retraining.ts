@@ -1,6 +1,6 @@
-// Whether an EdgeModel trains again by itself now: then it copies an ended campaign. Pure. What was done stands in the cluster: a copy
-// is named after the time when it was due, and the status keeps that time until the copy was seen. So no copy is made twice, and of times
-// that passed while nobody looked only one counts.
+// Decides whether an EdgeModel is due for retraining, which copies a finished campaign. Pure. All state is in the
+// cluster: a copy is named after its due time, and the status keeps that time until the copy is observed. So no copy is
+// created twice, and several missed schedule times produce only one copy.
 import type { EdgeModelSpec } from '#crds/edge-model.ts'
 import type { RetrainingStatus } from '#crds/retraining.ts'
 import type { ConditionFacts, Verdict } from '#operator/conditions.ts'
@@ -12,18 +12,18 @@ import { copyName, copyOf } from './campaign-copy.ts'
 import type { Action, CampaignView, Observation } from './decision.ts'
 import { driftOf } from './drift.ts'
 
-/** Ended copies that stay for people to look at. */
+/** Number of finished copies kept for inspection. */
 const KEPT_COPIES = 3
 
 const DAY_MS = 86_400_000
-/** A copy that was made is seen a moment later. The wall clock may jump, and the hub does not say when answers have changed. */
+/** The minimum lets a new copy reach the cache. The maximum covers clock jumps and drift, which sends no event. */
 const WAIT_MS = { least: 1_000, most: 3_600_000 }
 
 export interface Retraining {
   status: RetrainingStatus
   facts: ConditionFacts[]
   actions: Action[]
-  /** When to look again. */
+  /** Delay until the next reconcile. */
   againMs: number
 }
 
@@ -31,15 +31,15 @@ type Spec = NonNullable<EdgeModelSpec['retraining']>
 type Last = NonNullable<RetrainingStatus['last']>
 
 interface Outlook {
-  /** The time of the schedule that is awaited. */
+  /** The next scheduled time. */
   nextMs?: number | undefined
-  /** A copy that should be there by now. */
+  /** A copy that is due and does not exist yet. */
   due?: { timeMs: number; reason: string }
-  /** One that could not be made. */
+  /** A scheduled copy that was skipped. */
   skipped?: Last
 }
 
-/** Undefined without spec.retraining. @param serving how many nodes should serve the model */
+/** Returns undefined without spec.retraining. @param serving number of nodes that should serve the model */
 export function retrainingOf(seen: Observation, serving: number): Retraining | undefined {
   const { model, campaigns, now } = seen
   const spec = model.spec.retraining
@@ -72,16 +72,16 @@ export function retrainingOf(seen: Observation, serving: number): Retraining | u
 function readiness(spec: Spec, original: CampaignView | undefined, model: string): Verdict {
   const { name } = spec.federatedRoundRef
   const not = (reason: Verdict['reason'], message: string): Verdict => ({ status: 'False', reason, message })
-  if (!original) return not('CampaignNotFound', `there is no FederatedRound "${name}"`)
+  if (!original) return not('CampaignNotFound', `FederatedRound "${name}" not found`)
   const trained = original.spec.modelRef.name
   if (trained !== model)
     return not('CampaignOfOtherModel', `FederatedRound "${name}" trains the EdgeModel "${trained}"`)
   const rule = ruleOf(spec)
   const problem =
-    rule && (cronProblem(rule) ?? (timeAfter(rule, 0) ? undefined : `${textOf(rule)} never comes`))
+    rule && (cronProblem(rule) ?? (timeAfter(rule, 0) ? undefined : `${textOf(rule)} never fires`))
   if (problem) return not('ScheduleUnusable', problem)
   const causes = [...(rule ? [textOf(rule)] : []), ...(spec.drift ? ['drift'] : [])]
-  return { status: 'True', reason: 'RetrainingReady', message: `by ${causes.join(', and by ')}` }
+  return { status: 'True', reason: 'RetrainingReady', message: `triggered by ${causes.join(', and by ')}` }
 }
 
 function outlookOf(
@@ -97,7 +97,7 @@ function outlookOf(
   const awaitedMs = Date.parse(model.status?.retraining?.nextTime ?? '')
   if (rule && isDue(rule, awaitedMs, now) && !isMade(awaitedMs)) {
     if (!running) return { nextMs: awaitedMs, due: { timeMs: awaitedMs, reason: textOf(rule) } }
-    const message = `FederatedRound "${running.name}" has not ended`
+    const message = `FederatedRound "${running.name}" has not finished`
     return { nextMs, skipped: { time: timestamp(awaitedMs), message } }
   }
   const today = now - (now % DAY_MS)
@@ -105,7 +105,7 @@ function outlookOf(
   return { nextMs, ...(isWanted && { due: { timeMs: today, reason: drift.message } }) }
 }
 
-/** A time that was awaited by another schedule does not count. */
+/** Ignores a stored time that does not match the current schedule. */
 function isDue(rule: CronRule, awaitedMs: number, now: number): boolean {
   return awaitedMs <= now && timeAfter(rule, awaitedMs - 1_000) === awaitedMs
 }
@@ -124,7 +124,7 @@ function newestCopy(campaigns: readonly CampaignView[]): Last | undefined {
   )
 }
 
-/** Of equals the first. */
+/** Returns the newest entry; the first one wins a tie. */
 function latest(copies: readonly (Last | undefined)[]): Last | undefined {
   return copies.reduce((last, copy) => (copy && (!last || copy.time > last.time) ? copy : last), undefined)
 }
@@ -141,7 +141,7 @@ function deletions({ federatedRoundRef }: Spec, campaigns: readonly CampaignView
     .map(({ name, uid }) => ({ kind: 'deleteCampaign', name, uid }))
 }
 
-/** One event for each copy that was made or left out. */
+/** Returns one event for each copy that was created or skipped. */
 export function retrainingEvents(
   before: RetrainingStatus | undefined,
   after: RetrainingStatus | undefined,
@@ -151,7 +151,7 @@ export function retrainingEvents(
   const { federatedRound, message, time } = last
   return [
     federatedRound === undefined
-      ? { type: 'Normal', reason: 'RetrainingSkipped', note: `no campaign at ${time}: ${message}` }
+      ? { type: 'Normal', reason: 'RetrainingSkipped', note: `skipped retraining at ${time}: ${message}` }
       : { type: 'Normal', reason: 'RetrainingStarted', note: `${federatedRound}: ${message}` },
   ]
 }

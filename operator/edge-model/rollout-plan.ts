@@ -1,11 +1,11 @@
-// What the hub is told of spec.rollout. Labels of nodes are known to the operator alone, so that it says which nodes each step
-// selects, and which somebody holds. Pure.
+// Builds the hub's plan for spec.rollout. Only the operator knows node labels, so it resolves which nodes each step
+// selects and which nodes are held. Pure.
 import { HOLD_LABEL } from '#crds/names.ts'
 import type { RolloutPlan } from '#federation/wire/generated/tributary.ts'
 import { selectedNodes } from '#operator/nodes.ts'
 import type { EdgeModel, NodeView } from '#operator/objects.ts'
 
-/** Undefined for a model whose versions go to all nodes at once. */
+/** Returns undefined without spec.rollout; versions then go to all nodes at once. */
 export function rolloutPlan(model: EdgeModel, serving: readonly NodeView[]): RolloutPlan | undefined {
   const { rollout } = model.spec
   if (!rollout) return undefined
@@ -18,7 +18,7 @@ export function rolloutPlan(model: EdgeModel, serving: readonly NodeView[]): Rol
   }
 }
 
-/** Nodes that keep their version for their label. It says nothing of models without spec.rollout. */
+/** Lists the nodes with the hold label. The label has no effect on models without spec.rollout. */
 export function labelledNodes({ spec }: EdgeModel, serving: readonly NodeView[]): string[] {
   if (!spec.rollout) return []
   return namesOf(serving.filter(({ labels }) => (labels[HOLD_LABEL] ?? 'false') !== 'false'))

@@ -1,4 +1,4 @@
-// What people are told of agents that nobody hears, or that do not run.
+// Tests how the status reports agents that are disconnected or not running.
 import { describe, expect, it } from 'vitest'
 import { EdgeModelSpec } from '#crds/edge-model.ts'
 import {
@@ -37,7 +37,7 @@ const silent = (node: string, changes: Partial<AgentState> = {}): AgentState => 
   ...changes,
 })
 
-/** Ten minutes after T0, on nodes a and b. */
+/** Runs decide ten minutes after T0, with nodes a and b. */
 function judged(agents: AgentState[], changes: Partial<Observation> = {}) {
   const state = ModelState.fromPartial({ uid: 'uid-model', phase: Phase.READY, versions: [V2], agents })
   const seen: Observation = {
@@ -55,28 +55,28 @@ function judged(agents: AgentState[], changes: Partial<Observation> = {}) {
   }
 }
 
-describe('an agent that is not connected', () => {
-  it('does not count as serving for ever, though its node is Ready', () => {
+describe('disconnected agent', () => {
+  it('stops counting as serving after the grace period, even if its node is Ready', () => {
     expect(judged([heard('a'), silent('b')])).toEqual({
       row: 'NotConnected 1/2 Unknown AgentsNotConnected',
       message: '1 of 2 agents serve version 2; the others are not connected to the hub, see status.agents',
       agents: [
-        'b NotConnected: the hub has not heard the agent since 2026-01-01T00:00:00Z; version 2 answered there until then',
+        'b NotConnected: the agent has been disconnected from the hub since 2026-01-01T00:00:00Z; last seen serving version 2',
       ],
       looksAgain: true,
     })
   })
 
-  it('is not shown with the failure that it had before, but with since when it is silent', () => {
+  it('is reported as NotConnected with the disconnect time, rather than with its earlier failure reason', () => {
     const failure = { failureReason: 'DownloadFailed', failureMessage: '401', failedVersion: 2 }
     const { row, agents } = judged([heard('a'), silent('b', { version: 1, digest: 'sha256:1', ...failure })])
     expect(row).toBe('NotConnected 1/2 False AgentsNotConnected')
     expect(agents).toEqual([
-      'b NotConnected: the hub has not heard the agent since 2026-01-01T00:00:00Z; its last word was DownloadFailed: 401',
+      'b NotConnected: the agent has been disconnected from the hub since 2026-01-01T00:00:00Z; last reported DownloadFailed: 401',
     ])
   })
 
-  it('has two minutes to come back, as after a restart of the hub, and is looked at again then', () => {
+  it('counts as serving during a two-minute grace period, and causes a requeue', () => {
     const now = T0 + MINUTE
     expect(judged([heard('a'), silent('b')], { now })).toMatchObject({
       row: 'Ready 2/2 True AllAgentsUpdated',
@@ -85,27 +85,27 @@ describe('an agent that is not connected', () => {
     expect(judged([heard('a'), heard('b')])).toMatchObject({ looksAgain: false })
   })
 
-  it('is judged as before when the hub is of a version that does not say since when', () => {
+  it('counts as serving if an older hub reports no disconnect time', () => {
     expect(judged([heard('a'), silent('b', { silentSinceUnixMs: 0 })]).row).toBe(
       'Ready 2/2 True AllAgentsUpdated',
     )
   })
 })
 
-describe('a node that is offline', () => {
+describe('offline node', () => {
   const nodes = [aNode('a'), aNode('b', { ready: 'Unknown' })]
 
-  it('is no failure: what has loaded the version serves it without the cloud', () => {
+  it('keeps the model Ready if the offline node had loaded the version', () => {
     expect(judged([heard('a'), silent('b')], { nodes })).toMatchObject({
       row: 'Ready 1/2 True AllAgentsUpdated',
       message: '1 of 2 agents serve version 2; the other nodes have loaded it and are offline',
       agents: [
-        'b NodeUnreachable: the node has not been heard since 2026-01-01T00:00:00Z; version 2 answered there until then',
+        'b NodeUnreachable: the node has been unreachable since 2026-01-01T00:00:00Z; last seen serving version 2',
       ],
     })
   })
 
-  it('is none when all are, as the one gateway of a site may be every night', () => {
+  it('keeps the model Ready even if all nodes are offline', () => {
     const all = nodes.map((node) => ({ ...node, ready: 'Unknown' as const }))
     expect(judged([silent('a'), silent('b')], { nodes: all })).toMatchObject({
       row: 'Ready 0/2 True AllAgentsUpdated',
@@ -113,7 +113,7 @@ describe('a node that is offline', () => {
     })
   })
 
-  it('has two minutes for its agent to connect when it comes back', () => {
+  it('gives the agent two minutes to reconnect after the node becomes Ready', () => {
     const back = (minutesAgo: number) => ({
       nodes: [aNode('a'), aNode('b', { readySince: timestamp(T0 + (10 - minutesAgo) * MINUTE) })],
     })
@@ -125,36 +125,36 @@ describe('a node that is offline', () => {
     expect(judged(agents, back(2)).row).toBe('NotConnected 1/2 Unknown AgentsNotConnected')
   })
 
-  it('counts as long as the hub hears its agent, whatever the platform says of the node', () => {
+  it('counts an unreachable node as serving while its agent is connected to the hub', () => {
     expect(judged([heard('a'), heard('b')], { nodes }).row).toBe('Ready 2/2 True AllAgentsUpdated')
   })
 })
 
-describe('an agent that does not run', () => {
-  it('is failing, with what its pod says, also while another part of it is connected', () => {
+describe('agent pod that is not running', () => {
+  it("is reported as failing with the pod's reason, even while the fetcher is connected", () => {
     const pod = aPod('b', { name: 'tributary-agent-x', reason: 'CrashLoopBackOff', message: 'exit code 137' })
     expect(
       judged([heard('a'), heard('b')], { agentPods: { ...NONE, serving: new Map([['b', pod]]) } }),
     ).toMatchObject({
       row: 'Degraded 1/2 False AgentsFailing',
-      agents: ['b CrashLoopBackOff: pod tributary-agent-x of the agent does not run: exit code 137'],
+      agents: ['b CrashLoopBackOff: agent pod tributary-agent-x is not running: exit code 137'],
     })
   })
 })
 
-describe('a fetcher that does not run', () => {
-  it('is why the hub does not hear the agent, which serves on', () => {
+describe('fetcher pod that is not running', () => {
+  it('is reported only as the cause of a disconnected agent', () => {
     const pod = aPod('b', { name: 'tributary-agent-fetcher-x', reason: 'ImagePullBackOff' })
     const agentPods = { ...NONE, fetching: new Map([['b', pod]]) }
     expect(judged([heard('a'), heard('b')], { agentPods }).row).toBe('Ready 2/2 True AllAgentsUpdated')
     expect(judged([heard('a'), silent('b')], { agentPods }).agents).toEqual([
-      'b NotConnected: the hub has not heard the agent since 2026-01-01T00:00:00Z; its pod tributary-agent-fetcher-x does not run: ImagePullBackOff',
+      'b NotConnected: the agent has been disconnected from the hub since 2026-01-01T00:00:00Z; fetcher pod tributary-agent-fetcher-x is not running: ImagePullBackOff',
     ])
   })
 })
 
-describe('a fleet that fails', () => {
-  it('has fifty agents in its status, and the others counted by their reason', () => {
+describe('many failing agents', () => {
+  it('lists 50 agents in the status and counts the rest by reason', () => {
     const names = Array.from({ length: 100 }, (_, i) => `node-${100 + i}`)
     const failure = { failureReason: 'ModelNotLoadable', failureMessage: 'x', failedVersion: 2 }
     const agents = names.map((node, i) =>
@@ -163,19 +163,19 @@ describe('a fleet that fails', () => {
     const { message, agents: listed } = judged(agents, { nodes: names.map((name) => aNode(name)) })
     expect(listed).toHaveLength(50)
     expect(message).toBe(
-      '0 of 100 agents have loaded version 2; status.agents says why others have not; ' +
-        '50 not in status.agents: 40 ModelNotLoadable, 10 NotConnected',
+      '0 of 100 agents have loaded version 2; see status.agents for the failures; 50 not in status.agents: 40 ' +
+        'ModelNotLoadable, 10 NotConnected',
     )
   })
 })
 
 describe('kstatus', () => {
   it.each([
-    { name: 'a refused model', phase: Phase.REFUSED, want: 'Failed' },
+    { name: 'a rejected model', phase: Phase.REFUSED, want: 'Failed' },
     { name: 'a model that is being read', phase: Phase.ADMITTING, want: 'InProgress' },
-    { name: 'a source that cannot be reached', phase: Phase.UNREACHABLE, want: 'InProgress' },
+    { name: 'an unreachable source', phase: Phase.UNREACHABLE, want: 'InProgress' },
     { name: 'a model that is served', phase: Phase.READY, want: 'Current' },
-  ])('takes $name for $want', ({ phase, want }) => {
+  ])('classifies $name as $want', ({ phase, want }) => {
     const state = ModelState.fromPartial({ phase, versions: [V2], agents: [heard('a')] })
     const { status } = decide({
       ...{ now: T0, model, nodes: [aNode('a')], campaigns: [], agentPods: NONE },

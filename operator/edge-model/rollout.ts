@@ -1,5 +1,5 @@
-// Which agents serve the version that the fleet gets, and why the others do not. Pure. What counts is the digest that an agent reports as loaded. An
-// agent serves on without the cloud, so a silent one may serve or not.
+// Determines which agents serve the target version and why the others do not. Pure. Only the digest that an agent
+// reports as loaded counts. Agents keep serving without the cloud, so a disconnected agent may or may not be serving.
 import type { EdgeModelStatus } from '#crds/edge-model.ts'
 import { HOLD_LABEL } from '#crds/names.ts'
 import type { AgentState, ModelState, ModelVersion } from '#federation/wire/generated/tributary.ts'
@@ -11,16 +11,16 @@ import type { NodeView } from '#operator/objects.ts'
 export type Attention = NonNullable<EdgeModelStatus['agents']>[number]
 
 export interface Rollout {
-  /** The version that the fleet gets: the latest one, unless spec.rollout says otherwise. */
+  /** The target version: the latest one, unless spec.rollout selects another. */
   latest: ModelVersion | undefined
   serving: readonly NodeView[]
-  /** Agents that have loaded it and are heard. */
+  /** Number of connected agents that have loaded the target version. */
   updated: number
-  /** Those that have loaded no version that they may have. */
+  /** Agents that have not loaded the target version and need attention. */
   behind: Attention[]
-  /** Those that have loaded it, and are not heard or do not run. */
+  /** Agents that have loaded the target version but are disconnected or not running. */
   silent: Attention[]
-  /** How many keep their version, whichever it is, for their label or for somebody there. */
+  /** Number of nodes held at their current version by the hold label or a local override. */
   held: number
 }
 
@@ -30,14 +30,14 @@ export interface Sight {
 }
 
 export interface Wanted {
-  /** A node may have any of these; the first is the one that the fleet gets. */
+  /** Versions that a node may serve; the first is the target version. */
   versions: readonly ModelVersion[]
   serving: readonly NodeView[]
-  /** Names of nodes that a label holds. */
+  /** Names of the nodes with the hold label. */
   labelled: readonly string[]
 }
 
-/** An agent may be disconnected for so long, as after a restart of the hub or of its node. */
+/** How long an agent may be disconnected before it is reported, to allow for a hub or node restart. */
 const SILENCE_MS = 120_000
 
 export function rolloutOf(state: ModelState, { versions, serving, labelled }: Wanted, sight: Sight): Rollout {
@@ -65,7 +65,7 @@ export function rolloutOf(state: ModelState, { versions, serving, labelled }: Wa
   return { latest, serving, updated, behind, silent, held }
 }
 
-/** Whether an agent is disconnected, but not yet silent: a later pass has to look again. */
+/** Whether a disconnected agent is still within its grace period, which requires a later reconcile. */
 export function mayFallSilent(state: ModelState, nodes: readonly NodeView[], { now }: Sight): boolean {
   const byName = nodesByName(nodes)
   return state.agents.some((agent) => !agent.connected && !isSilent(agent, byName.get(agent.node), now))
@@ -86,71 +86,71 @@ interface Cause {
 
 function causeOf(judged: Judged): Cause | undefined {
   const { node, agent, latest, now, agentPods } = judged
-  // Kubernetes may call a node lost while its agent is connected to the hub.
+  // Kubernetes may mark a node as not Ready while its agent is still connected to the hub.
   if (node.ready !== 'True' && !agent?.connected) return offline(node, agent)
   const pod = agentPods.serving.get(node.name)
-  if (pod) return { reason: pod.reason, message: `pod ${pod.name} of the agent does not run: ${pod.message}` }
+  if (pod) return { reason: pod.reason, message: `agent pod ${pod.name} is not running: ${pod.message}` }
   const fetcher = agentPods.fetching.get(node.name)
-  const why = fetcher ? `; its pod ${fetcher.name} does not run: ${fetcher.reason}` : ''
-  if (!agent) return { reason: 'NoAgent', message: `no agent of this node has reported${why}` }
+  const why = fetcher ? `; fetcher pod ${fetcher.name} is not running: ${fetcher.reason}` : ''
+  if (!agent) return { reason: 'NoAgent', message: `no agent has reported from this node${why}` }
   if (isSilent(agent, node, now)) {
     const since = timestamp(agent.silentSinceUnixMs)
     return {
       reason: 'NotConnected',
-      message: `the hub has not heard the agent since ${since}${why || lastWord(agent, latest)}`,
+      message: `the agent has been disconnected from the hub since ${since}${why || lastWord(agent, latest)}`,
     }
   }
   return hasLoaded(agent, latest) ? undefined : versionCause(judged, agent)
 }
 
-/** Why an agent that is heard has another version than the one that the fleet gets; undefined where it may. */
+/** Explains why a connected agent lacks the target version; undefined if its version is allowed. */
 function versionCause({ latest, versions, isLabelled }: Judged, agent: AgentState): Cause | undefined {
   if (agent.failureReason !== '' && agent.failedVersion === latest.version)
     return { reason: agent.failureReason, message: agent.failureMessage }
   if (agent.heldSinceUnixMs)
     return {
       reason: 'Held',
-      message: `held on the node since ${timestamp(agent.heldSinceUnixMs)}; version ${agent.version} answers`,
+      message: `held by a local override since ${timestamp(agent.heldSinceUnixMs)}; serving version ${agent.version}`,
     }
   if (isLabelled)
-    return { reason: 'Held', message: `held by the label ${HOLD_LABEL}; version ${agent.version} answers` }
+    return { reason: 'Held', message: `held by the label ${HOLD_LABEL}; serving version ${agent.version}` }
   if (versions.some((version) => hasLoaded(agent, version))) return undefined
   return {
     reason: 'NotLoadedYet',
-    message: `has loaded version ${agent.version}, version ${latest.version} is on its way`,
+    message: `has loaded version ${agent.version}; waiting for version ${latest.version}`,
   }
 }
 
 function offline(node: NodeView, agent: AgentState | undefined): Cause {
-  const answered = agent?.version ? `; version ${agent.version} answered there until then` : ''
+  const answered = agent?.version ? `; last seen serving version ${agent.version}` : ''
   return node.ready === 'Unknown'
     ? {
         reason: 'NodeUnreachable',
-        message: `the node has not been heard since ${node.readySince}${answered}`,
+        message: `the node has been unreachable since ${node.readySince}${answered}`,
       }
     : { reason: 'NodeNotReady', message: `the node has not been Ready since ${node.readySince}${answered}` }
 }
 
 function lastWord(agent: AgentState, latest: ModelVersion): string {
   if (agent.failureReason !== '' && agent.failedVersion === latest.version)
-    return `; its last word was ${agent.failureReason}: ${agent.failureMessage}`
-  return agent.version > 0 ? `; version ${agent.version} answered there until then` : ''
+    return `; last reported ${agent.failureReason}: ${agent.failureMessage}`
+  return agent.version > 0 ? `; last seen serving version ${agent.version}` : ''
 }
 
 function hasLoaded(agent: AgentState | undefined, latest: ModelVersion | undefined): boolean {
   if (!agent || agent.version !== latest?.version) return false
-  // The hub names the newest versions alone; a pin may be older.
+  // The hub lists only the newest versions, so the digest of an older pinned version is unknown.
   return latest.digest === '' || agent.digest === latest.digest
 }
 
-/** A hub of an older release does not say since when: the time is then 0. */
+/** An older hub does not report the disconnect time; silentSinceUnixMs is then 0. */
 function isSilent(
   { connected, silentSinceUnixMs }: AgentState,
   node: NodeView | undefined,
   now: number,
 ): boolean {
   const isAway = !connected && silentSinceUnixMs > 0 && now - silentSinceUnixMs >= SILENCE_MS
-  // The node's clock may be far ahead.
+  // Use the absolute difference, because the node's clock may be far ahead.
   const isBack = (): boolean => Math.abs(now - Date.parse(node?.readySince ?? '')) < SILENCE_MS
   return isAway && !isBack()
 }

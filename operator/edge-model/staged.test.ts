@@ -1,4 +1,4 @@
-// What the hub is told of spec.rollout, and what people are told of how far a version has come.
+// Tests the rollout plan sent to the hub and the rollout progress shown in the status.
 import { describe, expect, it } from 'vitest'
 import { EdgeModelSpec } from '#crds/edge-model.ts'
 import {
@@ -52,7 +52,7 @@ const MEASURING = {
   ...{ reason: 'Measuring', message: 'two gates have not decided' },
 }
 
-/** Nodes a to d, of which a and b answer with version 5. */
+/** Observes nodes a to d, where a and b serve version 5. */
 function sight(rollout: Partial<RolloutState> | undefined, changes: Partial<Observation> = {}): Observation {
   const agents = [agent('a', V5), agent('b', V5), agent('c', V4), agent('d', V4)]
   const state = ModelState.fromPartial({
@@ -86,8 +86,8 @@ function shown(seen: Observation) {
 const planOf = (seen: Observation) =>
   decide(seen).actions.flatMap((action) => (action.kind === 'applyModel' ? [action.plan] : []))[0]
 
-describe('the hub is told', () => {
-  it('the rollout as it is, the nodes that steps select, and those that a label holds', () => {
+describe('rollout plan', () => {
+  it('includes spec.rollout, the nodes that each step selects, and the held nodes', () => {
     const nodes = [
       aNode('a', { labels: { ...EDGE, canary: 'yes' } }),
       aNode('b', { labels: HELD }),
@@ -102,7 +102,7 @@ describe('the hub is told', () => {
     })
   })
 
-  it('nothing new of a model without rollout', () => {
+  it('is omitted for a model without spec.rollout', () => {
     const nodes = [aNode('a', { labels: HELD })]
     expect(Object.keys(planOf(sight(undefined, { model: modelWith(undefined), nodes })) ?? {})).toEqual([
       ...['uid', 'namespace', 'name', 'storageUri', 'digest', 'servingNodes', 'data', 'history'],
@@ -110,8 +110,8 @@ describe('the hub is told', () => {
   })
 })
 
-describe('a version on its way', () => {
-  it('has its own line, with the nodes that answer with it', () => {
+describe('staged rollout status', () => {
+  it('shows the candidate version, the step and the number of updated nodes', () => {
     expect(shown(sight(MEASURING))).toEqual({
       ...{ row: 'v5 RollingOut 2/4 0.500 2/2 Measuring', ready: 'False' },
       ...{ rolledOut: 'False Measuring: two gates have not decided', gates: undefined },
@@ -127,7 +127,7 @@ describe('a version on its way', () => {
     ['VersionNotFound', 'Waiting'],
     ['DiskFull', 'Waiting'],
     ['AReasonOfALaterHub', 'RollingOut'],
-  ])('is not ready while the hub says %s: it is %s', (reason, phase) => {
+  ])('is not Ready and maps hub reason %s to phase %s', (reason, phase) => {
     const { row, ready } = shown(sight({ ...MEASURING, reason }))
     expect({ phase: row.split(' ')[1], ready }).toEqual({ phase, ready: 'False' })
   })
@@ -140,11 +140,11 @@ describe('a version on its way', () => {
       rollout: { stable: 4, refused: [5] },
       row: 'v4 RolledBack 2/4 0.400  RolledBack',
     },
-  ])('has ended, and the model is ready, when the hub says $reason', ({ reason, rollout, row }) => {
+  ])('is Ready and stops polling when the hub reports $reason', ({ reason, rollout, row }) => {
     expect(shown(sight({ ...rollout, reason }))).toMatchObject({ row, ready: 'True', looksAgain: false })
   })
 
-  it('shows who holds it back, since when, and how many do', () => {
+  it('lists held nodes with the cause, and counts them', () => {
     const seen = sight(MEASURING, {
       nodes: ['a', 'b', 'c', 'd'].map((name) => aNode(name, { labels: name === 'd' ? HELD : EDGE })),
     })
@@ -155,13 +155,13 @@ describe('a version on its way', () => {
       ]
     }
     expect(shown(seen).agents).toEqual([
-      'c Held: held on the node since 2026-01-01T00:00:00Z; version 4 answers',
-      'd Held: held by the label tributary.dev/hold; version 4 answers',
+      'c Held: held by a local override since 2026-01-01T00:00:00Z; serving version 4',
+      'd Held: held by the label tributary.dev/hold; serving version 4',
     ])
     expect(decide(seen).status?.rollout?.heldNodes).toBe(3)
   })
 
-  it('shows agents that cannot load it, and those with neither version', () => {
+  it('lists agents that fail to load the candidate or have neither the candidate nor the stable version', () => {
     const seen = sight(MEASURING)
     if (seen.hub.kind === 'known') {
       const failure = { failureReason: 'ModelNotLoadable', failureMessage: 'x', failedVersion: 5 }
@@ -172,11 +172,11 @@ describe('a version on its way', () => {
     }
     expect(shown(seen).agents).toEqual([
       'b ModelNotLoadable: x',
-      'd NotLoadedYet: has loaded version 3, version 5 is on its way',
+      'd NotLoadedYet: has loaded version 3; waiting for version 5',
     ])
   })
 
-  it('comes back the same when somebody has wiped the status', () => {
+  it('rebuilds the same status after it was wiped', () => {
     const seen = sight({ ...MEASURING, gates: [aGate('Passed')] })
     const before = decide(seen).status
     const wiped = { ...seen, model: modelWith({ steps: STEPS }, { status: { observedGeneration: -1 } }) }
@@ -189,7 +189,7 @@ const aGate = (verdict: string, total = 100, metric = 'errorRate') => ({
   ...{ low: 0.012345, high: 0.0456789 },
 })
 
-describe('gates', () => {
+describe('rollout gates', () => {
   it.each([
     {
       gates: [aGate('Passed'), aGate('Passed', 9, 'accuracy')],
@@ -197,21 +197,21 @@ describe('gates', () => {
     },
     {
       gates: [aGate('Undecided'), aGate('Failed', 9, 'accuracy')],
-      says: 'False GateFailed: worse than allowed: accuracy',
+      says: 'False GateFailed: threshold violated for accuracy',
     },
     {
       gates: [aGate('Undecided'), aGate('Undecided', 0, 'accuracy')],
-      says: 'Unknown NoMeasurements: no answer was counted for accuracy',
+      says: 'Unknown NoMeasurements: no measurements recorded for accuracy',
     },
     {
       gates: [aGate('Undecided'), aGate('Passed', 9, 'accuracy')],
-      says: 'Unknown NotEnoughData: too few answers to decide on errorRate',
+      says: 'Unknown NotEnoughData: too few predictions to evaluate errorRate',
     },
-  ])('are a condition: $says', ({ gates, says }) => {
+  ])('sets the GatesPassed condition to $says', ({ gates, says }) => {
     expect(shown(sight({ ...MEASURING, gates })).gates).toBe(says)
   })
 
-  it('are shown so that not every answer makes a new status', () => {
+  it('rounds gate figures so that small changes leave the status unchanged', () => {
     const statusWith = (low: number) =>
       decide(sight({ ...MEASURING, gates: [{ ...aGate('Passed', low * 1e6), low }] })).status
     expect(statusWith(0.012345)?.rollout?.gates).toEqual([
@@ -221,8 +221,8 @@ describe('gates', () => {
   })
 })
 
-describe('a hub that does not speak of the rollout', () => {
-  it('has not been told yet, or is of an older release', () => {
+describe('hub that reports no rollout state', () => {
+  it('is reported as HubOutdated only after the plan was sent', () => {
     const fresh = modelWith({ steps: STEPS }, { generation: 2 })
     expect(shown(sight(undefined, { model: fresh }))).toMatchObject({
       row: 'v5 RollingOut 2/4 0.500  RollingOut',
@@ -236,13 +236,13 @@ describe('a hub that does not speak of the rollout', () => {
   })
 })
 
-it('a hub that has just started, and has not looked at the fleet yet, changes nothing', () => {
+it('keeps the status unchanged until a restarted hub has evaluated the fleet', () => {
   const before = decide(sight(MEASURING)).status
   const seen = sight({}, { model: modelWith({ steps: STEPS }, { status: before }) })
   expect(decide(seen)).toMatchObject({ status: before, requeueAfterMs: 15_000 })
 })
 
-it('events say when a person is needed, and warn of a version that failed', () => {
+it('emits an event when user action is needed, and a warning when a rollout fails', () => {
   const events = (reason: string) => {
     const [before, after] = [MEASURING, { ...MEASURING, reason, message: 'why' }].map(
       (rollout) => decide(sight(rollout)).status,
@@ -259,34 +259,34 @@ it.each([
   ['Measuring', 'InProgress'],
   ['VersionNotFound', 'Failed'],
   ['RolledBack', 'Current'],
-])('kstatus takes a rollout that is %s for %s', (reason, want) => {
+])('kstatus classifies a rollout with reason %s as %s', (reason, want) => {
   const seen = sight({ ...MEASURING, reason })
   expect(kstatusOf({ ...seen.model, status: decide(seen).status })).toBe(want)
 })
 
-describe('a request in spec.rollout', () => {
+describe('spec.rollout requests', () => {
   const model = modelWith({ steps: STEPS, abort: { version: 5 } })
   const specDigest = digestOfRollout(JSON.stringify(model.spec.rollout))
 
-  it('is reported when the hub is too old to know it', () => {
+  it('reports HubOutdated if the hub is too old to support the request', () => {
     expect(shown(sight(MEASURING, { model })).rolledOut).toMatch(
       /^False HubOutdated: .* ignores spec.rollout.abort/,
     )
   })
 
-  it('is pending until the hub has evaluated it', () => {
+  it('sets specPending until the hub has evaluated the request', () => {
     const isPending = (digest: string) =>
       decide(sight({ ...MEASURING, specDigest: digest }, { model })).status?.rollout?.specPending
     expect(['earlier', specDigest].map(isPending)).toEqual([true, undefined])
   })
 
-  it('shows in the condition if it has no effect', () => {
+  it("appends the hub's warning to the condition if the request has no effect", () => {
     const seen = sight({ ...MEASURING, specDigest, warnings: ['no such version'] }, { model })
     expect(shown(seen).rolledOut).toBe('False Measuring: two gates have not decided; no such version')
   })
 })
 
-it('keeps the cause of a rejection when the next version has already started, and warns once', () => {
+it('keeps the rejection cause after the next rollout has started, and warns once', () => {
   const lastRejection = 'version 3 failed accuracy on a'
   const before = decide(sight(MEASURING)).status
   const after = decide(sight({ ...MEASURING, refused: [3], lastRejection })).status!

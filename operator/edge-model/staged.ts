@@ -1,4 +1,4 @@
-// What people are told of a version that reaches its nodes in steps. The hub plans and judges; its words get their places here. Pure.
+// Maps the state of a staged rollout, which the hub plans and evaluates, to conditions and status fields. Pure.
 import type { EdgeModelStatus } from '#crds/edge-model.ts'
 import type { Reason } from '#crds/reasons.ts'
 import { ModelVersion } from '#federation/wire/generated/tributary.ts'
@@ -8,7 +8,7 @@ import { timestamp, truncate } from '#operator/conditions.ts'
 import { digestOfRollout } from '#operator/rollout-digest.ts'
 import type { Observation } from './decision.ts'
 
-/** `RolledOut` by the reasons that the hub gives. */
+/** Hub reasons for which RolledOut is True; the next list has those for which it is False. */
 const ENDED_WELL: readonly Reason[] = ['AllAgentsUpdated', 'Pinned', 'NotServed']
 const NOT_YET: readonly Reason[] = [
   ...(['RollingOut', 'Soaking', 'Measuring', 'WaitingForWindow', 'AwaitingConfirmation'] as const),
@@ -25,7 +25,7 @@ interface Staged extends RolloutState {
   isSpecPending?: boolean
 }
 
-/** Undefined for a model without spec.rollout, and where the hub does not say how far it is. */
+/** Returns undefined without spec.rollout, or if the hub has not reported the rollout's progress. */
 export function stagedOf(seen: Observation): Staged | undefined {
   const state = answerOf(seen)
   const { rollout } = seen.model.spec
@@ -34,7 +34,7 @@ export function stagedOf(seen: Observation): Staged | undefined {
     return { ...state, isSpecPending: state.specDigest !== digestOfRollout(JSON.stringify(rollout)) }
   const ignored = REQUEST_FIELDS.filter((field) => rollout[field]).map((field) => `spec.rollout.${field}`)
   if (ignored.length === 0) return state
-  const message = `the hub is of an older release and ignores ${ignored.join(', ')}: upgrade it, or pin a version; ${state.message}`
+  const message = `the hub runs an older release and ignores ${ignored.join(', ')}: upgrade it, or pin a version; ${state.message}`
   return { ...state, reason: 'HubOutdated', message }
 }
 
@@ -42,23 +42,26 @@ function answerOf({ model, hub }: Observation): RolloutState | undefined {
   return model.spec.rollout && hub.kind === 'known' ? hub.state.rollout : undefined
 }
 
-/** The hub has just started or been told, and has not looked at the fleet yet. */
+/** Whether the hub has just started or just received the plan, and has not evaluated the fleet yet. */
 export function isStarting(seen: Observation): boolean {
   return answerOf(seen)?.reason === ''
 }
 
-/** The hub has not said yet how far the rollout is, or never will. */
+/** Whether spec.rollout is set but the hub has reported no progress for it. */
 export function isUnanswered(seen: Observation): boolean {
   return seen.model.spec.rollout !== undefined && stagedOf(seen) === undefined
 }
 
-/** It was told in an earlier pass: a hub that does not speak of the rollout at all is of an older release. */
+/** If an earlier reconcile sent the plan and the hub still reports no rollout, the hub is an older release. */
 export function isOutdated(seen: Observation): boolean {
   const { status, generation } = seen.model
   return isUnanswered(seen) && !isStarting(seen) && status?.observedGeneration === generation
 }
 
-/** Versions that agents may answer with: first the one that the fleet gets, then the one of nodes that no step has reached, then those of nodes that are ahead. */
+/**
+ * Lists the versions that agents may serve, in order: the candidate, the stable version (for nodes that no step has
+ * reached), and the versions of nodes that are ahead.
+ */
 export function wantedVersions({ versions }: ModelState, staged: RolloutState | undefined): ModelVersion[] {
   if (!staged) return versions.slice(0, 1)
   const { candidate, stable, ahead } = staged
@@ -73,13 +76,13 @@ export function stagedFact({ reason, message: summary, warnings }: RolloutState)
   const message = [summary, ...warnings.filter((warning) => !summary.includes(warning))].join('; ')
   const isOneOf = (reasons: readonly Reason[]) => reasons.find((each) => each === reason)
   const ended = isOneOf(ENDED_WELL)
-  // A hub of a later release may have further reasons.
+  // A newer hub may send unknown reasons; report those as RollingOut.
   return ended
     ? { status: 'True', reason: ended, message }
     : { status: 'False', reason: isOneOf(NOT_YET) ?? 'RollingOut', message }
 }
 
-/** None without gates, and before the first version that they judge. */
+/** Returns no condition if there are no gates, or they have not evaluated a version yet. */
 export function gatesFact(gates: readonly GateState[]): ConditionFacts[] {
   if (gates.length === 0) return []
   const named = (which: (gate: GateState) => boolean) => gates.filter(which).map(({ metric }) => metric)
@@ -89,11 +92,11 @@ export function gatesFact(gates: readonly GateState[]): ConditionFacts[] {
   const told = (status: Verdict['status'], reason: Reason, message: string): ConditionFacts[] => [
     { type: 'GatesPassed', status, reason, message },
   ]
-  if (failed.length > 0) return told('False', 'GateFailed', `worse than allowed: ${failed.join(', ')}`)
+  if (failed.length > 0) return told('False', 'GateFailed', `threshold violated for ${failed.join(', ')}`)
   if (unmeasured.length > 0)
-    return told('Unknown', 'NoMeasurements', `no answer was counted for ${unmeasured.join(', ')}`)
+    return told('Unknown', 'NoMeasurements', `no measurements recorded for ${unmeasured.join(', ')}`)
   if (open.length > 0)
-    return told('Unknown', 'NotEnoughData', `too few answers to decide on ${open.join(', ')}`)
+    return told('Unknown', 'NotEnoughData', `too few predictions to evaluate ${open.join(', ')}`)
   return told('True', 'GatesPassed', `passed: ${gates.map(({ metric }) => metric).join(', ')}`)
 }
 
@@ -125,7 +128,7 @@ function stepStatus({ step, steps, stepSinceUnixMs, chosen, stepNodes }: Rollout
   }
 }
 
-/** Rounded, so that a busy fleet does not cause a status write for every report. */
+/** Rounds the figures, so that a busy fleet does not cause a status write for every report. */
 function gateStatus({ metric, verdict, low, high, total, value, limit }: GateState) {
   const short = (share: number): number => Number(share.toPrecision(2))
   const unit = 10 ** Math.max(0, String(total).length - 3)

@@ -1,4 +1,4 @@
-// The status of an EdgeModel: what the hub found in the file, and how far the latest version has come.
+// Builds an EdgeModel's status (admission result, versions, rollout progress) and the events for its changes.
 import type { EdgeModelStatus } from '#crds/edge-model.ts'
 import type { ModelState, ModelVersion, RolloutState } from '#federation/wire/generated/tributary.ts'
 import { commonStatus, timestamp } from '#operator/conditions.ts'
@@ -45,7 +45,7 @@ function isHubStarting(seen: Observation): boolean {
   return isStarting(seen) || isHubUnconfirmed(seen)
 }
 
-/** The versions in the status are frozen, but the column UPDATED still shows what agents report. */
+/** During recovery the version list is frozen, but the UPDATED column still reflects agent reports. */
 function whileRecovering(
   { model, hub }: Observation,
   serving: readonly NodeView[],
@@ -114,7 +114,7 @@ export function transitions(before: EdgeModelStatus | undefined, after: EdgeMode
   ]
 }
 
-/** Trained versions appear together with another UID. */
+/** Detects an adoption: trained versions appear together with a new history UID. */
 function adoptionEvents(before: EdgeModelStatus | undefined, after: EdgeModelStatus): EventFact[] {
   const isTrained = (status?: EdgeModelStatus): boolean => (status?.versions?.[0]?.version ?? 0) > 1
   const uid = after.history?.uid
@@ -123,12 +123,12 @@ function adoptionEvents(before: EdgeModelStatus | undefined, after: EdgeModelSta
     {
       type: 'Normal',
       reason: 'VersionsAdopted',
-      note: `continues the versions that were signed for UID ${uid}`,
+      note: `adopted the versions that were signed for UID ${uid}`,
     },
   ]
 }
 
-/** If the next version starts at once, no condition reports the rejection. */
+/** Needed because no condition shows a rejection if the next rollout starts immediately. */
 function rejectionEvents(before: EdgeModelStatus | undefined, { rollout }: EdgeModelStatus): EventFact[] {
   const { lastRejection, candidateVersion, refusedVersions = [] } = rollout ?? {}
   const isNew = refusedVersions.some((version) => !before?.rollout?.refusedVersions?.includes(version))
@@ -140,7 +140,7 @@ function recoveryEvents(before: EdgeModelStatus | undefined, { history }: EdgeMo
   const lost =
     history?.lostVersions?.filter((version) => !before?.history?.lostVersions?.includes(version)) ?? []
   if (lost.length === 0) return []
-  const note = `the hub no longer has these versions, and no node has uploaded them so far: ${lost.join(', ')}`
+  const note = `the hub has lost these versions, and no node has re-uploaded them yet: ${lost.join(', ')}`
   return [{ type: 'Warning', reason: 'VersionsLost', note }]
 }
 
@@ -186,7 +186,7 @@ function versionOf(version: ModelVersion): NonNullable<EdgeModelStatus['versions
   }
 }
 
-/** Everything of the previous status that only the hub knows. */
+/** Keeps the fields of the previous status that come from the hub. */
 function lastKnown(status: EdgeModelStatus | undefined): Partial<EdgeModelStatus> {
   if (!status) return {}
   const { conditions: _conditions, retraining: _retraining, ...kept } = status

@@ -1,4 +1,4 @@
-// A DeviceProfile that listens and acts, and what the operator knows of its collectors, for tests to change one thing in.
+// Test builders for a DeviceProfile with a sensor and an actuator, and for the observed state of its collectors.
 import { DeviceProfileSpec } from '#crds/device-profile.ts'
 import { EdgeModelSpec } from '#crds/edge-model.ts'
 import { listeningProfile, minimalModel } from '#crds/testing/manifests.ts'
@@ -34,7 +34,7 @@ export const modelOf = (...columns: string[]): EdgeModelSpec =>
     }).spec,
   )
 
-/** All is well: one node collects. */
+/** The default is one healthy collector. */
 export function aCollection(
   said: Partial<CollectionState> = {},
   changes: Partial<Collection> = {},
