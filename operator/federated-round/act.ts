@@ -1,4 +1,4 @@
-// Does what was decided about a FederatedRound, one action at a time. Each may be repeated without harm.
+// Executes one decided action for a FederatedRound. Every action is idempotent.
 import type { HubClient } from '#operator/hub-client/hub-client.ts'
 import type { KubeClient } from '#operator/kube/api.ts'
 import { ensureCreated } from '#operator/kube/apply.ts'
@@ -32,7 +32,7 @@ export async function act(
     case 'removeFinalizer':
       return setFinalizer(client, federatedRounds, campaign, action.kind === 'addFinalizer')
     case 'createPod':
-      // Created, never applied: the API server refuses a second pod of this name.
+      // Create instead of apply, so that the API server rejects a second pod with the same name.
       await ensureCreated(client, pods, trainingPod(campaign, action.pod, await podSettings(context)))
       return
     case 'createEdgeController':
@@ -65,11 +65,11 @@ async function podSettings({ pods: settings, deleted }: ActContext): Promise<Pod
   return { ...settings, deletedCampaigns: await deleted.uids() }
 }
 
-/** The cache of pods may be behind, so this asks the API server. */
+/** Queries the API server directly, because the pod cache may be stale. */
 async function expectNoPods(client: KubeClient, { namespace, name, uid }: FederatedRound): Promise<void> {
   const labelSelector = `${LABELS.federatedRound}=${uid}`
   const { length } = await client.listAll(pods, { namespace, labelSelector })
   if (length === 0) return
-  const message = `FederatedRound ${namespace}/${name} cannot go yet: ${length} of its pods still exist`
+  const message = `cannot finalize FederatedRound ${namespace}/${name} yet: ${length} of its pods still exist`
   throw new ApiError({ status: 409, reason: 'Conflict', message })
 }

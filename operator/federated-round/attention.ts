@@ -1,4 +1,5 @@
-// Nodes that need attention, each with one reason. The first cause wins, in this order: the node, its pod, what the training pod reported.
+// Builds status.participants: the nodes that need attention, with one reason each. Node problems take precedence over
+// failures that the training pod reported, and those over pod problems.
 import type { FederatedRoundStatus } from '#crds/federated-round.ts'
 import type { ParticipantState, RoundState } from '#federation/wire/generated/tributary.ts'
 import { RoundState_Phase as Phase } from '#federation/wire/generated/tributary.ts'
@@ -13,7 +14,7 @@ import type { Cause } from './usable.ts'
 
 type Attention = NonNullable<FederatedRoundStatus['participants']>[number]
 
-/** Entries in the status at most. */
+/** Maximum number of entries in status.participants. */
 const MAXIMUM = 50
 
 export function attention(seen: Observation): Attention[] {
@@ -39,7 +40,7 @@ export function attention(seen: Observation): Attention[] {
   return found
 }
 
-/** Nodes that there may be something to say of, sorted by name. Of a large fleet they are few. */
+/** Lists the nodes that might have an issue, sorted by name, to avoid checking all of a large fleet. */
 function suspects(seen: Observation, states: ParticipantState[], asked: ReadonlySet<string>): string[] {
   const pool = poolByName(seen)
   const odd = states.filter(({ node, otherColumns }) => otherColumns && pool.has(node))
@@ -47,15 +48,15 @@ function suspects(seen: Observation, states: ParticipantState[], asked: Readonly
   return [...new Set([...asked, ...hindered, ...odd.map(({ node }) => node)])].sort(compareNames)
 }
 
-/** Undefined when it does not match. Without a profile nobody knows which nodes match; those of the round train on. */
+/** Returns undefined if the node does not match. While a profile is missing, any existing node counts as matching. */
 function nodeOf(seen: Observation, name: string): NodeView | undefined {
   return seen.missingProfiles.length > 0 ? nodeNamed(seen, name) : poolByName(seen).get(name)?.node
 }
 
-/** Reasons that the operator sees itself, also while the hub is silent. */
+/** Reasons that the operator can detect without the hub. */
 const SEEN_WITHOUT_HUB = ['NodeNotReady', 'NodeUnreachable', 'PodPending']
 
-/** While the hub is silent: adds what it said last. */
+/** Adds the issues that the hub last reported, for use while it is unreachable. */
 export function withTold(found: Attention[], told: Attention[]): Attention[] {
   const names = new Set(found.map(({ node }) => node))
   const lasting = told.filter(({ node, reason }) => !names.has(node) && !SEEN_WITHOUT_HUB.includes(reason))
@@ -64,13 +65,13 @@ export function withTold(found: Attention[], told: Attention[]): Attention[] {
 
 interface Facts {
   node: NodeView | undefined
-  /** What keeps the node from training. */
+  /** Why the node cannot train, if there is a reason. */
   obstacle: Cause | undefined
   pod: PodView | undefined
   state: ParticipantState | undefined
-  /** Undefined when the node has no part in it. */
+  /** The current round; undefined if the node is not a participant. */
   round: RoundState | undefined
-  /** With FedBuff no node is late: it trains on for a later round. */
+  /** With FedBuff no node is late: its update counts in a later round. */
   buffered: boolean
 }
 
@@ -88,27 +89,27 @@ function causeOf(facts: Facts): Cause | undefined {
   return { reason: 'Late', message: `sent no update before round ${round.round} closed` }
 }
 
-/** Whether nobody is late yet. */
+/** Whether the round is still open, so that no node is late yet. */
 function isOpen({ phase }: RoundState): boolean {
   return phase === Phase.SURVEYING || phase === Phase.COLLECTING
 }
 
-/** The node trains, but on other columns. */
+/** Reports a node that trains on different columns than the others. */
 function columnsCause(state: ParticipantState | undefined): Cause | undefined {
   if (!state?.otherColumns) return undefined
   const message =
-    'its columns are not those of most nodes, or stand in another order: ' +
-    "name the columns in the EdgeModel's spec.inputs, or correct the data"
+    "its column names or order differ from those of most nodes: list the columns in the EdgeModel's spec.inputs, or " +
+    'correct the data'
   return { reason: 'ColumnsDiffer', message }
 }
 
 function podCause({ pod, state }: Facts): Cause | undefined {
-  if (!pod) return { reason: 'PodPending', message: 'the training pod is not created yet' }
+  if (!pod) return { reason: 'PodPending', message: 'the training pod has not been created yet' }
   if (pod.phase === 'Failed') return { reason: 'PodFailed', message: pod.message || pod.reason }
   if (pod.phase === 'Pending' || pod.reason !== '') {
     return { reason: 'PodPending', message: whyPending(pod) }
   }
   if (!state?.connected)
-    return { reason: 'NotConnected', message: 'the training pod runs but is not connected to the hub' }
+    return { reason: 'NotConnected', message: 'the training pod is running but is not connected to the hub' }
   return undefined
 }

@@ -14,35 +14,35 @@ function zone(name: string): Record<string, string> {
   return { 'topology.kubernetes.io/zone': name }
 }
 
-describe('the order of a round', () => {
+describe('action order at the start of a round', () => {
   it.each<{ name: string; given: Partial<Observation>; want: string[] }>([
     {
-      name: 'pods first in a round that nobody could begin: its deadline runs from the plan on',
+      name: 'creates pods first if none is running, because the plan starts the deadline',
       given: { hub: next },
       want: ['createPod', 'createPod', 'createPod', 'applyCampaign'],
     },
     {
-      name: 'the plan first when one of the asked nodes can begin',
+      name: 'sends the plan first if a participant has a running pod',
       given: { hub: next, pods: [aPod('b')] },
       want: ['applyCampaign', 'createPod', 'createPod'],
     },
     {
-      name: 'pods first while those that were made are still starting',
+      name: 'creates pods first while the existing pods are still starting',
       given: { hub: next, pods: [aPod('b', { phase: 'Pending' })] },
       want: ['createPod', 'createPod', 'applyCampaign'],
     },
     {
-      name: 'pods first when the only one that runs is going away',
+      name: 'creates pods first if the only running pod is terminating',
       given: { hub: next, pods: [aPod('b', { deleting: true })] },
       want: ['createPod', 'createPod', 'applyCampaign'],
     },
     {
-      name: 'pods first when the only one that runs has to be replaced',
+      name: 'creates pods first if the only running pod must be replaced',
       given: { hub: next, pods: [aPod('b', { madeOf: 'another file' })] },
       want: ['deletePod', 'createPod', 'createPod', 'applyCampaign'],
     },
     {
-      name: 'edge controllers before both: their nodes train through them',
+      name: 'creates edge controllers before the plan and the training pods',
       given: { ...zoned, hub: next, pods: [aPod('b')] },
       want: ['createEdgeController', 'applyCampaign', 'createPod', 'createPod'],
     },

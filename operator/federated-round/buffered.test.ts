@@ -1,4 +1,4 @@
-// What is different with FedBuff: nodes train on while rounds come and go.
+// Tests FedBuff campaigns, in which nodes keep training across round boundaries.
 import { describe, expect, it } from 'vitest'
 import { RoundState_Phase as Phase } from '#federation/wire/generated/tributary.ts'
 import {
@@ -29,7 +29,7 @@ function drawn(seen: Observation): string[] | undefined {
 
 const nodes = ['a', 'b', 'c', 'd', 'e', 'f'].map((name) => aNode(name))
 
-describe('the draw', () => {
+describe('FedBuff participant selection', () => {
   const after = (
     trainsFrom: Record<string, number>,
     roundNumber: number,
@@ -48,7 +48,7 @@ describe('the draw', () => {
     })
 
   it.each([1, 2, 3, 4, 5, 6])(
-    'after round %i keeps who still trains, and fills the other places',
+    'keeps nodes that are still training after round %i, and fills the remaining slots',
     (roundNumber) => {
       const participants = drawn(after({ d: 1, e: roundNumber }, roundNumber))
       expect(participants).toEqual(expect.arrayContaining(['d', 'e']))
@@ -56,7 +56,7 @@ describe('the draw', () => {
     },
   )
 
-  it('gives the place of a node that is not Ready to another', () => {
+  it('gives the slot of a node that is not Ready to another node', () => {
     const unreachable = nodes.map((node) => (node.name === 'd' ? aNode('d', { ready: 'Unknown' }) : node))
     const participants = drawn(after({ d: 1, e: 1 }, 1, { nodes: unreachable }))
     expect(participants).toContain('e')
@@ -64,18 +64,15 @@ describe('the draw', () => {
     expect(participants).toHaveLength(3)
   })
 
-  it.each([Phase.DONE, Phase.SHORT])(
-    'after a round that is %s does not keep a place for a pod that went away',
-    (phase) => {
-      const participants = nodes.map(({ name }) =>
-        aParticipant(name, { trainsFrom: Number('cdef'.includes(name)), connected: name !== 'd' }),
-      )
-      const current = aRoundState({ phase, closedUnixMs: T0 - 60 * SECOND })
-      expect(drawn(after({}, 1, { hub: aHubState({ current, participants }) }))).toEqual(['c', 'e', 'f'])
-    },
-  )
+  it.each([Phase.DONE, Phase.SHORT])('frees the slot of a disconnected pod after a %s round', (phase) => {
+    const participants = nodes.map(({ name }) =>
+      aParticipant(name, { trainsFrom: Number('cdef'.includes(name)), connected: name !== 'd' }),
+    )
+    const current = aRoundState({ phase, closedUnixMs: T0 - 60 * SECOND })
+    expect(drawn(after({}, 1, { hub: aHubState({ current, participants }) }))).toEqual(['c', 'e', 'f'])
+  })
 
-  it('goes on with too few Ready nodes when the next buffer has the quorum with what is in it', () => {
+  it('continues with too few Ready nodes if buffered updates complete the quorum', () => {
     const two = [aNode('a'), aNode('b', { ready: 'Unknown' })]
     const campaign = (countsNext: boolean): Observation['hub'] =>
       aHubState({
@@ -86,12 +83,12 @@ describe('the draw', () => {
     expect(drawn(after({}, 1, { nodes: two, hub: campaign(false) }))).toBeUndefined()
   })
 
-  it('forgets a node that no longer matches', () => {
+  it('drops a node that no longer matches', () => {
     expect(drawn(after({ gone: 1, e: 1 }, 1))).not.toContain('gone')
   })
 })
 
-describe('the status', () => {
+describe('FedBuff status', () => {
   const evaluating = aHubState({
     current: aRoundState({ phase: Phase.EVALUATING, received: 2, wanted: 2 }),
     participants: [
@@ -102,11 +99,11 @@ describe('the status', () => {
   })
   const pods = [aPod('a'), aPod('b'), aPod('c')]
 
-  it('calls nobody late who trains on', () => {
+  it('does not report a node that is still training as late', () => {
     expect(decide(aSight({ campaign: buffered(3), hub: evaluating, pods })).status?.participants).toEqual([])
   })
 
-  it('still says who has no connection', () => {
+  it('still reports disconnected nodes', () => {
     const { state } = evaluating as Extract<typeof evaluating, { kind: 'known' }>
     const participants = state.participants.map((one) =>
       one.node === 'c' ? { ...one, connected: false } : one,
@@ -116,12 +113,12 @@ describe('the status', () => {
     expect(status?.participants?.map(({ node, reason }) => [node, reason])).toEqual([['c', 'NotConnected']])
   })
 
-  it('says with which updates the round closes', () => {
+  it('reports how many updates close the round', () => {
     const hub = aHubState({ current: aRoundState({ wanted: 2, minimumUpdates: 1 }) })
     const { status } = decide(aSight({ now: T0 + SECOND, campaign: buffered(3), hub, pods }))
     expect(status?.updatesProgress).toBe('0/2')
     expect(status?.conditions?.find(({ type }) => type === 'Progressing')?.message).toBe(
-      'round 1, attempt 1: 3 nodes train; it closes with 2 updates, or at 2026-01-01T00:01:00Z with at least 1',
+      'round 1, attempt 1: 3 nodes training; the round closes after 2 updates, or at 2026-01-01T00:01:00Z with at least 1',
     )
   })
 })

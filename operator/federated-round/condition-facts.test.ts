@@ -5,8 +5,8 @@ import { decide } from './decide.ts'
 const conditionIn = (status: ReturnType<typeof decide>['status'], type: string) =>
   status?.conditions?.find((entry) => entry.type === type)
 
-describe('conditions', () => {
-  it('say since when and until when a campaign waits, and for what', () => {
+describe('FederatedRound conditions', () => {
+  it('reports what the campaign is waiting for, and the deadline', () => {
     const { status } = decide(aSight({ nodes: [aNode('a')] }))
     expect(conditionIn(status, 'ParticipantsAvailable')).toMatchObject({
       status: 'False',
@@ -17,7 +17,7 @@ describe('conditions', () => {
     )
   })
 
-  it('keep their transition time while their status stays', () => {
+  it("keeps lastTransitionTime while a condition's status is unchanged", () => {
     const first = decide(aSight()).status
     const campaign = aCampaign({}, { status: first })
     const hub = aHubState({ current: aRoundState() })

@@ -1,4 +1,4 @@
-// The conditions of a FederatedRound, said from its situation alone.
+// Computes a FederatedRound's conditions from the observation and the assessed situation. Pure.
 import { isReasonOf, type Reason } from '#crds/reasons.ts'
 import type { RoundPlan, RoundState } from '#federation/wire/generated/tributary.ts'
 import type { ConditionFacts, Verdict } from '#operator/conditions.ts'
@@ -34,7 +34,7 @@ export function conditionFacts(
   ]
 }
 
-/** None for a campaign that completed before a restore: its final status would keep that its model was not restored yet. */
+/** Omitted for a campaign that completed before a restore: its final status could freeze a stale ModelNotFound. */
 function prerequisiteFacts(seen: Observation, situation: Situation, placed: Placement[]): ConditionFacts[] {
   if (situation.kind === 'ended' && situation.restored) return []
   return [
@@ -72,7 +72,7 @@ function progressingFact({ campaign: { spec }, hub }: Observation, situation: Si
       return {
         status: 'True',
         reason: 'RetryingRound',
-        message: `round ${round.round}, attempt ${round.attempt} had ${round.received} of at least ${round.minimumUpdates} updates${because(round)}; the next attempt starts at ${timestamp(until)}`,
+        message: `round ${round.round}, attempt ${round.attempt} received ${round.received} of ${round.minimumUpdates} required updates${because(round)}; retrying at ${timestamp(until)}`,
       }
     }
     case 'running':
@@ -88,7 +88,7 @@ function progressingFact({ campaign: { spec }, hub }: Observation, situation: Si
       return {
         status: 'False',
         reason: 'HubOutdated',
-        message: `round ${situation.round.round} is not published: the hub is of an older release that does not know spec.rollout of the EdgeModel; upgrade it`,
+        message: `cannot publish round ${situation.round.round}: the hub runs an older release that does not support the EdgeModel's spec.rollout; upgrade it`,
       }
     case 'planning':
       return { status: 'True', reason: 'RoundPlanned', message: describePlan(situation.plan, hub) }
@@ -97,16 +97,16 @@ function progressingFact({ campaign: { spec }, hub }: Observation, situation: Si
 
 function describePlan({ round, attempt, participants }: RoundPlan, hub: Observation['hub']): string {
   const problem = hub.kind === 'known' ? hub.state.problem : ''
-  const asking = `round ${round}, attempt ${attempt}: asking ${participants.length} nodes`
-  return problem === '' ? asking : `${asking}; the hub cannot begin yet: ${problem}`
+  const asking = `round ${round}, attempt ${attempt}: starting with ${participants.length} nodes`
+  return problem === '' ? asking : `${asking}; the hub cannot open the round yet: ${problem}`
 }
 
 function diskIsFull({ round, message }: RoundState): Verdict {
-  const goesOn = 'accepted updates are kept; free some space and the round goes on'
+  const goesOn = 'accepted updates are kept; free up disk space to resume the round'
   return { status: 'False', reason: 'DiskFull', message: `round ${round}: ${message}; ${goesOn}` }
 }
 
-/** Without the number of updates: the message would change with each. */
+/** Omits the running update count, which would change the message with every update. */
 function describe(round: RoundState, buffered: boolean): string {
   switch (round.phase) {
     case 'COLLECTING':
@@ -114,7 +114,7 @@ function describe(round: RoundState, buffered: boolean): string {
     case 'MERGING':
       return `round ${round.round}: merging ${round.received} updates${because(round)}`
     default:
-      return `round ${round.round}: waiting for the nodes' evaluations of the merged model`
+      return `round ${round.round}: waiting for nodes to evaluate the merged model`
   }
 }
 
@@ -122,8 +122,8 @@ function collecting(round: RoundState, buffered: boolean): string {
   const { wanted, participants, minimumUpdates } = round
   const deadline = timestamp(round.deadlineUnixMs)
   return buffered
-    ? `${participants.length} nodes train; it closes with ${wanted} updates, or at ${deadline} with at least ${minimumUpdates}`
-    : `${wanted} nodes train; it closes with all their updates, or at ${deadline} with at least ${minimumUpdates}`
+    ? `${participants.length} nodes training; the round closes after ${wanted} updates, or at ${deadline} with at least ${minimumUpdates}`
+    : `${wanted} nodes training; the round closes when all updates arrive, or at ${deadline} with at least ${minimumUpdates}`
 }
 
 function readyFact(situation: Situation, progressing: Verdict): Verdict {
@@ -146,7 +146,7 @@ function modelFact(seen: Observation, situation: Situation): Verdict {
     return {
       status: 'False',
       reason: 'ModelNotFound',
-      message: `there is no EdgeModel ${name} in this namespace`,
+      message: `EdgeModel ${name} not found in this namespace`,
     }
   if (seen.model.admitted !== 'Yes') {
     const reason = seen.model.admitted === 'Refused' ? 'ModelRefused' : 'ModelNotReady'

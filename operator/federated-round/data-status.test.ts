@@ -20,11 +20,11 @@ const dropping = (message: string) => ({
   dropping: [{ node: 'a', message }],
 })
 
-it('shows only totals while nothing is skipped', () => {
+it('shows only totals in status.data when no rows are skipped', () => {
   expect(statusWith({}).data).toEqual(TOTALS)
 })
 
-it('warns once of a node that drops data, although its share changes', () => {
+it('warns once about a node that drops data, even if the dropped share changes', () => {
   const [none, first, later] = [statusWith({}), statusWith(dropping('5 %')), statusWith(dropping('6 %'))]
   expect(first.data).toEqual({ ...TOTALS, ...dropping('5 %') })
   expect(transitions(none, first)).toEqual([{ type: 'Warning', reason: 'DataDropped', note: 'a: 5 %' }])

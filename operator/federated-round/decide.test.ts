@@ -50,14 +50,14 @@ interface Row {
 
 const ROWS: Row[] = [
   {
-    name: 'plans the first round when model and nodes are there',
+    name: 'plans the first round when the model and nodes are available',
     given: {},
     wantPhase: 'Training',
     wantReason: 'RoundPlanned',
     wantActions: ['createPod', 'createPod', 'createPod', 'applyCampaign'],
   },
   {
-    name: 'adds the finalizer before anything that would need cleaning up',
+    name: 'adds the finalizer before creating anything that needs cleanup',
     given: { campaign: aCampaign({}, { finalizers: [] }) },
     wantPhase: 'Training',
     wantReason: 'RoundPlanned',
@@ -78,14 +78,14 @@ const ROWS: Row[] = [
     wantActions: [],
   },
   {
-    name: 'fails when the model was refused',
+    name: 'fails when the model was rejected',
     given: { model: { uid: 'uid-model', admitted: 'Refused', message: 'operator TopK', agents: [] } },
     wantPhase: 'Failed',
     wantReason: 'Failed',
     wantActions: [],
   },
   {
-    name: 'leaves everything alone while the hub is silent',
+    name: 'takes no action while the hub is unreachable',
     given: { hub: { kind: 'unreachable', message: 'refused' }, pods: [aPod('a')] },
     wantPhase: 'Waiting',
     wantReason: 'HubUnreachable',
@@ -106,14 +106,14 @@ const ROWS: Row[] = [
     wantActions: [],
   },
   {
-    name: 'goes on with the running round after a restart',
+    name: 'continues the running round after an operator restart',
     given: { hub: aHubState({ current: aRoundState() }), pods: [aPod('a'), aPod('b'), aPod('c')] },
     wantPhase: 'Training',
     wantReason: 'RoundRunning',
     wantActions: ['applyCampaign'],
   },
   {
-    name: 'does not recreate the pod of an unreachable node, nor delete it',
+    name: 'neither recreates nor deletes the pod of an unreachable node',
     given: {
       nodes: [aNode('a', { ready: 'Unknown' }), aNode('b'), aNode('c')],
       hub: aHubState({ current: aRoundState() }),
@@ -134,7 +134,7 @@ const ROWS: Row[] = [
     wantActions: ['deletePod', 'applyCampaign'],
   },
   {
-    name: 'replaces a pod whose profile was corrected since',
+    name: 'replaces a pod whose profile has changed',
     given: {
       hub: aHubState({ current: aRoundState() }),
       pods: [
@@ -150,7 +150,7 @@ const ROWS: Row[] = [
     wantActions: ['deletePod', 'applyCampaign'],
   },
   {
-    name: 'waits for a pod that is going away before it makes another',
+    name: 'waits for a terminating pod to disappear before creating another',
     given: {
       hub: aHubState({ current: aRoundState() }),
       pods: [aPod('a', { deleting: true }), aPod('b'), aPod('c')],
@@ -197,14 +197,14 @@ const ROWS: Row[] = [
     wantActions: ['publishVersion'],
   },
   {
-    name: 'publishes every round before it plans the next when told so',
+    name: 'publishes before planning the next round with publish: EveryRound',
     given: { campaign: aCampaign({ publish: 'EveryRound' }), hub: aHubState({ current: done(1) }) },
     wantPhase: 'Publishing',
     wantReason: 'RoundRunning',
     wantActions: ['publishVersion'],
   },
   {
-    name: 'publishes nothing through a hub that would send it to all nodes at once',
+    name: 'does not publish through an older hub that would ignore spec.rollout',
     given: {
       hub: aHubState({ current: done(3) }),
       model: { uid: 'uid-model', admitted: 'Yes', message: '', agents: [], ignoresRollout: true },
@@ -214,7 +214,7 @@ const ROWS: Row[] = [
     wantActions: [],
   },
   {
-    name: 'is complete when the last round is published; its pods go',
+    name: 'completes and deletes its pods once the last round is published',
     given: {
       hub: aHubState({ current: done(3), publishedRound: 3, publishedVersion: 2 }),
       pods: [aPod('a')],
@@ -224,7 +224,7 @@ const ROWS: Row[] = [
     wantActions: ['applyCampaign', 'deletePod'],
   },
   {
-    name: 'is complete without publishing when told so',
+    name: 'completes without publishing with publish: Never',
     given: { campaign: aCampaign({ publish: 'Never' }), hub: aHubState({ current: done(3) }) },
     wantPhase: 'Completed',
     wantReason: 'Completed',
@@ -241,7 +241,7 @@ const ROWS: Row[] = [
     wantActions: [],
   },
   {
-    name: 'goes on while the target is missed by a hair',
+    name: 'continues when the target is narrowly missed',
     given: {
       campaign: aCampaign({ publish: 'Never', until: { metric: 'loss', atMost: 0.999 } }),
       hub: aHubState({ current: done(1) }),
@@ -262,14 +262,14 @@ const ROWS: Row[] = [
     wantActions: ['applyCampaign'],
   },
   {
-    name: 'takes back the first round when suspended while the hub compiles',
+    name: 'cancels the first round when suspended while the hub is compiling',
     given: { campaign: aCampaign({ suspend: true }), hub: aHubState(), pods: [aPod('a')] },
     wantPhase: 'Suspended',
     wantReason: 'Suspended',
     wantActions: ['applyCampaign', 'deletePod'],
   },
   {
-    name: 'starts nothing when suspended and lets the pods go',
+    name: 'starts no new round and deletes the pods when suspended',
     given: {
       campaign: aCampaign({ suspend: true }),
       hub: aHubState({ current: done(1) }),
@@ -280,7 +280,7 @@ const ROWS: Row[] = [
     wantActions: ['deletePod'],
   },
   {
-    name: 'tries a short round again',
+    name: 'retries a round that missed its quorum',
     given: {
       hub: aHubState({ current: aRoundState({ phase: Phase.SHORT, received: 1 }) }),
       pods: ['a', 'b', 'c'].map((node) => aPod(node)),
@@ -290,7 +290,7 @@ const ROWS: Row[] = [
     wantActions: ['applyCampaign'],
   },
   {
-    name: 'pauses after a short attempt, longer after each',
+    name: 'backs off exponentially after an attempt misses its quorum',
     given: {
       hub: aHubState({
         current: aRoundState({ phase: Phase.SHORT, attempt: 2, received: 1, closedUnixMs: T0 - 8 * SECOND }),
@@ -301,7 +301,7 @@ const ROWS: Row[] = [
     wantActions: [],
   },
   {
-    name: 'fails when the attempts are used up',
+    name: 'fails when all attempts are exhausted',
     given: {
       hub: aHubState({ current: aRoundState({ phase: Phase.SHORT, attempt: 3, received: 1 }) }),
       pods: [aPod('a')],
@@ -311,7 +311,7 @@ const ROWS: Row[] = [
     wantActions: ['applyCampaign', 'deletePod'],
   },
   {
-    name: 'fails when the training cannot be compiled',
+    name: 'fails when the training graph cannot be compiled',
     given: { hub: aHubState({ failureReason: 'TrainingNotPossible', failureMessage: 'no gradient' }) },
     wantPhase: 'Failed',
     wantReason: 'Failed',
@@ -326,7 +326,7 @@ const ROWS: Row[] = [
   },
 ]
 
-describe('decide on a FederatedRound', () => {
+describe('FederatedRound decide', () => {
   it.each(ROWS)('$name', ({ given, wantPhase, wantReason, wantActions }) => {
     const seen = aSight(given)
     const { actions, status } = decide(seen)
@@ -335,7 +335,7 @@ describe('decide on a FederatedRound', () => {
     expect(kinds(actions)).toEqual(wantActions)
   })
 
-  it.each(ROWS)('says the same again when nothing has changed: $name', ({ given }) => {
+  it.each(ROWS)('returns the same status on a repeated reconcile: $name', ({ given }) => {
     const seen = aSight(given)
     const first = decide(seen).status
     const again = decide({
@@ -346,7 +346,7 @@ describe('decide on a FederatedRound', () => {
     expect(again).toEqual(first)
   })
 
-  it('stays failed when the cause is gone', () => {
+  it('stays Failed after the cause is removed', () => {
     const failed = decide(aSight({ campaign: aCampaign({ activeDeadlineSeconds: 10 }) })).status
     const later = decide(
       aSight({ campaign: aCampaign({}, { status: failed }), hub: aHubState({ current: done(1) }) }),
@@ -356,17 +356,20 @@ describe('decide on a FederatedRound', () => {
     expect(later.requeueAfterMs).toBeUndefined()
   })
 
-  it.each(['TrainingNotPossible', 'MergeDiverged'])('says that it failed because of %s', (failureReason) => {
-    const hub = aHubState({ failureReason, failureMessage: 'so it was', current: done(1) })
-    const { status } = decide(aSight({ hub }))
-    expect(status?.conditions?.find(({ type }) => type === 'Failed')).toMatchObject({
-      status: 'True',
-      reason: failureReason,
-      message: 'so it was',
-    })
-  })
+  it.each(['TrainingNotPossible', 'MergeDiverged'])(
+    "reports the hub's failure reason %s in the Failed condition",
+    (failureReason) => {
+      const hub = aHubState({ failureReason, failureMessage: 'failure details', current: done(1) })
+      const { status } = decide(aSight({ hub }))
+      expect(status?.conditions?.find(({ type }) => type === 'Failed')).toMatchObject({
+        status: 'True',
+        reason: failureReason,
+        message: 'failure details',
+      })
+    },
+  )
 
-  it('fails after waiting too long, counted from when the wait began', () => {
+  it('fails once startDeadlineSeconds have passed since waitingSince', () => {
     const short = { nodes: [aNode('a')], round: aCampaign({ startDeadlineSeconds: 100 }) }
     const first = decide(aSight(short))
     expect(first.status?.waitingSince).toBe('2026-01-01T00:00:10Z')
@@ -380,14 +383,14 @@ describe('decide on a FederatedRound', () => {
     )
   })
 
-  it('goes on counting while the hub does not answer', () => {
+  it('keeps waitingSince while the hub is unreachable', () => {
     const first = decide(aSight({ nodes: [aNode('a')] })).status
     const hub = { kind: 'unreachable', message: 'x' } as const
     const silent = decide(aSight({ campaign: aCampaign({}, { status: first }), hub })).status
     expect(silent?.waitingSince).toBe(first?.waitingSince)
   })
 
-  it('keeps what it knew of the rounds while the hub is silent', () => {
+  it('keeps the last known round history while the hub is unreachable', () => {
     const before = decide(aSight({ hub: aHubState({ current: done(2), history: [done(1)] }) })).status
     const silent = decide(
       aSight({ campaign: aCampaign({}, { status: before }), hub: { kind: 'unreachable', message: 'x' } }),
@@ -398,16 +401,16 @@ describe('decide on a FederatedRound', () => {
   })
 })
 
-describe('a campaign that cannot go on', () => {
+describe('campaign that cannot continue', () => {
   const failedFor = (seen: Observation) => condition(seen, 'Failed')
 
-  it('fails when the hub has forgotten it, instead of beginning again', () => {
+  it('fails instead of restarting when the hub has lost its data', () => {
     const status = decide(aSight({ hub: aHubState({ current: done(2) }) })).status
     const seen = aSight({ campaign: aCampaign({}, { status }), hub: aHubState({ known: false }) })
     expect(failedFor(seen)).toMatchObject({ status: 'True', reason: 'HubDataLost' })
   })
 
-  it('fails when its model was deleted and made anew', () => {
+  it('fails when its model was deleted and recreated', () => {
     const seen = aSight({
       hub: aHubState({ modelUid: 'uid-of-the-first', current: aRoundState() }),
       pods: [aPod('a')],
@@ -416,7 +419,7 @@ describe('a campaign that cannot go on', () => {
     expect(kinds(decide(seen).actions)).toContain('deletePod')
   })
 
-  it('lets the pods go when it ends and the model is gone', () => {
+  it('deletes its pods when it ends, even if the model no longer exists', () => {
     const status = decide(aSight({ campaign: aCampaign({ activeDeadlineSeconds: 10 }) })).status
     const seen = aSight({
       campaign: aCampaign({}, { status }),
@@ -427,7 +430,7 @@ describe('a campaign that cannot go on', () => {
     expect(kinds(decide(seen).actions)).toEqual(['deletePod'])
   })
 
-  it('says the same for ever once it has ended, whatever becomes of fleet and model', () => {
+  it('keeps its final status regardless of later changes to nodes, model or hub', () => {
     const ended = decide(
       aSight({ campaign: aCampaign({ publish: 'Never' }), hub: aHubState({ current: done(3) }) }),
     ).status
@@ -440,14 +443,14 @@ describe('a campaign that cannot go on', () => {
     expect(decide(later).status).toEqual(ended)
   })
 
-  it('is suspended, not waiting for its model, when it never began', () => {
+  it('is Suspended rather than Waiting if suspended before its model exists', () => {
     const seen = aSight({ campaign: aCampaign({ suspend: true }), model: undefined })
     expect(decide(seen).status?.phase).toBe('Suspended')
   })
 })
 
-describe('the plan', () => {
-  it('names each training pod that may connect, and the round', () => {
+describe('campaign plan', () => {
+  it('includes the round and every training pod that may connect', () => {
     expect(plan(aSight())).toMatchObject({
       uid: 'uid-round',
       modelUid: 'uid-model',
@@ -465,7 +468,7 @@ describe('the plan', () => {
     })
   })
 
-  it('keeps a running round as it was drawn when nodes come and go', () => {
+  it("keeps a running round's participants when nodes join or leave", () => {
     const current = aRoundState({ participants: ['a', 'b'] })
     const seen = aSight({
       nodes: [aNode('b'), aNode('c'), aNode('d')],
@@ -475,7 +478,7 @@ describe('the plan', () => {
     expect(plan(seen)?.round?.participants).toEqual(['a', 'b'])
   })
 
-  it('draws perRound nodes, other ones in other rounds, the same ones for the same round', () => {
+  it('samples perRound nodes deterministically, varying them between rounds', () => {
     const names = Array.from({ length: 20 }, (_, index) => `n${String(index).padStart(2, '0')}`)
     const campaign = aCampaign({ participants: { profiles: ['gateway'], perRound: 5 }, rounds: 50 })
     const nodes = names.map((name) => aNode(name))
@@ -488,7 +491,7 @@ describe('the plan', () => {
     expect(plan(aSight({ campaign, nodes: nodes.toReversed() }))?.round?.participants).toEqual(draws[0])
   })
 
-  it('takes the data set from the first profile of the list that has it', () => {
+  it('uses the data set of the first listed profile that declares it', () => {
     const other = aProfile({
       name: 'other',
       spec: { nodeSelector: {}, datasets: [{ name: 'digits', hostPath: '/x/y.csv', labelColumns: ['l'] }] },
@@ -505,7 +508,7 @@ describe('status.participants', () => {
   const causes = (seen: Observation) =>
     decide(seen).status?.participants?.map(({ node, reason }) => `${node} ${reason}`)
 
-  it('names the unreachable node rather than its silent pod', () => {
+  it('reports an unreachable node rather than its disconnected pod', () => {
     const nodes = [aNode('a', { ready: 'Unknown' }), aNode('b'), aNode('c')]
     const hub = aHubState({
       current: aRoundState(),
@@ -518,7 +521,7 @@ describe('status.participants', () => {
 
   it.each([
     {
-      name: 'what the pod reported',
+      name: 'the failure that the pod reported',
       pods: [aPod('a')],
       state: { failureReason: 'DatasetUnreadable', failureMessage: 'no file' },
       want: ['a DatasetUnreadable'],
@@ -530,33 +533,33 @@ describe('status.participants', () => {
       want: ['a PodPending'],
     },
     {
-      name: 'a pod that crashes',
+      name: 'a crashing pod',
       pods: [aPod('a', { phase: 'Running', reason: 'CrashLoopBackOff' })],
       state: { connected: false },
       want: ['a PodPending'],
     },
     {
-      name: 'a pod without a connection',
+      name: 'a disconnected pod',
       pods: [aPod('a')],
       state: { connected: false },
       want: ['a NotConnected'],
     },
-    { name: 'a node that is gone', pods: [], nodes: [], state: { connected: false }, want: ['a NodeGone'] },
-    { name: 'no pod at all', pods: [], state: { connected: false }, want: ['a PodPending'] },
-    { name: 'nothing when it trains', pods: [aPod('a')], state: {}, want: [] },
+    { name: 'a deleted node', pods: [], nodes: [], state: { connected: false }, want: ['a NodeGone'] },
+    { name: 'a missing pod', pods: [], state: { connected: false }, want: ['a PodPending'] },
+    { name: 'no issue for a node that is training', pods: [aPod('a')], state: {}, want: [] },
     {
-      name: 'nothing when its update is in',
+      name: 'no issue for a node whose update was accepted',
       pods: [aPod('a')],
       state: { updateAccepted: true, connected: false },
       want: [],
     },
     {
-      name: 'not what it reported in an earlier round',
+      name: 'no issue for a failure in an earlier round',
       pods: [aPod('a')],
       state: { round: 0, failureReason: 'TrainingDiverged' },
       want: [],
     },
-  ])('says $name', ({ pods, state, want, ...rest }) => {
+  ])('lists $name', ({ pods, state, want, ...rest }) => {
     const hub = aHubState({
       current: aRoundState({ participants: ['a'] }),
       participants: [aParticipant('a', state)],
@@ -564,7 +567,7 @@ describe('status.participants', () => {
     expect(causes(aSight({ hub, pods, ...rest }))).toEqual(want)
   })
 
-  it('says of each round, and of the current one, what became of late updates, if there were any', () => {
+  it('reports counted and dropped late updates only for rounds that had any', () => {
     const current = aRoundState({ round: 3, received: 2, late: { counted: 1, dropped: 0 } })
     const done = (roundNumber: number, changes: Partial<RoundState> = {}): RoundState =>
       aRoundState({ round: roundNumber, phase: Phase.DONE, closedUnixMs: T0, ...changes })
@@ -577,7 +580,7 @@ describe('status.participants', () => {
     expect(status?.history?.map(({ late }) => late)).toEqual([{ counted: 0, dropped: 4 }, undefined])
   })
 
-  it('calls a node late whose update was not in when the round closed', () => {
+  it('marks a node as Late if its update had not arrived when the round closed', () => {
     const hub = aHubState({
       current: aRoundState({ phase: Phase.EVALUATING, participants: ['a', 'b'] }),
       participants: [aParticipant('a', { updateAccepted: true }), aParticipant('b')],
@@ -585,7 +588,7 @@ describe('status.participants', () => {
     expect(causes(aSight({ hub, pods: [aPod('a'), aPod('b')] }))).toEqual(['b Late'])
   })
 
-  it('stays bounded with 10,000 nodes', () => {
+  it('lists at most 50 entries for 10,000 nodes', () => {
     const nodes = Array.from({ length: 10_000 }, (_, index) => aNode(`n${index}`, { ready: 'Unknown' }))
     expect(decide(aSight({ nodes })).status?.participants).toHaveLength(50)
   })

@@ -1,5 +1,5 @@
-// What to do about a FederatedRound: a pure function of one observation. Every action is idempotent, so that a crash
-// between any two of them is mended by the next pass.
+// Decides a FederatedRound's actions and status as a pure function of one observation. Every action is idempotent, so
+// the next reconcile recovers from a crash between any two actions.
 import { FINALIZER } from '#crds/names.ts'
 import type { PodView } from '#operator/objects.ts'
 import type { RoundPlan } from '#federation/wire/generated/tributary.ts'
@@ -23,7 +23,7 @@ import { createEdgeControllers, superseded } from './edge-controllers/pods.ts'
 import { placements } from './edge-controllers/placement.ts'
 import type { Placement } from './edge-controllers/placement.ts'
 
-/** A running campaign gets a pass at least this often, for what only time changes. */
+/** Maximum interval between reconciles of a running campaign, to catch changes that depend only on time. */
 const LOOK_AGAIN_MS = 15_000
 
 const REFUSED_MS = 60_000
@@ -39,7 +39,7 @@ export function decide(observed: Observation): Decision {
   const tree = { placed, controllersStay: rollingOutUntil !== undefined }
   const wake = wakeAfter(seen, situation, rollingOutUntil)
   const actions = [...finalizer, ...actionsFor(seen, situation, tree)]
-  // No pod is created between two attempts or rounds, so nothing new is known there.
+  // No pods are created between attempts or rounds, so keep the rejection that the status already shows.
   const isBetweenRounds = situation.kind === 'backingOff' || situation.kind === 'publishing'
   const rejection = isBetweenRounds ? shownRejection(seen) : describeRejection(seen, actions)
   const status = statusOf(seen, situation, placed, rejection)
@@ -58,7 +58,7 @@ function careOf(situation: Situation): Parameters<typeof placements>[1] {
 
 interface Tree {
   placed: Placement[]
-  /** After the campaign is over. */
+  /** Whether edge controllers keep running after the campaign has finished. */
   controllersStay: boolean
 }
 
@@ -89,7 +89,7 @@ function actionsFor(seen: Observation, situation: Situation, tree: Tree): Action
   }
 }
 
-/** The hub may still compile the model, and would then open the round. */
+/** Cancels the planned first round; otherwise a hub that is still compiling the model would open it. */
 function withdrawFirstRound(seen: Observation, placed: Placement[]): Action[] {
   const { hub, model, pods } = seen
   if (!model || hub.kind !== 'known' || !hub.state.known || hub.state.current) return []
@@ -99,13 +99,13 @@ function withdrawFirstRound(seen: Observation, placed: Placement[]): Action[] {
 }
 
 /**
- * Nodes whose pods run begin at once, before the missing pods are made. A round none of whose pods runs yet gets them first: its deadline
- * begins when the hub has the plan.
+ * Sends the plan before creating missing pods, so that running pods start at once. If no participant has a running pod,
+ * creates the pods first, because the round's deadline starts when the hub receives the plan.
  */
 function runRound(seen: Observation, placed: Placement[], round: RoundPlan): Action[] {
   const matching = poolByName(seen)
   const asked = new Set(round.participants)
-  // Whoever replaces a profile deletes it for a moment. Its nodes train on.
+  // Replacing a profile deletes it briefly; its nodes must keep training meanwhile.
   const isEligible = (node: string): boolean => matching.has(node) || seen.missingProfiles.length > 0
   const wanted = round.participants.flatMap((node) => matching.get(node) ?? [])
   const kept = seen.pods.filter((pod) => isEligible(pod.node)).map((pod) => pod.node)
@@ -130,13 +130,13 @@ function runRound(seen: Observation, placed: Placement[], round: RoundPlan): Act
   ]
 }
 
-/** A node that refuses its pod, as for lack of memory, would refuse the next one as well. So it gets one a minute. */
+/** A node that rejected a pod (out of memory, say) will likely reject the next, so replace it once a minute. */
 function isSpent({ phase, reason, createdAt }: PodView, now: number): boolean {
   const isFresh = now >= createdAt && now - createdAt < REFUSED_MS
   return phase === 'Succeeded' || (phase === 'Failed' && (reason === '' || !isFresh))
 }
 
-/** Somebody has corrected its profile since. */
+/** Whether the pod's DeviceProfile has changed since the pod was created. */
 function isOutdated({ madeOf }: PodView, candidate: Candidate | undefined): boolean {
   return madeOf !== undefined && candidate !== undefined && madeOf !== wouldBeMadeOf(candidate)
 }
@@ -152,8 +152,8 @@ function createPods(seen: Observation, wanted: readonly Candidate[]): Action[] {
 }
 
 /**
- * Tells the hub first, so that it tells the pods, which then clear their folders. The pods go even if the hub does not answer.
- * Edge controllers stay while they hand out the last version.
+ * Notifies the hub first, so that it tells the pods to clean up their directories. Pods are deleted even if the hub is
+ * unreachable. Edge controllers stay while they distribute the final version.
  */
 function end(seen: Observation, reason: string, { placed, controllersStay }: Tree): Action[] {
   const nodes = seen.pods.map((pod) => pod.node).sort()
@@ -172,7 +172,7 @@ function end(seen: Observation, reason: string, { placed, controllersStay }: Tre
   return [...tell, ...deletePods(seen.pods), ...deletePods(superseded(seen, placed))]
 }
 
-/** The hub was restored from a backup in which the ended campaign still runs. */
+/** Whether the hub was restored from a backup in which this finished campaign is still running. */
 function isRunningInBackup(seen: Observation): boolean {
   const { hub, model } = seen
   return hub.kind === 'known' && hub.state.modelUid === model?.uid && findLostProgress(seen) !== undefined
@@ -183,7 +183,7 @@ function wakeAfter(
   situation: Situation,
   rollingOutUntil: number | undefined,
 ): number | undefined {
-  // The hub's record of an ended campaign is checked once the hub answers.
+  // Retry while the hub is unreachable, so that its record of the finished campaign is eventually checked.
   if (situation.kind === 'ended' && rollingOutUntil === undefined)
     return seen.hub.kind === 'unreachable' ? RECORD_RETRY_MS : undefined
   const active = situation.kind === 'ended' ? undefined : seen.campaign.spec.activeDeadlineSeconds

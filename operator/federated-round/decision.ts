@@ -1,4 +1,4 @@
-// The vocabulary between observe, decide and act of a FederatedRound.
+// Types shared by the FederatedRound's observe, decide and act steps.
 import type { FederatedRoundStatus } from '#crds/federated-round.ts'
 import type {
   AgentState,
@@ -16,12 +16,12 @@ export interface ModelView {
   uid: string
   admitted: 'Yes' | 'NotYet' | 'Refused'
   message: string
-  /** What the nodes that serve the model have loaded; undefined while the hub is silent. */
+  /** State of the agents that serve the model; undefined while the hub is unreachable. */
   agents: AgentState[] | undefined
-  /** The hub is of an older release, and would send a new version to all nodes at once, though the EdgeModel says otherwise. */
+  /** The hub is an older release that would ignore spec.rollout and send a new version to all nodes at once. */
   ignoresRollout?: boolean
   data?: ModelPart
-  /** What a survey is of. */
+  /** The number of columns and classes to survey. */
   survey?: Pick<SurveyPlan, 'columns' | 'classes'>
 }
 
@@ -34,16 +34,16 @@ export interface Observation {
   nodes: readonly NodeView[]
   /** Training pods. */
   pods: PodView[]
-  /** Pods of edge controllers, of earlier epochs too. */
+  /** Edge controller pods, including those of earlier epochs. */
   edgeControllers: EdgeControllerView[]
   hub: FromHub<CampaignState>
-  /** The hub's record of this namespace, name and spec; absent while the hub is silent, or keeps no records. */
+  /** The hub's record for this namespace, name and spec; absent if the hub is unreachable or keeps no records. */
   recorded?: {
     text: string
-    /** Undefined if there is none, or if its FederatedRound was deleted. */
+    /** Undefined if no record exists, or if its FederatedRound was deleted. */
     record: CampaignRecord | undefined
   }
-  /** Why the last attempt to create a pod failed, by the pod's name. */
+  /** Why the last attempt to create each pod failed, by pod name. */
   rejectedPods?: ReadonlyMap<string, Rejection> | undefined
 }
 
@@ -56,35 +56,35 @@ export type Action =
   | { kind: 'applyCampaign'; plan: CampaignPlan }
   /** Updates only the hub's record of the campaign. */
   | { kind: 'recordCampaign'; plan: CampaignPlan }
-  /** Fails while the API server has pods of the campaign. */
+  /** Fails while the API server still lists pods of the campaign. */
   | { kind: 'expectNoPods' }
   | { kind: 'deleteCampaign'; uid: string }
-  /** So that nodes remove the campaign's folder later. */
+  /** Persists the UID, so that nodes can remove the campaign's directory later. */
   | { kind: 'rememberDeletion'; uid: string }
   | { kind: 'publishVersion'; request: PublishRequest }
 
-/** What a training pod is made from; pod.ts turns it into a manifest. */
+/** Input from which training-pod.ts builds a pod manifest. */
 export interface TrainingPod {
   name: string
   node: string
   dataset: DatasetPart
-  /** What transfers may take of the node's link; absent: all of it. */
+  /** Bandwidth limit for transfers; unlimited if absent. */
   bytesPerSecond?: number
 }
 
-/** What an edge controller's pod is made from; edge-controllers/manifest.ts turns it into a manifest. */
+/** Input from which edge-controllers/manifest.ts builds a pod manifest. */
 export interface EdgeControllerPod {
   name: string
   node: string
   zone: string
   epoch: number
-  /** What transfers to and from the hub may take of the node's link; absent: all of it. */
+  /** Bandwidth limit for transfers to and from the hub; unlimited if absent. */
   bytesPerSecond?: number
 }
 
 export interface Decision {
   actions: Action[]
-  /** Absent when the object is going away and nobody will read it. */
+  /** Absent when the object is about to be removed. */
   status?: FederatedRoundStatus
   requeueAfterMs?: number
 }

@@ -21,50 +21,50 @@ const kinds = (given: Observation): string[] => decide(given).actions.map(({ kin
 const progressing = (given: Observation) =>
   decide(given).status?.conditions?.find(({ type }) => type === 'Progressing')
 
-describe('a FederatedRound that was deleted', () => {
+describe('FederatedRound deletion', () => {
   it.each([
     {
-      name: 'has its part of the hub deleted, which tells its pods, and then these, and stays',
+      name: 'deletes the hub data, then the pods, and keeps the finalizer',
       pods: [aPod('a')],
       want: ['deleteCampaign', 'deletePod'],
     },
     {
-      name: 'has its pods deleted although the hub does not answer',
+      name: 'deletes the pods even if the hub is unreachable',
       pods: [aPod('a')],
       hub: { kind: 'unreachable', message: 'no answer' } as const,
       want: ['deletePod'],
     },
     {
-      name: 'stays as long as a pod is going away',
+      name: 'keeps the finalizer while a pod is terminating',
       pods: [aPod('a', { deleting: true })],
       want: ['deleteCampaign'],
     },
     {
-      name: 'goes once no pod is left',
+      name: 'removes the finalizer once no pod is left',
       pods: [],
       want: ['expectNoPods', 'deleteCampaign', 'rememberDeletion', 'removeFinalizer'],
     },
     {
-      name: 'waits a moment for a hub that does not answer',
+      name: 'waits briefly for an unreachable hub',
       pods: [],
       hub: { kind: 'unreachable', message: 'no answer' } as const,
       want: [],
     },
     {
-      name: 'goes without the hub when that stays silent',
+      name: 'removes the finalizer if the hub stays unreachable for 60 s',
       pods: [],
       hub: { kind: 'unreachable', message: 'no answer' } as const,
       now: DELETED + 60 * SECOND,
       want: ['expectNoPods', 'rememberDeletion', 'removeFinalizer'],
     },
     {
-      name: 'stays until the last moment of maxOfflineSeconds',
+      name: 'keeps the finalizer until maxOfflineSeconds have passed',
       pods: [aPod('a', { deleting: true })],
       now: DELETED + 600 * SECOND - 1,
       want: ['deleteCampaign'],
     },
     {
-      name: 'goes after maxOfflineSeconds, whatever became of the pod',
+      name: 'removes the finalizer after maxOfflineSeconds, even if a pod remains',
       pods: [aPod('a', { deleting: true })],
       now: DELETED + 600 * SECOND,
       want: ['deleteCampaign', 'rememberDeletion', 'removeFinalizer'],
@@ -74,7 +74,7 @@ describe('a FederatedRound that was deleted', () => {
     expect(kinds(seen({ pods, ...changes }))).toEqual(want)
   })
 
-  it('says which pods are awaited, on which node, since when that is unreachable, and until when', () => {
+  it('reports the remaining pods, their nodes, since when those are unreachable, and the deadline', () => {
     const given = seen({ pods: [aPod('b'), aPod('a')] })
     const [a, b] = ['a', 'b'].map((node) => aPod(node).name)
     expect(decide(given).status?.phase).toBe('Deleting')
@@ -82,21 +82,21 @@ describe('a FederatedRound that was deleted', () => {
       status: 'False',
       reason: 'AwaitingPods',
       message:
-        `deleted; waits until 2026-01-01T00:11:40Z for these pods to end: ` +
-        `${a} (node a, unreachable since 2026-01-01T00:00:07Z), ${b} (node b)`,
+        `deleting; waiting until 2026-01-01T00:11:40Z for these pods to terminate: ${a} (node a, unreachable since ` +
+        `2026-01-01T00:00:07Z), ${b} (node b)`,
     })
     expect(decide(given).requeueAfterMs).toBe(15_000)
   })
 
-  it('says that the hub does not answer when only that is awaited', () => {
+  it('reports HubUnreachable when it waits only for the hub', () => {
     const given = seen({ pods: [], hub: { kind: 'unreachable', message: 'no answer' } })
     expect(progressing(given)).toMatchObject({
       reason: 'HubUnreachable',
-      message: 'deleted; waits up to 60 s for the hub: no answer',
+      message: 'deleting; waiting up to 60 s for the hub: no answer',
     })
   })
 
-  it('keeps what the campaign was told to be', () => {
+  it('keeps the existing conditions and status fields', () => {
     const running = decide(aSight()).status
     const given = seen({ pods: [aPod('a')] })
     const { status } = decide({ ...given, campaign: { ...given.campaign, status: running } })
@@ -106,31 +106,31 @@ describe('a FederatedRound that was deleted', () => {
     expect(status?.rounds).toBe(3)
   })
 
-  it('says the same again when nothing has changed', () => {
+  it('returns the same status when nothing has changed', () => {
     const given = seen({ pods: [aPod('a', { deleting: true })] })
     const { status } = decide(given)
     const later = { ...given, now: given.now + 1000, campaign: { ...given.campaign, status } }
     expect(decide(later).status).toEqual(status)
   })
 
-  it('names ten pods, and how many more there are', () => {
+  it('lists ten pods and counts the rest', () => {
     const pods = Array.from({ length: 12 }, (_, i) => aPod(`n${i}`, { deleting: true }))
     expect(progressing(seen({ pods }))?.message).toMatch(
       /(\S+ \(node n\d+\), ){9}\S+ \(node n\d+\) and 2 more$/,
     )
   })
 
-  it('warns of pods that it gave up', () => {
+  it('emits a warning when it stops waiting for pods', () => {
     const given = seen({ pods: [aPod('a', { deleting: true })], now: DELETED + 600 * SECOND })
     const { status } = decide(given)
     expect(transitions(undefined, status!)).toContainEqual({
       type: 'Warning',
       reason: 'PodsGivenUp',
-      note: expect.stringContaining('these pods may still run: ') as string,
+      note: expect.stringContaining('these pods may still be running: ') as string,
     })
   })
 
-  it('that is not ours to finish is left alone', () => {
+  it("does nothing if the operator's finalizer is absent", () => {
     const campaign = aCampaign({}, { deleting: true, finalizers: ['other/finalizer'] })
     expect(decide(seen({ campaign, pods: [aPod('a')] }))).toEqual({ actions: [] })
   })

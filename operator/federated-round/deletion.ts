@@ -1,6 +1,6 @@
-// Deletes a FederatedRound: first its data in the hub and its pods, then the object. A pod on an unreachable node may still run, so the
-// object waits for it, for maxOfflineSeconds at most. It waits for a silent hub only for a moment: when the hub is back, the operator has
-// it drop campaigns without an object (operator/orphans.ts).
+// Deletes a FederatedRound: first its hub data and pods, then the object. A pod on an unreachable node may still be
+// running, so the finalizer waits for it for up to maxOfflineSeconds. It waits only briefly for an unreachable hub,
+// because orphan cleanup removes campaigns without an object once the hub is back.
 import { FINALIZER } from '#crds/names.ts'
 import type { FederatedRoundStatus } from '#crds/federated-round.ts'
 import { commonStatus, timestamp } from '#operator/conditions.ts'
@@ -9,11 +9,11 @@ import type { PodView } from '#operator/objects.ts'
 import type { Action, Decision, Observation } from './decision.ts'
 import { nodeNamed } from './pool.ts'
 
-/** The time between two passes at most. */
+/** Maximum interval between reconciles. */
 const LOOK_AGAIN_MS = 15_000
-/** From the deletion on. A hub restarts faster. */
+/** How long after the deletion to wait for an unreachable hub. Longer than a hub restart takes. */
 const HUB_AWAITED_MS = 60_000
-/** Pods that a message names. */
+/** Maximum number of pods listed in a message. */
 const MOST_NAMED = 10
 
 export function deletion(seen: Observation): Decision {
@@ -40,7 +40,7 @@ export function deletion(seen: Observation): Decision {
   }
 }
 
-/** The hub first: it tells the pods, which then clear their folders. */
+/** Deletes the campaign in the hub first, so that the hub tells the pods to clean up their directories. */
 function end(seen: Observation): Action[] {
   const campaign: Action[] =
     seen.hub.kind === 'known' ? [{ kind: 'deleteCampaign', uid: seen.campaign.uid }] : []
@@ -71,7 +71,7 @@ function awaiting(seen: Observation, until: number): ConditionFacts {
     type: 'Progressing',
     status: 'False',
     reason: 'AwaitingPods',
-    message: `deleted; waits until ${timestamp(until)} for these pods to end: ${awaited(seen)}`,
+    message: `deleting; waiting until ${timestamp(until)} for these pods to terminate: ${awaited(seen)}`,
   }
 }
 
@@ -80,7 +80,7 @@ function awaitingHub(message: string): ConditionFacts {
     type: 'Progressing',
     status: 'False',
     reason: 'HubUnreachable',
-    message: `deleted; waits up to ${HUB_AWAITED_MS / 1000} s for the hub: ${message}`,
+    message: `deleting; waiting up to ${HUB_AWAITED_MS / 1000} s for the hub: ${message}`,
   }
 }
 
@@ -89,7 +89,7 @@ function givenUp(seen: Observation): ConditionFacts {
     type: 'Progressing',
     status: 'False',
     reason: 'PodsGivenUp',
-    message: `deleted ${seen.campaign.spec.maxOfflineSeconds} s ago (maxOfflineSeconds); these pods may still run: ${awaited(seen)}`,
+    message: `deletion timed out after ${seen.campaign.spec.maxOfflineSeconds} s (maxOfflineSeconds); these pods may still be running: ${awaited(seen)}`,
   }
 }
 
@@ -105,7 +105,7 @@ function awaited(seen: Observation): string {
   return names.slice(0, MOST_NAMED).join(', ') + (rest > 0 ? ` and ${rest} more` : '')
 }
 
-/** Keeps the last status, and adds that the campaign is being deleted. */
+/** Keeps the last status and marks the campaign as Deleting. */
 function statusOf({ campaign, now }: Observation, fact: ConditionFacts): FederatedRoundStatus {
   const facts = [fact, { ...fact, type: 'Ready' }]
   const { observedGeneration, conditions } = commonStatus(campaign, facts, now)

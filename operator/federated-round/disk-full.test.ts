@@ -1,4 +1,4 @@
-// A hub without room on its disk: the campaign does not progress, says why, and warns once.
+// When the hub's disk is full, the campaign stops progressing, reports why, and warns once.
 import { describe, expect, it } from 'vitest'
 import type { FederatedRoundStatus } from '#crds/federated-round.ts'
 import { RoundState_Phase as Phase } from '#federation/wire/generated/tributary.ts'
@@ -15,18 +15,18 @@ function statusIn(phase: Phase, full = true): FederatedRoundStatus {
   return status
 }
 
-describe.each([Phase.COLLECTING, Phase.MERGING, Phase.EVALUATING])('a full disk while %s', (phase) => {
-  it('is a condition that says what is free and needed', () => {
+describe.each([Phase.COLLECTING, Phase.MERGING, Phase.EVALUATING])('full hub disk in phase %s', (phase) => {
+  it('reports the free and required space in the conditions', () => {
     const { conditions } = statusIn(phase)
     for (const type of ['Progressing', 'Ready']) {
       expect(conditions?.find((one) => one.type === type)).toMatchObject({
         ...{ status: 'False', reason: 'DiskFull' },
-        message: `round 1: ${message}; accepted updates are kept; free some space and the round goes on`,
+        message: `round 1: ${message}; accepted updates are kept; free up disk space to resume the round`,
       })
     }
   })
 
-  it('warns when it begins, and is over when there is room', () => {
+  it('warns once, and clears the condition when space is freed', () => {
     const [full, roomy] = [statusIn(phase), statusIn(phase, false)]
     const warned = transitions(roomy, full).filter(({ reason }) => reason === 'DiskFull')
     expect(warned).toMatchObject([{ type: 'Warning' }])
@@ -36,7 +36,7 @@ describe.each([Phase.COLLECTING, Phase.MERGING, Phase.EVALUATING])('a full disk 
   })
 })
 
-it('a version that the hub could not make yet: the campaign says why', () => {
+it('reports why the hub cannot publish a version yet', () => {
   const current = aRoundState({ round: 3, phase: Phase.DONE, message: 'it needs more memory' })
   const { status } = decide(aSight({ hub: aHubState({ current }) }))
   expect(status?.conditions?.find(({ type }) => type === 'Progressing')?.message).toBe(
@@ -44,9 +44,9 @@ it('a version that the hub could not make yet: the campaign says why', () => {
   )
 })
 
-it('a first round that the hub cannot begin yet: the campaign says why', () => {
+it('reports why the hub cannot open the first round yet', () => {
   const { status } = decide(aSight({ hub: aHubState({ problem: 'the disk has 0 bytes free' }) }))
   expect(status?.conditions?.find(({ type }) => type === 'Progressing')?.message).toBe(
-    'round 1, attempt 1: asking 3 nodes; the hub cannot begin yet: the disk has 0 bytes free',
+    'round 1, attempt 1: starting with 3 nodes; the hub cannot open the round yet: the disk has 0 bytes free',
   )
 })

@@ -1,4 +1,4 @@
-// Edge controllers whose pods do not run, though their nodes are well: when another node has its turn, and what people are told.
+// Tests edge controller pods that fail to start on healthy nodes: when they are moved, and how that is reported.
 import { describe, expect, it } from 'vitest'
 import type { FederatedRoundStatus } from '#crds/federated-round.ts'
 import { TierState } from '#federation/wire/generated/tributary.ts'
@@ -32,7 +32,7 @@ const refused: Partial<EdgeControllerView> = { phase: 'Failed', reason: 'OutOfpo
 
 interface Given {
   status?: FederatedRoundStatus | undefined
-  /** Seconds since the campaign was created, when the controller was placed. */
+  /** Seconds since T0, when the campaign was created and the controller was placed. */
   seconds?: number
   nodes?: NodeView[]
   pod?: Partial<EdgeControllerView>
@@ -40,7 +40,7 @@ interface Given {
   controller?: object
 }
 
-/** The controller of epoch 1 is on node a unless the status says otherwise; its pod is as given. */
+/** Observes a controller with the given pod. It is in epoch 1 on node a, unless `status` overrides that. */
 function sight({ seconds = 0, nodes = [at('a'), at('b')], pod = noImage, ...given }: Given): Observation {
   const tier = aZoneStatus('a', { placedAt: new Date(T0).toISOString() })
   const status = given.status ?? { tiers: [tier] }
@@ -61,62 +61,62 @@ const statusAfter = (seen: Observation): FederatedRoundStatus => decide(seen).st
 const zone = (seen: Observation) => statusAfter(seen).tiers?.[0]
 const place = (seen: Observation) => [zone(seen)?.node, zone(seen)?.epoch]
 
-describe('a controller whose pod does not run', () => {
+describe('edge controller whose pod fails to start', () => {
   it.each<{ name: string; given: Given; want: [string, number] }>([
-    { name: 'keeps its node for a while', given: { seconds: 59 }, want: ['a', 1] },
-    { name: 'is replaced on another node', given: { seconds: 60 }, want: ['b', 2] },
+    { name: 'stays on its node during the grace period', given: { seconds: 59 }, want: ['a', 1] },
+    { name: 'moves to another node after the grace period', given: { seconds: 60 }, want: ['b', 2] },
     {
-      name: 'is replaced when the hub heard it and does not for as long',
+      name: 'moves once the grace period has passed since its last contact with the hub',
       given: { seconds: 120, state: { lastSeenUnixMs: T0 + 60 * SECOND } },
       want: ['b', 2],
     },
     {
-      name: 'keeps its node when the hub has heard it since',
+      name: 'stays on its node if it contacted the hub within the grace period',
       given: { seconds: 119, state: { lastSeenUnixMs: T0 + 60 * SECOND } },
       want: ['a', 1],
     },
     {
-      name: 'keeps its node when the hub hears it',
+      name: 'stays on its node while it is connected to the hub',
       given: { seconds: 900, state: { connected: true } },
       want: ['a', 1],
     },
     {
-      name: 'keeps its node while it loads its image',
+      name: 'stays on its node while the image is being pulled',
       given: { seconds: 900, pod: { phase: 'Pending' } },
       want: ['a', 1],
     },
     {
-      name: 'keeps its node for a while, too, when that refuses the pod',
+      name: 'stays on a node that rejects the pod during the grace period',
       given: { seconds: 59, pod: refused },
       want: ['a', 1],
     },
     {
-      name: 'is replaced on another node when its own refuses the pod',
+      name: 'moves off a node that rejects the pod after the grace period',
       given: { seconds: 60, pod: refused },
       want: ['b', 2],
     },
     {
-      name: 'is tried again on a node that refused it when there is no other one',
+      name: 'is retried on a node that rejected the pod if there is no other node',
       given: { seconds: 60, pod: refused, nodes: [at('a')] },
       want: ['a', 2],
     },
     {
-      name: 'is made again at once, where its folder is, when it worked and ended',
+      name: 'is recreated immediately on the same node if it had connected before failing',
       given: { seconds: 2, pod: refused, state: { lastSeenUnixMs: T0 + SECOND } },
       want: ['a', 2],
     },
     {
-      name: 'keeps its node when no other one can run it',
+      name: 'stays on its node if no other node can run it',
       given: { seconds: 900, nodes: [at('a')] },
       want: ['a', 1],
     },
     {
-      name: 'keeps its node when the manifest says so',
+      name: 'stays on its node with whenLost: UseHub',
       given: { seconds: 900, controller: { whenLost: 'UseHub' } },
       want: ['a', 1],
     },
     {
-      name: 'keeps its node for as long as the manifest waits for a lost one',
+      name: 'stays on its node until lostAfterSeconds have passed',
       given: { seconds: 899, controller: { lostAfterSeconds: 900 } },
       want: ['a', 1],
     },
@@ -124,7 +124,7 @@ describe('a controller whose pod does not run', () => {
     expect(place(sight(given))).toEqual(want)
   })
 
-  it('is told of with the reason, first as starting, then with a warning', () => {
+  it("is reported as Starting with the pod's reason, then as NotConnected with a warning", () => {
     const [early, late] = [59, 60].map((seconds) => sight({ seconds, nodes: [at('a')] })) as [
       Observation,
       Observation,
@@ -136,10 +136,10 @@ describe('a controller whose pod does not run', () => {
     expect(events).toMatchObject([{ type: 'Warning', reason: 'ControllersMissing' }])
   })
 
-  it('is told of when it moves', () => {
+  it('emits ControllerReplaced when it moves', () => {
     const seen = sight({ seconds: 60 })
     const note =
-      'zone north: the controller of epoch 2 is on node b: it could not run on node a: ImagePullBackOff: no such image'
+      'zone north: edge controller replaced; epoch 2 is on node b: the pod failed to run on node a: ImagePullBackOff: no such image'
     expect(transitions(seen.campaign.status, statusAfter(seen))).toContainEqual({
       type: 'Warning',
       reason: 'ControllerReplaced',
@@ -147,7 +147,7 @@ describe('a controller whose pod does not run', () => {
     })
   })
 
-  it('tries every node of its zone, and goes round them ever more slowly where none can run it', () => {
+  it('cycles through all nodes of the zone with exponential backoff if none can run it', () => {
     const nodes = ['a', 'b', 'c', 'd'].map((name) => at(name))
     let status: FederatedRoundStatus | undefined
     const places: string[] = []
@@ -162,7 +162,7 @@ describe('a controller whose pod does not run', () => {
   })
 })
 
-describe('a node with a taint', () => {
+describe('edge controller placement on tainted nodes', () => {
   const taints = [{ key: 'dedicated', value: 'video', effect: 'NoSchedule' }]
   const placed = (tainted: NodeView[], spec: object = {}) => {
     const seen = sight({ status: {}, nodes: tainted })
@@ -170,13 +170,13 @@ describe('a node with a taint', () => {
     return zone({ ...seen, campaign, edgeControllers: [] })
   }
 
-  it('gets no controller that does not tolerate it', () => {
+  it('skips a node whose taint is not tolerated', () => {
     for (const name of ['a', 'b'])
       expect(placed([at('a', { taints }), at('b', { taints }), at(name, { taints: [] })])?.node).toBe(name)
     expect(placed([at('a', { taints })])).toMatchObject({ state: 'NoNode', node: '' })
   })
 
-  it('gets one that does', () => {
+  it('uses a node whose taint is tolerated', () => {
     const template = { tolerations: [{ key: 'dedicated', operator: 'Exists' }] }
     expect(placed([at('a', { taints })], { template })?.node).toBe('a')
   })

@@ -1,4 +1,4 @@
-// A campaign that failed goes on saying why its nodes did, and their zones.
+// A failed campaign keeps reporting why its nodes and zones failed.
 import { describe, expect, it } from 'vitest'
 import type { FederatedRoundStatus } from '#crds/federated-round.ts'
 import { RoundState_Phase as Phase } from '#federation/wire/generated/tributary.ts'
@@ -22,7 +22,7 @@ const unreadable = { reason: 'DatasetUnreadable', message: 'data set /data/sampl
 const told = [{ node: 'b', ...unreadable }]
 const completion = { minUpdates: 2, deadlineSeconds: 60, maxAttempts: 1 }
 
-/** The only attempt is over: a is in, b has reported why not, and c has said nothing. */
+/** The only attempt has closed: a's update was accepted, b reported a failure, and c sent nothing. */
 const short = aHubState({
   current: aRoundState({ phase: Phase.SHORT, received: 1, closedUnixMs: T0 + 5 * SECOND }),
   participants: [
@@ -39,15 +39,15 @@ function statusOf(changes: Partial<Observation>, status: FederatedRoundStatus = 
   return decide(aSight({ campaign, pods: ['a', 'b', 'c'].map((name) => aPod(name)), ...changes })).status
 }
 
-describe('a campaign that has failed', () => {
-  it('names each node that brought no update, though nothing was wrong in the pass before', () => {
+describe('failed campaign status', () => {
+  it('lists every node that sent no update, even if the previous status listed none', () => {
     const status = statusOf({ hub: short })
     expect(status?.phase).toBe('Failed')
     const late = { node: 'c', reason: 'Late', message: 'sent no update before round 1 closed' }
     expect(status?.participants).toEqual([...told, late])
   })
 
-  it('says the same later, when its pods are gone and the hub has forgotten it', () => {
+  it('stays the same after the pods and the hub data are gone', () => {
     const status = statusOf({ hub: short })
     const later = statusOf({ hub: aHubState({ known: false }), pods: [], nodes: [] }, status)
     expect(later).toEqual(status)
@@ -55,10 +55,10 @@ describe('a campaign that has failed', () => {
 
   const silent: Observation['hub'] = { kind: 'unreachable', message: 'no route' }
   it.each([
-    { hub: 'does not answer', campaign: silent, reason: 'DeadlineExceeded' },
+    { hub: 'is unreachable', campaign: silent, reason: 'DeadlineExceeded' },
     { hub: 'has lost its data', campaign: aHubState({ known: false }), reason: 'HubDataLost' },
-  ])('says what was last known when the hub $hub', ({ campaign: hub, reason }) => {
-    const participants = [{ node: 'a', reason: 'NodeUnreachable', message: 'not heard' }, ...told]
+  ])('keeps the last known progress when the hub $hub', ({ campaign: hub, reason }) => {
+    const participants = [{ node: 'a', reason: 'NodeUnreachable', message: 'unreachable' }, ...told]
     const before = { ...running, round: 2, roundProgress: '2/3', metric: '0.900', participants }
     const spec = reason === 'DeadlineExceeded' ? { activeDeadlineSeconds: 5 } : {}
     const nodes = [aNode('a'), aNode('b'), aNode('c', { ready: 'Unknown' })]
@@ -74,7 +74,7 @@ describe('a campaign that has failed', () => {
     ])
   })
 
-  it('says what was wrong with a zone', () => {
+  it('reports why a zone lost its edge controller', () => {
     const labels = { site: 'north', 'topology.kubernetes.io/zone': 'north' }
     const nodes = ['a', 'b', 'c'].map((name) => aNode(name, { labels, unschedulable: true }))
     const spec = { hierarchy: { type: 'Zones', zones: {} } }
@@ -85,7 +85,7 @@ describe('a campaign that has failed', () => {
   })
 })
 
-it('a complete campaign lists the nodes that it listed while it ran', () => {
+it("keeps a campaign's last status.participants when it completes", () => {
   const current = aRoundState({ phase: Phase.DONE, round: 3, received: 2, closedUnixMs: T0 })
   const hub = aHubState({ current, participants: [aParticipant('a', { round: 3 })] })
   const status = statusOf({ hub }, { ...running, round: 3, participants: told }, { publish: 'Never' })

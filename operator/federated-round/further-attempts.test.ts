@@ -1,4 +1,4 @@
-// A round whose attempt fell short of the quorum, tried again.
+// Tests retries of a round that missed its quorum.
 import { describe, expect, it } from 'vitest'
 import { RoundState_Phase as Phase } from '#federation/wire/generated/tributary.ts'
 import {
@@ -19,8 +19,8 @@ function plan(seen: Observation) {
   return action?.kind === 'applyCampaign' ? action.plan : undefined
 }
 
-describe('a further attempt', () => {
-  it('keeps nodes whose update is accepted', () => {
+describe('round retry', () => {
+  it('keeps nodes whose update was accepted', () => {
     const current = aRoundState({ phase: Phase.SHORT, received: 1, participants: ['a', 'b'] })
     const seen = aSight({
       campaign: aCampaign({ participants: { profiles: ['gateway'], perRound: 2 } }),
@@ -36,7 +36,7 @@ describe('a further attempt', () => {
     expect(plan(seen)?.round?.participants).not.toContain('c')
   })
 
-  it('gives the places of nodes that still train to others', () => {
+  it('lets other nodes take the slots of nodes that are still training', () => {
     const names = ['a', 'b', 'c', 'd', 'e', 'f']
     const completion = { minUpdates: 2, deadlineSeconds: 60, maxAttempts: 50 }
     const campaign = aCampaign({ participants: { profiles: ['gateway'], perRound: 2 }, completion })
@@ -56,13 +56,16 @@ describe('a further attempt', () => {
     { attempt: 3, received: 1, want: 'Failed' },
     { attempt: 3, received: 2, want: 'Training' },
     { attempt: 4, received: 2, want: 'Failed' },
-  ])('follows the last one when the quorum came after it: $want with $received after $attempt', (row) => {
-    const { attempt, received, want } = row
-    const current = aRoundState({ phase: Phase.SHORT, attempt, received })
-    expect(decide(aSight({ hub: aHubState({ current }) })).status?.phase).toBe(want)
-  })
+  ])(
+    'allows one extra attempt if late updates reach the quorum: $want with $received updates after attempt $attempt',
+    (row) => {
+      const { attempt, received, want } = row
+      const current = aRoundState({ phase: Phase.SHORT, attempt, received })
+      expect(decide(aSight({ hub: aHubState({ current }) })).status?.phase).toBe(want)
+    },
+  )
 
-  it('that was the last is told with what a node said, also when the status never named that node', () => {
+  it("includes a node's reported failure in the Failed condition after the last attempt", () => {
     const failure = { failureReason: 'TrainingDiverged', failureMessage: 'the loss is not finite' }
     const hub = aHubState({
       current: aRoundState({ phase: Phase.SHORT, attempt: 3, participants: ['a', 'b'] }),

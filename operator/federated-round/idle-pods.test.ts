@@ -5,14 +5,14 @@ import { aCampaign, aHubState, aParticipant, aPod, aRoundState, aSight } from '#
 import { decide } from './decide.ts'
 
 interface Given {
-  /** Of node a, which round 10 of 20 does not ask. */
+  /** State of node a, which is not selected for round 10 of 20. */
   state?: Partial<ParticipantState>
   round?: number
   phase?: Phase
   spec?: object
 }
 
-/** What is done beside the plan. */
+/** Returns the decided actions: the pod UID for a deletion, otherwise the action kind. */
 function actions({ state = {}, round = 10, phase = Phase.COLLECTING, spec = {} }: Given): string[] {
   const current = aRoundState({ round, phase, participants: ['b', 'c'] })
   const seen = aSight({
@@ -32,29 +32,32 @@ function actions({ state = {}, round = 10, phase = Phase.COLLECTING, spec = {} }
 
 const zones = { hierarchy: { type: 'Zones' } }
 
-describe('the pod of a node that rounds do not ask', () => {
+describe('idle training pod', () => {
   it.each<{ name: string; given: Given }>([
-    { name: 'goes after five rounds, once the others have their plan', given: {} },
+    { name: 'is deleted after five idle rounds, once the plan has been sent', given: {} },
     {
-      name: 'goes after ten, where updates may come late to a zone',
+      name: 'is deleted after ten idle rounds if zones accept late updates',
       given: { state: { idleRounds: 10 }, spec: { ...zones, lateUpdates: 'Carry' } },
     },
-    { name: 'goes while as many rounds still come', given: { round: 15 } },
+    { name: 'is deleted if at least five rounds remain', given: { round: 15 } },
   ])('$name', ({ given }) => {
     expect(actions(given).slice(-2)).toEqual(['applyCampaign', 'uid-a'])
   })
 
   it.each<{ name: string; given: Given }>([
-    { name: 'after four rounds', given: { state: { idleRounds: 4 } } },
-    { name: 'with a hub that does not count them', given: { state: { idleRounds: undefined } } },
-    { name: 'while it trains on', given: { state: { trainsFrom: 4 } } },
-    { name: 'while an update of it counts in this round', given: { state: { updateAccepted: true } } },
-    { name: 'while an update of it counts in the next round', given: { state: { countsNext: true } } },
-    { name: 'while nobody hears it', given: { state: { connected: false } } },
-    { name: 'when the campaign is soon over: it clears the folder then', given: { round: 16 } },
-    { name: 'where updates may come late to a zone', given: { spec: { ...zones, lateUpdates: 'Carry' } } },
-    { name: 'when the next round asks it', given: { phase: Phase.DONE } },
-  ])('stays $name', ({ given }) => {
+    { name: 'after four idle rounds', given: { state: { idleRounds: 4 } } },
+    { name: 'if the hub does not report idle rounds', given: { state: { idleRounds: undefined } } },
+    { name: 'while it is still training', given: { state: { trainsFrom: 4 } } },
+    { name: 'while its update counts in this round', given: { state: { updateAccepted: true } } },
+    { name: 'while its update counts in the next round', given: { state: { countsNext: true } } },
+    { name: 'while it is disconnected', given: { state: { connected: false } } },
+    { name: 'near the end of the campaign, so that it can clean up its directory', given: { round: 16 } },
+    {
+      name: 'after five idle rounds if zones accept late updates',
+      given: { spec: { ...zones, lateUpdates: 'Carry' } },
+    },
+    { name: 'if its node is selected for the next round', given: { phase: Phase.DONE } },
+  ])('is kept $name', ({ given }) => {
     expect(actions(given)).not.toContain('uid-a')
   })
 })

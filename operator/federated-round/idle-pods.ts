@@ -1,12 +1,12 @@
-// Training pods that are given up, as the last rounds did not ask their nodes. Pure. What a node keeps stays in its folder. A node that is
-// drawn later gets a new pod.
+// Finds training pods to delete because their nodes were not selected in recent rounds. Pure. A node's state stays in
+// its campaign directory, and the node gets a new pod when it is selected again.
 import type { ParticipantState, RoundPlan } from '#federation/wire/generated/tributary.ts'
 import type { PodView } from '#operator/objects.ts'
 import type { Observation } from './decision.ts'
 
-/** Rounds without the node after which its pod goes. As many must still come: a pod that hears the end clears its node's folder. */
+/** Idle rounds before a pod is deleted. As many rounds must remain: only a running pod cleans up at the end. */
 const IDLE_ROUNDS = 5
-/** Where an edge controller may have lost an update that still counts, its node brings it again. After so many rounds none does. */
+/** Longer limit for zones with late updates, where a node may have to resend an update that its controller lost. */
 const AWAITED_ROUNDS = 10
 
 export function idlePods({ campaign, hub, pods }: Observation, round: RoundPlan): PodView[] {
@@ -23,7 +23,7 @@ export function idlePods({ campaign, hub, pods }: Observation, round: RoundPlan)
   return pods.filter(({ node }) => idle.has(node))
 }
 
-/** Of a silent pod nobody knows. One whose late update counts in this round or the next may still be asked to evaluate. */
+/** A disconnected pod's state is unknown. A pod whose late update still counts may be asked to evaluate. */
 function hasNothingToDo({ connected, trainsFrom, updateAccepted, countsNext }: ParticipantState): boolean {
   return connected && trainsFrom === 0 && !updateAccepted && !countsNext
 }

@@ -1,4 +1,4 @@
-// What tools that know nothing of campaigns make of one: whether they go on waiting for it.
+// Tests how generic kstatus tools, such as Flux and Helm, classify a campaign.
 import { describe, expect, it } from 'vitest'
 import { RoundState_Phase as Phase } from '#federation/wire/generated/tributary.ts'
 import type { FederatedRound } from '#operator/objects.ts'
@@ -20,18 +20,22 @@ const judged = (campaign: FederatedRound, changes: Partial<Observation> = {}): V
 
 describe('kstatus', () => {
   it.each<{ name: string; given: Partial<Observation>; want: Verdict }>([
-    { name: 'that trains', given: { hub: aHubState({ current: aRoundState() }) }, want: 'Current' },
-    { name: 'that pauses between two attempts', given: { hub: short(1, T0 + 5 * SECOND) }, want: 'Current' },
+    { name: 'that is training', given: { hub: aHubState({ current: aRoundState() }) }, want: 'Current' },
+    {
+      name: 'that is backing off between attempts',
+      given: { hub: short(1, T0 + 5 * SECOND) },
+      want: 'Current',
+    },
     { name: 'without a model', given: { model: undefined }, want: 'InProgress' },
     { name: 'with too few nodes', given: { nodes: [aNode('a')] }, want: 'InProgress' },
     {
-      name: 'whose hub is silent',
+      name: 'whose hub is unreachable',
       given: { hub: { kind: 'unreachable', message: 'refused' } },
       want: 'InProgress',
     },
     { name: 'that is suspended', given: { campaign: aCampaign({ suspend: true }) }, want: 'InProgress' },
-    { name: 'whose model was refused', given: { model: refused }, want: 'Failed' },
-    { name: 'whose attempts are used up', given: { hub: short(3, T0) }, want: 'Failed' },
+    { name: 'whose model was rejected', given: { model: refused }, want: 'Failed' },
+    { name: 'whose attempts are exhausted', given: { hub: short(3, T0) }, want: 'Failed' },
     {
       name: 'that is complete',
       given: {
@@ -45,17 +49,17 @@ describe('kstatus', () => {
       given: { campaign: aCampaign({}, { deleting: true }) },
       want: 'Terminating',
     },
-  ])('takes a campaign $name for $want', ({ given, want }) => {
+  ])('classifies a campaign $name as $want', ({ given, want }) => {
     expect(judged(given.campaign ?? aCampaign(), given)).toBe(want)
   })
 
-  it('takes a manifest that nobody has looked at for one in progress', () => {
+  it('classifies a generation that has not been reconciled as InProgress', () => {
     const campaign = aCampaign({}, { status: decide(aSight()).status })
     expect(kstatusOf({ ...campaign, generation: 2 })).toBe('InProgress')
     expect(judged({ ...campaign, generation: 2 })).toBe('Current')
   })
 
-  it('takes a campaign for failed, too, that an earlier version saw fail', () => {
+  it('classifies a campaign that failed under an older release as Failed', () => {
     const now = decide(aSight({ model: refused })).status
     const conditions = now?.conditions?.filter(({ type }) => type !== 'Stalled')
     const campaign = aCampaign({}, { status: { ...now, conditions }, generation: 2 })
@@ -63,7 +67,7 @@ describe('kstatus', () => {
     expect(judged(campaign)).toBe('Failed')
   })
 
-  it('hears that a suspended campaign is not being worked on', () => {
+  it('sets no Reconciling condition on a suspended campaign', () => {
     const { status } = decide(aSight({ campaign: aCampaign({ suspend: true }) }))
     expect(status?.conditions?.map(({ type }) => type)).not.toContain('Reconciling')
   })

@@ -8,7 +8,7 @@ const source = { storageUri: 'configmap://model/model.onnx' }
 const partOf = (spec: object) => modelPart(EdgeModelSpec.parse({ source, ...spec }))
 const dataset = { name: 'roads', hostPath: '/srv/roads.csv' }
 
-it('tells nodes what windows, labels and classes are made of', () => {
+it('derives the window, label and class thresholds from the EdgeModel', () => {
   const window = { rows: 10, order: 'ColumnsFirst', everySeconds: 1200 }
   const spec = {
     inputs: [{ columns: [{ name: 'speed' }], window }],
@@ -31,13 +31,13 @@ it.each([
     outputs: [{ classes: ['a', 'b'] }],
     want: ['level'],
   },
-  { name: 'nobody names it', labelColumns: undefined, outputs: undefined, want: [] },
-])('nodes are told the label where $name', ({ labelColumns, outputs, want }) => {
+  { name: 'neither names it', labelColumns: undefined, outputs: undefined, want: [] },
+])('resolves the label column when $name', ({ labelColumns, outputs, want }) => {
   const described = labelColumns ? { ...dataset, labelColumns } : dataset
   expect(datasetPart(described, partOf({ outputs }))).toMatchObject({ labelColumns: want })
 })
 
-it('nodes are told where labels are that come later, and that rows of a sensor are no files of people', () => {
+it('points nodes to the delayed-label file and marks sensor data as collected', () => {
   const spec = DeviceProfileSpec.parse({
     nodeSelector: {},
     sensors: ['vibration', 'inspections'].map((name) => ({

@@ -1,4 +1,4 @@
-// What an EdgeModel says of the data that it learns from.
+// Derives a node's data set configuration from the EdgeModel's inputs and outputs and from the DeviceProfile.
 import { basename } from 'node:path'
 import type { FileDataset } from '#crds/readings.ts'
 import type { EdgeModelSpec } from '#crds/edge-model.ts'
@@ -9,23 +9,23 @@ import { once } from '#operator/once.ts'
 type Output = NonNullable<EdgeModelSpec['outputs']>[number]
 
 export interface ModelPart {
-  /** Columns of its input, in their order; absent: every column but the labels, in the order of the file. */
+  /** Input columns in order. If absent, all columns except the labels are used, in file order. */
   featureColumns?: readonly string[]
-  /** Those of them whose values may be missing: the model fills them in. */
+  /** Input columns that may have missing values, which the model imputes. */
   optionalColumns?: readonly string[]
-  /** Texts of those that hold such; their indices are the numbers that the model takes. */
+  /** Category names of each categorical column; the model receives a category's index. */
   featureCategories?: Readonly<Record<string, readonly string[]>>
-  /** In place of those of the data set. */
+  /** Overrides the label columns of the data set. */
   labelColumns?: string[]
-  /** What stands in the label columns, class 0 first; absent: the numbers themselves. */
+  /** Class names in the label columns, class 0 first. If absent, labels are numeric. */
   labelClasses?: readonly string[]
-  /** Of numbers: class 0 from the first on, class 1 below it, and so on. */
+  /** Descending thresholds for numeric labels: class 0 is at or above the first, class 1 is below it, and so on. */
   labelLimits?: readonly number[]
-  /** The label is that of so many rows after the input's last. */
+  /** Forecast horizon: the label comes from this many rows after the last input row. */
   ahead?: number
-  /** The label is in another data set, about the same device. */
+  /** The label arrives later, in another data set for the same device. */
   later?: NonNullable<Output['later']>
-  /** Several rows make a sample; absent: one does. */
+  /** Combines several rows into a sample. If absent, each row is a sample. */
   window?: NonNullable<EdgeModelSpec['inputs']>[number]['window']
 }
 
@@ -45,25 +45,25 @@ export const modelPart = once(({ inputs, outputs }: Pick<EdgeModelSpec, 'inputs'
   }
 })
 
-/** What a node is told of its data set: as its DeviceProfile describes it, and what the EdgeModel takes of it. */
+/** The data set configuration sent to a node: the DeviceProfile's description merged with the model's needs. */
 export type DatasetPart = Omit<FileDataset, 'name' | 'labelColumns'> &
   Omit<ModelPart, 'later'> & { labelColumns: string[]; labelsFrom?: LabelsFrom }
 
-/** A file beside the data set, with the labels that came later. */
+/** A file next to the data set that holds the delayed labels. */
 interface LabelsFrom {
   file: string
   withinSeconds: number
   otherwise?: string | undefined
 }
 
-/** Where neither names the label the node says so. */
+/** If neither the profile nor the model names a label column, the node reports the error. */
 export function datasetPart(
   { name: _name, labelColumns = [], ...described }: FileDataset,
   { later, ...model }: ModelPart,
   datasets: readonly FileDataset[] = [],
 ): DatasetPart {
   return {
-    // Keep the order: see textOfDataset.
+    // Keep the key order: see serializeDataset in profile-config.ts.
     ...{ ...described, labelColumns, ...model },
     ...(later && labelsFrom(later, datasets)),
   }
@@ -82,12 +82,12 @@ function labelPart({ column, ahead, classes, below, later }: Output): ModelPart 
     ...(column !== undefined && { labelColumns: [column] }),
     ...(ahead !== undefined && { ahead }),
     ...(later && { later }),
-    // With limits the classes are names of what nodes make of numbers.
+    // With thresholds, classes only name the numeric ranges and do not appear in the data.
     ...(below ? { labelLimits: below } : classes && { labelClasses: classes }),
   }
 }
 
-/** What a survey is of: all columns, where the model learns from them, and the classes. */
+/** Counts the classes and columns to survey. Columns are surveyed only if the model needs their statistics. */
 export function surveyOf({
   inputs = [],
   outputs = [],

@@ -33,7 +33,7 @@ function controller(name: string): Pod {
   return { apiVersion: 'v1', kind: 'Pod', metadata }
 }
 
-/** @returns names of the controllers that are seen, and how often the API server was asked */
+/** @returns the names of the observed controllers, and the number of API server queries */
 async function controllersSeen(cached: Pod[], live: Pod[]): Promise<{ names: string[]; asked: number }> {
   const cacheOf = <T extends KubeObject>(...objects: T[]): Cache<T> => {
     const cache = new Cache<T>((error) => {
@@ -56,18 +56,18 @@ async function controllersSeen(cached: Pod[], live: Pod[]): Promise<{ names: str
   return { names: seen?.edgeControllers.map(({ name }) => name) ?? [], asked }
 }
 
-describe('the edge controllers of a round', () => {
+describe('observing edge controller pods', () => {
   it.each([
     {
-      what: 'are those of the cache, when it shows all of them',
+      what: 'uses only the cache when it has every pod that the status lists',
       ...{ cached: ['digits-2'], live: [], wanted: { names: ['digits-2'], asked: 0 } },
     },
     {
-      what: 'are looked up when the status knows of one that the cache does not show',
+      what: 'queries the API server for a pod that the status lists but the cache lacks',
       ...{ cached: [], live: ['digits-2', 'digits-9'], wanted: { names: ['digits-2'], asked: 1 } },
     },
     {
-      what: 'are gone when the API server has them no more',
+      what: 'omits a pod that the API server no longer has',
       ...{ cached: ['digits-1'], live: [], wanted: { names: ['digits-1'], asked: 1 } },
     },
   ])('$what', async ({ cached, live, wanted }) => {

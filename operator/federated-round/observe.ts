@@ -1,5 +1,5 @@
-// Reads everything that a decision about a FederatedRound needs into one value: from the caches, and from the hub.
-// What is missing is undefined; a silent hub is a value, too.
+// Gathers the input for a FederatedRound decision from the caches and the hub into one value. Missing objects are
+// undefined, and an unreachable hub is reported as a value instead of an exception.
 import { RECOVERY_REASONS } from '#crds/recovery.ts'
 import { ask } from '#operator/hub-client/from-hub.ts'
 import type { HubClient } from '#operator/hub-client/hub-client.ts'
@@ -23,12 +23,12 @@ export interface Sources {
   profiles: ReadonlyCache<DeviceProfileResource>
   nodes: ReadonlyCache<Node>
   pods: ReadonlyCache<Pod>
-  /** Pods as the API server has them now. */
+  /** Lists pods directly from the API server, bypassing the cache. */
   listPods: (selection: Selection) => Promise<Pod[]>
   hub: HubClient
-  /** UIDs of the campaigns that were deleted last. Absent where none is ever deleted. */
+  /** Returns the UIDs of recently deleted campaigns. Absent in environments that never delete campaigns. */
   deletedCampaigns?: () => Promise<string[]>
-  /** Of the chart's value collector.storePath. */
+  /** From the chart value collector.storePath. */
   readingsFolder?: string | undefined
   now: () => number
 }
@@ -63,7 +63,7 @@ export async function observe(sources: Sources, ref: ObjectRef): Promise<Observa
   return seen.hub.kind === 'known' ? { ...seen, ...(await readRecord(sources, campaign)) } : seen
 }
 
-/** Without an answer the hub counts as silent: the campaign must not start before it is known not to be complete. */
+/** Treats a failed lookup as an unreachable hub: a campaign that may already be complete must not start. */
 async function readRecord(
   { hub, deletedCampaigns }: Sources,
   campaign: FederatedRound,
@@ -73,15 +73,15 @@ async function readRecord(
   const text = answer.state
   if (text === undefined) return {}
   const record = parseRecord(text)
-  // The hub may have been away during the deletion, or restored from before it.
+  // The record can outlive its campaign if the hub was down during the deletion or restored from an older backup.
   const wasDeleted =
     record && record.uid !== campaign.uid && (await deletedCampaigns?.())?.includes(record.uid)
   return { recorded: { text, record: wasDeleted ? undefined : record } }
 }
 
 /**
- * Pods of edge controllers that the status knows and the cache does not show. The watch of pods may be behind that of FederatedRounds.
- * Asking the API server keeps a running edge controller from being replaced as deleted.
+ * Fetches edge controller pods that the status lists but the cache lacks. The pod watch can lag behind the
+ * FederatedRound watch, and without this lookup a running controller would be replaced as deleted.
  */
 async function unseenEdgeControllers(
   { listPods }: Sources,
@@ -112,7 +112,7 @@ async function modelView(hub: HubClient, model: EdgeModelResource): Promise<Mode
   }
 }
 
-/** While the model's versions are in doubt, a campaign must neither start from one nor publish one. */
+/** A campaign must not start from a version or publish one while the model's history is unverified. */
 function describeRecovery({ status }: EdgeModelResource, { history }: ModelState): string | undefined {
   if (history?.reason) return `${history.reason}: ${history.message}`
   const stalled = status?.conditions?.find(
@@ -128,5 +128,5 @@ function admittedOf(state: ModelState): ModelView['admitted'] {
 }
 
 function messageOf(state: ModelState): string {
-  return state.message === '' ? 'the hub is reading the file' : `${state.reason}: ${state.message}`
+  return state.message === '' ? 'the hub is reading the model file' : `${state.reason}: ${state.message}`
 }

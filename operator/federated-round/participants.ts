@@ -1,5 +1,5 @@
-// Which nodes may train, and which of them are drawn for a round. Pure: the draw depends on the campaign's UID, seed,
-// round and attempt only, so that a restarted operator draws the same nodes from the same fleet.
+// Finds the candidate nodes and samples a round's participants. Pure: sampling depends only on the campaign's UID,
+// seed, round and attempt, so a restarted operator selects the same nodes from the same fleet.
 import { hash } from 'node:crypto'
 import type { ParticipantState } from '#federation/wire/generated/tributary.ts'
 import type { DataProfile, FederatedRound, NodeView } from '#operator/objects.ts'
@@ -11,11 +11,11 @@ import { datasetPart, type DatasetPart, type ModelPart } from './model-part.ts'
 export interface Candidate {
   node: NodeView
   dataset: DatasetPart
-  /** What transfers may take of the node's link. */
+  /** Bandwidth limit for the node's transfers. */
   bytesPerSecond?: number
 }
 
-/** Nodes that have the data set, sorted by name. If several profiles match a node, the first that names the data set counts. */
+/** Lists the nodes that have the data set, sorted by name. The first matching profile that declares it wins. */
 export function candidates(
   campaign: FederatedRound,
   profiles: readonly DataProfile[],
@@ -40,7 +40,7 @@ export function candidates(
   return found.sort((a, b) => compareNames(a.node.name, b.node.name))
 }
 
-/** A share of the link needs its bandwidth. */
+/** Whether transfer.linkFraction is set but the profile declares no link bandwidth to apply it to. */
 export function isLinkUnknown({ spec }: FederatedRound, profile: DataProfile): boolean {
   const wanted = spec.transfer.linkFraction !== undefined && holds(profile.spec, spec.dataset) !== undefined
   return wanted && profile.spec.link === undefined
@@ -57,7 +57,7 @@ function holds({ datasets }: DataProfile['spec'], name: string) {
   return datasets.find((entry) => entry.name === name)
 }
 
-/** Draws at most `perRound` nodes for one attempt. Those in `keep` always take part: they train, or the hub has their update. */
+/** Samples up to `perRound` nodes. Nodes in `keep` (still training, or update accepted) are always included. */
 export function draw(
   campaign: FederatedRound,
   usable: readonly Candidate[],
@@ -79,8 +79,8 @@ export function draw(
 }
 
 /**
- * With FedBuff, nodes that still train for an earlier round. They keep their places only while they are connected, so that a lost pod
- * does not block one.
+ * With FedBuff, lists the nodes that are still training for an earlier round. They keep their slots only while
+ * connected, so that a lost pod does not block a slot.
  */
 export function trainingNodes(usable: readonly Candidate[], states: ParticipantState[]): string[] {
   const trains = ({ connected, trainsFrom }: ParticipantState): boolean => connected && trainsFrom > 0
@@ -88,13 +88,13 @@ export function trainingNodes(usable: readonly Candidate[], states: ParticipantS
   return usable.map(({ node }) => node.name).filter((name) => training.has(name))
 }
 
-/** Name of a node's training pod. It never changes, so the API server refuses a second one. */
+/** The name is deterministic, so the API server rejects a second training pod for the same node. */
 export function podName(campaign: { name: string; uid: string }, node: string): string {
   const digest = hash('sha256', `${campaign.uid}/${node}`).slice(0, 12)
   return `${campaign.name.slice(0, 50).replace(/[-.]+$/, '')}-${digest}`
 }
 
-/** Byte order, the same on every machine. */
+/** Compares by code unit, independent of locale. */
 export function compareNames(a: string, b: string): number {
   return a < b ? -1 : a > b ? 1 : 0
 }

@@ -1,4 +1,4 @@
-// From the manifest's words to the configurations that the hub is given: everything that was said arrives.
+// Checks that every setting in the manifest reaches the configurations sent to the hub.
 import { describe, expect, it } from 'vitest'
 import { readTransferConfiguration } from '#federation/tensors/configuration.ts'
 import { readStrategyConfiguration } from '#federation/aggregation/configuration.ts'
@@ -17,11 +17,11 @@ function planOf(spec: object) {
     tiers: [],
   })
   const { training } = plan
-  if (!training) throw new Error('unreachable: a plan has a training')
+  if (!training) throw new Error('unreachable: every plan has a training section')
   return { ...training, training: TrainingConfiguration.parse(JSON.parse(training.training)) }
 }
 
-describe('the strategy of a plan', () => {
+describe('plan aggregation strategy', () => {
   it.each([
     { strategy: {}, want: { type: 'FedAvg' }, objective: { type: 'Plain' } },
     {
@@ -49,7 +49,7 @@ describe('the strategy of a plan', () => {
       want: { type: 'FedBuff', bufferSize: 4, maxStaleness: 20, serverLearningRate: 1 },
       objective: { type: 'Plain' },
     },
-  ])('is $want.type, with what its nodes minimise', ({ strategy, want, objective }) => {
+  ])('passes $want.type with its local objective', ({ strategy, want, objective }) => {
     const plan = planOf({ aggregation: { strategy } })
     expect(readStrategyConfiguration(JSON.parse(plan.strategy))).toEqual(want)
     expect(plan.training.objective).toEqual(objective)
@@ -60,7 +60,7 @@ it.each([
   { spec: {}, want: LateUpdates.DROP },
   { spec: { lateUpdates: 'Carry' }, want: LateUpdates.CARRY },
   { spec: { lateUpdates: 'Discount' }, want: LateUpdates.DISCOUNT },
-])('the late updates of a plan from $spec are $want', ({ spec, want }) => {
+])('maps the lateUpdates setting of $spec to $want', ({ spec, want }) => {
   const { lateUpdates } = campaignPlan(aSight({ campaign: aCampaign(spec) }), {
     round: undefined,
     nodes: [],
@@ -69,7 +69,7 @@ it.each([
   expect(lateUpdates).toBe(want)
 })
 
-describe('the transfer of a plan', () => {
+describe('plan transfer settings', () => {
   it.each([
     { upload: {}, want: { codec: { type: 'Float32' }, errorFeedback: false } },
     {
@@ -86,23 +86,23 @@ describe('the transfer of a plan', () => {
   })
 })
 
-describe('the personalisation of a plan', () => {
+describe('plan personalization', () => {
   it.each([
     {
       personalization: { type: 'LocalParameters', localParameters: { names: ['head.*', '*bn*'] } },
       want: { type: 'LocalParameters', names: ['head.*', '*bn*'] },
     },
     { personalization: { type: 'Ditto', ditto: { lambda: 0.1 } }, want: { type: 'Ditto', lambda: 0.1 } },
-  ])('is $want.type', ({ personalization, want }) => {
+  ])('passes $want.type with its parameters', ({ personalization, want }) => {
     const plan = planOf({ personalization })
     expect(Personalization.parse(JSON.parse(plan.personalization ?? ''))).toEqual(want)
   })
 
-  it('is none when the manifest has none', () => {
+  it('is omitted when the manifest does not set it', () => {
     expect(planOf({}).personalization).toBeUndefined()
   })
 
-  it("leaves the strategy's own objective to the global model", () => {
+  it("keeps the strategy's objective for the global model", () => {
     const plan = planOf({
       aggregation: { strategy: { type: 'FedDyn', fedDyn: { alpha: 0.2 } } },
       personalization: { type: 'Ditto', ditto: { lambda: 0.1 } },
@@ -111,7 +111,7 @@ describe('the personalisation of a plan', () => {
   })
 })
 
-describe('the schedule of a plan', () => {
+describe('plan learning rate schedule', () => {
   it.each([
     { schedule: {}, want: { type: 'Constant', warmupRounds: 0 } },
     {
@@ -119,41 +119,41 @@ describe('the schedule of a plan', () => {
       want: { type: 'Step', warmupRounds: 2, everyRounds: 3, factor: 0.5 },
     },
     { schedule: { type: 'Cosine' }, want: { type: 'Cosine', warmupRounds: 0, minimumFactor: 0 } },
-  ])('is $want.type', ({ schedule, want }) => {
+  ])('passes $want.type with its parameters', ({ schedule, want }) => {
     const plan = planOf({ training: { ...regression, schedule } })
     expect(LearningRateSchedule.parse(JSON.parse(plan.schedule))).toEqual(want)
   })
 })
 
-describe('the training configuration of a plan', () => {
+describe('plan training configuration', () => {
   it.each([
     {
-      name: 'the parameters of the optimiser',
+      name: 'the optimizer parameters',
       training: { optimizer: { type: 'SGD', sgd: { momentum: 0.9, nesterov: true } } },
       want: { optimizer: { type: 'SGD', momentum: 0.9, nesterov: true, weightDecay: 0 } },
     },
     {
-      name: 'the parameters of an optimiser with a name of its own spelling',
+      name: 'the parameters of RMSProp, whose field is spelled rmsProp',
       training: { optimizer: { type: 'RMSProp', rmsProp: { centered: true } } },
       want: { optimizer: { type: 'RMSProp', centered: true, alpha: 0.99 } },
     },
     {
-      name: 'the parameters of the loss',
+      name: 'the loss parameters',
       training: { loss: { type: 'Huber', huber: { delta: 2 } } },
       want: { loss: { type: 'Huber', delta: 2 } },
     },
     {
-      name: 'the clipping of gradients',
+      name: 'gradient clipping',
       training: { gradientClipping: { type: 'Value', maximum: 0.5 } },
       want: { gradientClipping: { type: 'Value', maximum: 0.5 } },
     },
     {
-      name: 'the output that is trained',
+      name: 'the output to train',
       training: { output: 'probabilities' },
       want: { output: 'probabilities' },
     },
     {
-      name: 'what stays frozen',
+      name: 'the frozen parameters',
       training: { frozenParameters: ['features.*'] },
       want: { frozen: ['features.*'] },
     },
@@ -162,13 +162,13 @@ describe('the training configuration of a plan', () => {
       training: { memoryLimit: '64Mi' },
       want: { memoryLimitBytes: 67_108_864 },
     },
-    { name: 'the threads', training: { threads: 4 }, want: { threads: 4 } },
-    { name: 'the size of a batch', training: { batchSize: 7 }, want: { batchSize: 7 } },
-  ])('says $name', ({ training, want }) => {
+    { name: 'the thread count', training: { threads: 4 }, want: { threads: 4 } },
+    { name: 'the batch size', training: { batchSize: 7 }, want: { batchSize: 7 } },
+  ])('includes $name', ({ training, want }) => {
     expect(planOf({ training: { ...regression, ...training } }).training).toMatchObject(want)
   })
 
-  it('says of one thread what it said before there was a choice', () => {
+  it('omits the thread count when it is 1, as older releases did', () => {
     const campaign = aCampaign({ training: { ...regression, threads: 1 } })
     const { training } = campaignPlan(aSight({ campaign }), { round: undefined, nodes: [], tiers: [] })
     expect(training?.training).not.toContain('threads')

@@ -1,4 +1,4 @@
-// The plan that the hub gets. The same spec gives the same plan, so sending it again changes nothing.
+// Builds the campaign plan for the hub. The plan is deterministic, so resending it is idempotent.
 import type { FederatedRoundSpec } from '#crds/federated-round.ts'
 import { flat } from '#crds/members.ts'
 import { readStrategyConfiguration } from '#federation/aggregation/configuration.ts'
@@ -21,9 +21,9 @@ export interface PlanParts {
   nodes: string[]
   /** Edge controllers. */
   tiers: TierNode[]
-  /** Why the training pods may exit; absent while the campaign goes on. */
+  /** Why the campaign ended, which lets training pods exit; absent while it is running. */
   finished?: string
-  /** True while the edge controllers of a finished campaign are still of use. */
+  /** True while the edge controllers of a finished campaign are still needed. */
   controllersStay?: boolean
 }
 
@@ -52,7 +52,7 @@ const LATE_UPDATES = {
   Discount: LateUpdates.DISCOUNT,
 } as const satisfies Record<FederatedRoundSpec['lateUpdates'], LateUpdates>
 
-/** The plan of a round that the hub already runs, as it was drawn. */
+/** Rebuilds the plan of a round that the hub is already running, with its original participants. */
 export function planOfRunning(seen: Observation, round: RoundState, pool: number): RoundPlan {
   return {
     round: round.round,
@@ -65,12 +65,12 @@ export function planOfRunning(seen: Observation, round: RoundState, pool: number
   }
 }
 
-/** FedBuff: a round closes with the first updates, and the other nodes train on. */
+/** Whether the strategy is FedBuff, where a round closes on the first updates and other nodes keep training. */
 export function isBuffered({ aggregation }: FederatedRoundSpec): boolean {
   return aggregation.strategy.type === 'FedBuff'
 }
 
-/** Absent without need, so that the plan is the one of older releases. */
+/** Omitted unless needed, so that the plan stays identical to that of older releases. */
 function surveyPlan({ model, campaign }: Observation): Pick<TrainingPlan, 'survey'> {
   const { training, survey } = campaign.spec
   const wanted = model?.survey ?? { columns: 0, classes: 0 }
@@ -97,7 +97,7 @@ function trainingPlan(spec: FederatedRoundSpec): TrainingPlan {
   }
 }
 
-/** The manifest's words for the compiler, which has the same defaults. */
+/** Converts the spec to the compiler's training configuration, which has the same defaults. */
 export function trainingConfiguration({ training, aggregation }: FederatedRoundSpec): object {
   const { loss, optimizer, batchSize, threads, gradientClipping, output, frozenParameters } = training
   const isBalanced = training.classWeights === 'Balanced'
@@ -106,7 +106,7 @@ export function trainingConfiguration({ training, aggregation }: FederatedRoundS
     loss: flat(loss),
     optimizer: flat(optimizer),
     batchSize,
-    // Absent for one thread, so that the plan is the one of older releases.
+    // Omitted for one thread, so that the plan stays identical to that of older releases.
     ...(threads > 1 && { threads }),
     objective: localObjectiveOf(readStrategyConfiguration(flat(aggregation.strategy))),
     ...(isBalanced && { classWeights: 'Balanced' }),

@@ -1,4 +1,4 @@
-// What a training pod is made from: for how long it stays on a node that cannot be reached, and what it is told.
+// Tests the training pod manifest: offline tolerations, volumes, security context and environment.
 import { describe, expect, it } from 'vitest'
 import type { Pod } from '#operator/kube/resources.ts'
 import { aNode, aProfile, aCampaign, aSight } from '#operator/testing/builders.ts'
@@ -34,7 +34,7 @@ function environmentOf(changes: Partial<TrainingPod>): Record<string, string | u
   return Object.fromEntries(entries)
 }
 
-it('gives a pod the proxy on the way to the hub, where there is one', () => {
+it('sets HTTPS_PROXY only if a proxy is configured', () => {
   const proxiesOf = (proxy?: string) => {
     const { spec } = trainingPod(aCampaign(), POD, { ...SETTINGS, proxy })
     return spec?.containers?.[0]?.env?.filter(({ name }) => name === 'HTTPS_PROXY')
@@ -43,7 +43,7 @@ it('gives a pod the proxy on the way to the hub, where there is one', () => {
   expect([proxiesOf(''), proxiesOf()]).toEqual([[], []])
 })
 
-describe('the pod of a node that cannot be reached', () => {
+describe('training pod on an unreachable node', () => {
   it.each([
     { spec: {}, seconds: 86_400 },
     { spec: { maxOfflineSeconds: 600 }, seconds: 600 },
@@ -60,27 +60,27 @@ describe('the pod of a node that cannot be reached', () => {
   })
 
   it.each([
-    { name: 'a week at least', maxOfflineSeconds: 60, want: 604_800 },
-    { name: 'a day longer than the node may be offline', maxOfflineSeconds: 604_800, want: 691_200 },
-  ])('has a token that is good for $name', ({ maxOfflineSeconds, want }) => {
+    { name: 'at least a week', maxOfflineSeconds: 60, want: 604_800 },
+    { name: 'a day longer than maxOfflineSeconds', maxOfflineSeconds: 604_800, want: 691_200 },
+  ])('has a token that is valid for $name', ({ maxOfflineSeconds, want }) => {
     const token = podOf({ maxOfflineSeconds }).volumes?.find(({ name }) => name === 'token')
     expect(token?.projected?.sources?.[0]?.serviceAccountToken?.expirationSeconds).toBe(want)
-    // The kubelet renews it after four fifths of its life, or after a day.
+    // The kubelet renews a token after 80% of its lifetime or after a day, whichever comes first.
     expect(Math.max(want / 5, want - 86_400)).toBeGreaterThanOrEqual(maxOfflineSeconds)
   })
 })
 
-describe('what a node keeps of a campaign', () => {
+describe('training pod storage', () => {
   const { volumes, initContainers, containers, securityContext } = podOf()
 
-  it('stays there with the log: the status shows none of it', () => {
-    // With any other policy a container that fails without a word has the end of its log in the pod's status.
+  it('keeps log output out of the pod status', () => {
+    // The other policy copies the log tail into the pod status if a container fails without a termination message.
     expect(podOf().containers?.map(({ terminationMessagePolicy }) => terminationMessagePolicy)).toEqual([
       'File',
     ])
   })
 
-  it('lies in a folder of the campaign on the node, and outlives the pod', () => {
+  it('mounts a campaign directory on the host that outlives the pod', () => {
     const folders = (volumes ?? []).filter(({ name }) => name === 'campaigns' || name === 'work')
     expect(folders).toEqual([
       { name: 'campaigns', hostPath: { path: '/var/lib/tributary-campaigns', type: 'DirectoryOrCreate' } },
@@ -91,7 +91,7 @@ describe('what a node keeps of a campaign', () => {
     ])
   })
 
-  it('is made ready by root, which sees nothing else of the node and may do little', () => {
+  it('prepares the directory in a restricted root init container with no other mounts', () => {
     const [preparation] = initContainers ?? []
     expect(preparation?.args).toEqual(['prepare-folder', '--owner=65532'])
     expect(preparation?.volumeMounts).toEqual([{ name: 'campaigns', mountPath: '/campaigns' }])
@@ -103,14 +103,14 @@ describe('what a node keeps of a campaign', () => {
     })
   })
 
-  it('goes when its campaign was deleted, as the next pod of any campaign is told', () => {
+  it('passes the UIDs of deleted campaigns to the init container for cleanup', () => {
     const settings = { ...SETTINGS, deletedCampaigns: ['uid-1', 'uid-2'] }
     const [preparation] = trainingPod(aCampaign(), POD, settings).spec?.initContainers ?? []
     expect(preparation?.env).toContainEqual({ name: 'TRIBUTARY_DELETED_CAMPAIGNS', value: 'uid-1,uid-2' })
     expect(initContainers?.[0]?.env?.map(({ name }) => name)).toEqual(['TRIBUTARY_CAMPAIGN'])
   })
 
-  it("is all of the campaigns' folder that training sees, as a user without rights", () => {
+  it("runs training as non-root, without access to other campaigns' directories", () => {
     const [training] = containers ?? []
     expect((training?.volumeMounts ?? []).map(({ name }) => name)).toEqual(['token', 'data', 'work'])
     expect(securityContext).toMatchObject({ runAsNonRoot: true, runAsUser: 65_532 })
@@ -122,39 +122,42 @@ describe('what a node keeps of a campaign', () => {
   })
 })
 
-describe('the priority of a training pod', () => {
-  it.each([{ priorityClassName: 'batch' }, {}])('is that of the template %j', (template) => {
+describe('training pod priority', () => {
+  it.each([{ priorityClassName: 'batch' }, {}])('uses the priorityClassName of template %j', (template) => {
     expect(podOf({ template }).priorityClassName).toBe(template.priorityClassName)
   })
 })
 
-describe('the runtime of a training pod', () => {
-  it.each([{ runtimeClassName: 'nvidia' }, {}])('is that of the template %j', (template) => {
+describe('training pod runtime', () => {
+  it.each([{ runtimeClassName: 'nvidia' }, {}])('uses the runtimeClassName of template %j', (template) => {
     expect(podOf({ template }).runtimeClassName).toBe(template.runtimeClassName)
   })
 })
 
-describe('what a pod is told', () => {
-  it.each([{}, { bytesPerSecond: 250_000 }])('can be compared with what its profile says now: %j', (rate) => {
-    const made = madeOf(smallPod(trainingPod(aCampaign(), { ...POD, ...rate }, SETTINGS) as Pod))
-    expect(made).toBe(wouldBeMadeOf({ ...POD, ...rate }))
-    const { dataset } = POD
-    const others = [
-      { ...POD, ...rate, bytesPerSecond: 1024 },
-      { ...rate, dataset: { ...dataset, labelColumns: ['other'] } },
-      { ...rate, dataset: { ...dataset, hostPath: '/srv/other/samples.csv' } },
-    ]
-    for (const other of others) expect(wouldBeMadeOf(other)).not.toBe(made)
-  })
+describe('training pod environment', () => {
+  it.each([{}, { bytesPerSecond: 250_000 }])(
+    'yields a config key that changes with the profile: %j',
+    (rate) => {
+      const made = madeOf(smallPod(trainingPod(aCampaign(), { ...POD, ...rate }, SETTINGS) as Pod))
+      expect(made).toBe(wouldBeMadeOf({ ...POD, ...rate }))
+      const { dataset } = POD
+      const others = [
+        { ...POD, ...rate, bytesPerSecond: 1024 },
+        { ...rate, dataset: { ...dataset, labelColumns: ['other'] } },
+        { ...rate, dataset: { ...dataset, hostPath: '/srv/other/samples.csv' } },
+      ]
+      for (const other of others) expect(wouldBeMadeOf(other)).not.toBe(made)
+    },
+  )
 
-  it('is where the data set lies', () => {
-    // To the letter: pods that an older operator made are replaced where it differs.
+  it('includes the data set path', () => {
+    // The text must match exactly: any difference would replace the pods that an older operator created.
     expect(environmentOf({})['TRIBUTARY_DATASET']).toBe(
       '{"labelColumns":["label"],"path":"/data/samples.csv"}',
     )
   })
 
-  it('is which files of a folder are read, and it sees that folder alone', () => {
+  it('includes the file pattern, and mounts only the data set directory', () => {
     const dataset = { ...POD.dataset, hostPath: '/srv/digits', files: 'day-*.csv' }
     expect(JSON.parse(environmentOf({ dataset })['TRIBUTARY_DATASET'] ?? '')).toEqual({
       labelColumns: ['label'],
@@ -164,7 +167,7 @@ describe('what a pod is told', () => {
     expect(volume?.hostPath?.path).toBe('/srv/digits')
   })
 
-  it('is which columns the model takes, where it says so', () => {
+  it('includes the columns that the model declares', () => {
     const [candidate] = candidates(aCampaign(), [aProfile()], [aNode('a')], {
       featureColumns: ['speed', 'density'],
       labelClasses: ['free', 'jammed'],
@@ -177,13 +180,13 @@ describe('what a pod is told', () => {
     })
   })
 
-  it('is what it may take of the link, if that is limited', () => {
+  it('includes the bandwidth limit only if one is set', () => {
     expect(environmentOf({ bytesPerSecond: 125_000 })['TRIBUTARY_BYTES_PER_SECOND']).toBe('125000')
     expect(environmentOf({})).not.toHaveProperty('TRIBUTARY_BYTES_PER_SECOND')
   })
 })
 
-describe("the share of a node's link", () => {
+describe('transfer.linkFraction', () => {
   const profile = (name: string, link: object = {}) =>
     aProfile({ name, spec: { ...aProfile().spec, ...link } })
   const limited = (linkFraction: number, profiles = ['gateway']) =>
@@ -193,13 +196,16 @@ describe("the share of a node's link", () => {
     { bandwidth: '1250k', linkFraction: 0.2, want: 250_000 },
     { bandwidth: '1Ki', linkFraction: 0.5, want: 1024 },
     { bandwidth: 10_000, linkFraction: 1, want: 10_000 },
-  ])('of $bandwidth times $linkFraction is $want bytes a second', ({ bandwidth, linkFraction, want }) => {
-    const profiles = [profile('gateway', { link: { bandwidth } })]
-    const [candidate] = candidates(limited(linkFraction), profiles, [aNode('a')])
-    expect(candidate?.bytesPerSecond).toBe(want)
-  })
+  ])(
+    'limits bandwidth $bandwidth at fraction $linkFraction to $want bytes per second',
+    ({ bandwidth, linkFraction, want }) => {
+      const profiles = [profile('gateway', { link: { bandwidth } })]
+      const [candidate] = candidates(limited(linkFraction), profiles, [aNode('a')])
+      expect(candidate?.bytesPerSecond).toBe(want)
+    },
+  )
 
-  it('is all of it where the round names none', () => {
+  it('sets no bandwidth limit when unset', () => {
     const [candidate] = candidates(
       aCampaign(),
       [profile('gateway', { link: { bandwidth: '1Mi' } })],
@@ -208,7 +214,7 @@ describe("the share of a node's link", () => {
     expect(candidate).not.toHaveProperty('bytesPerSecond')
   })
 
-  it('is waited for where nobody said what the link carries', () => {
+  it('makes the campaign wait with LinkUnknown if the profile declares no bandwidth', () => {
     const decision = decide(aSight({ campaign: limited(0.2) }))
     expect(decision.actions).toEqual([])
     expect(decision.status?.conditions).toContainEqual(

@@ -1,6 +1,6 @@
-// The manifest of a training pod. It meets the `restricted` Pod Security level with two exceptions (docs/threat-model.md). It mounts
-// hostPaths: the data set, read-only, and the campaign's folder, which outlives the pod. Its first container prepares that folder as
-// root.
+// Builds the manifest of a training pod. It meets the `restricted` Pod Security level with two exceptions (see the
+// threat model): it mounts hostPaths (the data set, read-only, and the campaign directory, which outlives the pod), and
+// its init container prepares that directory as root.
 import { API_VERSION, COMPONENTS, LABELS } from '#crds/names.ts'
 import { EDGE_TOKEN_SECONDS } from '#federation/wire/names.ts'
 import {
@@ -19,9 +19,9 @@ import type { TrainingPod } from './decision.ts'
 import { DATA_FOLDER, DATA_VOLUME, dataFolder, profileEnvironment } from './profile-part.ts'
 
 export interface PodSettings extends EdgePodSettings {
-  /** Folder on edge nodes with a folder for each campaign. */
+  /** Directory on edge nodes that holds one subdirectory per campaign. */
   campaignsFolder: string
-  /** UIDs of deleted campaigns, whose folders can go. */
+  /** UIDs of deleted campaigns, whose directories can be removed. */
   deletedCampaigns?: string[]
 }
 
@@ -82,7 +82,7 @@ function container(campaign: FederatedRound, env: EnvironmentVariable[], setting
     args: ['train'],
     env,
     resources: campaign.spec.template.resources,
-    // FallbackToLogsOnError would copy the log into the pod's status, and a log may hold a value of the data set.
+    // FallbackToLogsOnError would copy the log, which may contain data set values, into the pod status.
     terminationMessagePolicy: 'File',
     securityContext: containerSecurity,
     volumeMounts: [
@@ -94,7 +94,8 @@ function container(campaign: FederatedRound, env: EnvironmentVariable[], setting
 }
 
 /**
- * Prepares the campaign's folder, and removes folders of deleted campaigns. It sees only the campaigns' folders, not the data set.
+ * Builds the init container that prepares the campaign directory and removes those of deleted campaigns. It mounts only
+ * the campaign directories, not the data set.
  */
 export function campaignPreparation(campaign: FederatedRound, settings: PodSettings): Container {
   const { deletedCampaigns: deleted = [] } = settings
@@ -115,14 +116,14 @@ export function campaignToken({ spec }: FederatedRound): Volume {
 function volumes(campaign: FederatedRound, folder: string, { campaignsFolder }: PodSettings): Volume[] {
   return [
     campaignToken(campaign),
-    // DirectoryOrCreate: without the folder the pod starts and reports DatasetUnreadable, instead of hanging in ContainerCreating.
+    // With DirectoryOrCreate a missing directory yields DatasetUnreadable instead of a pod stuck in ContainerCreating.
     { name: DATA_VOLUME, hostPath: { path: folder, type: 'DirectoryOrCreate' } },
     { name: 'campaigns', hostPath: { path: campaignsFolder, type: 'DirectoryOrCreate' } },
     { name: 'work', hostPath: { path: `${campaignsFolder}/${campaign.uid}`, type: 'DirectoryOrCreate' } },
   ]
 }
 
-/** Keeps the pod on an unreachable node for so long; without a number, for ever. */
+/** Tolerates an unreachable or not-ready node for the given time, or indefinitely if omitted. */
 export const stay = (tolerationSeconds?: number): Toleration[] =>
   ['node.kubernetes.io/unreachable', 'node.kubernetes.io/not-ready'].map((key) => ({
     key,
@@ -131,7 +132,7 @@ export const stay = (tolerationSeconds?: number): Toleration[] =>
     ...(tolerationSeconds !== undefined && { tolerationSeconds }),
   }))
 
-/** The kubelet renews a token at least once a day. So a node that goes offline has one that is good for maxOfflineSeconds. */
+/** The kubelet renews tokens at least daily, so one extra day keeps the token valid for maxOfflineSeconds offline. */
 function tokenSeconds(maxOfflineSeconds: number): number {
   return Math.max(EDGE_TOKEN_SECONDS, maxOfflineSeconds + 86_400)
 }

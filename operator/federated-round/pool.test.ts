@@ -7,8 +7,8 @@ const first = aSight({
   nodes: [aNode('c'), aNode('b', { ready: 'False' }), aNode('x', { labels: {} }), aNode('a')],
 })
 
-describe('the nodes that match a campaign', () => {
-  it('are sorted, and are those that can train and those that cannot', () => {
+describe('candidate pool', () => {
+  it('sorts matching nodes and splits them into usable and blocked', () => {
     const names = [poolOf(first), usableOf(first), hinderedOf(first)].map((pool) =>
       pool.map(({ node }) => node.name),
     )
@@ -16,16 +16,16 @@ describe('the nodes that match a campaign', () => {
   })
 
   it.each<{ name: string; change: Partial<Observation>; isSame: boolean }>([
-    { name: 'time passes and pods come', change: { now: 0, pods: [aPod('a')] }, isSame: true },
+    { name: 'only the time and the pods change', change: { now: 0, pods: [aPod('a')] }, isSame: true },
     {
-      name: 'the status is another one',
+      name: 'only the status changes',
       change: { campaign: { ...first.campaign, resourceVersion: '2', status: { conditions: [] } } },
       isSame: true,
     },
     { name: 'a node changes', change: { nodes: [...first.nodes] }, isSame: false },
     { name: 'a profile changes', change: { profiles: [aProfile()] }, isSame: false },
     { name: 'the spec changes', change: { campaign: aCampaign() }, isSame: false },
-  ])('are found anew or not when $name', ({ change, isSame }) => {
+  ])('reuses the cached pool ($isSame) when $name', ({ change, isSame }) => {
     const before = poolOf(first)
     expect(poolOf({ ...first, ...change }) === before).toBe(isSame)
   })

@@ -1,5 +1,5 @@
-// The nodes that match a campaign, and those of them that can train. Everything that asks during a pass gets the same lists. From pass to
-// pass the pool stays until nodes, profiles or specs change.
+// Memoizes the nodes that match a campaign, and which of them can train. All callers in one reconcile share the same
+// lists, and the pool is reused across reconciles until nodes, profiles or specs change.
 import type { NodeView } from '#operator/objects.ts'
 import { nodesByName } from '#operator/nodes.ts'
 import { once, whileSame } from '#operator/once.ts'
@@ -10,7 +10,7 @@ import { obstaclesIn } from './usable.ts'
 
 const keepPool = whileSame<readonly Candidate[]>()
 
-/** Sorted by name. */
+/** Returns the campaign's candidates, sorted by name. */
 export const poolOf = once(({ campaign, profiles, nodes, model }: Observation): readonly Candidate[] => {
   const inputs = [nodes, model?.data, ...profiles.flatMap(({ name, spec }) => [name, spec])]
   return keepPool(campaign.spec, inputs, () => candidates(campaign, profiles, nodes, model?.data))
@@ -22,7 +22,7 @@ export function poolByName(seen: Observation): ReadonlyMap<string, Candidate> {
   return byName(poolOf(seen))
 }
 
-/** Any node of the cluster. */
+/** Looks up any node in the cluster, not only candidates. */
 export function nodeNamed({ nodes }: Pick<Observation, 'nodes'>, name: string): NodeView | undefined {
   return nodesByName(nodes).get(name)
 }
@@ -36,7 +36,7 @@ export function usableOf(seen: Observation): readonly Candidate[] {
   return judge(seen).usable ?? []
 }
 
-/** Those that cannot train. */
+/** Returns the candidates that cannot train. */
 export function hinderedOf(seen: Observation): readonly Candidate[] {
   return judge(seen).hindered ?? []
 }

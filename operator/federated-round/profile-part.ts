@@ -1,5 +1,5 @@
-// What a training pod takes from its DeviceProfile: where the data set lies, and the limit on transfers. When somebody corrects the
-// profile, the operator replaces the pod.
+// The part of a training pod that comes from its DeviceProfile: the data set location and the bandwidth limit. The
+// operator replaces the pod when these change.
 import type { EnvironmentVariable, Pod, PodSpec } from '#operator/kube/resources.ts'
 import { once } from '#operator/once.ts'
 import type { TrainingPod } from './decision.ts'
@@ -13,14 +13,14 @@ const BYTES_PER_SECOND = 'TRIBUTARY_BYTES_PER_SECOND'
 
 type Place = Pick<TrainingPod['dataset'], 'hostPath' | 'files'>
 
-/** A folder of the node, and the name of a file in it, or a pattern for several. */
+/** Splits a data set location into a host directory and a file name or pattern. */
 export function placeOf({ hostPath, files }: Place): { readonly folder: string; readonly name: string } {
   const end = hostPath.lastIndexOf('/')
   if (files !== undefined) return { folder: hostPath, name: files }
   return { folder: hostPath.slice(0, end) || '/', name: hostPath.slice(end + 1) }
 }
 
-/** The folder of the node that holds the data set: the pod sees that one alone. */
+/** Returns the host directory that holds the data set. The pod mounts it instead of the file. */
 export function dataFolder({ dataset }: Pick<TrainingPod, 'dataset'>): string {
   return placeOf(dataset).folder
 }
@@ -29,20 +29,20 @@ export function profileEnvironment({ dataset, bytesPerSecond }: ProfilePart): En
   return [{ name: DATASET, value: textOfDataset(dataset) }, ...rateEnvironment(bytesPerSecond)]
 }
 
-/** All nodes of a profile have the same one. */
+/** Memoized, because all nodes of a profile share the same data set object. */
 const textOfDataset = once((dataset: ProfilePart['dataset']): string => {
   const { hostPath: _path, files: _files, labelColumns, ...others } = dataset
   const path = `${DATA_FOLDER}/${placeOf(dataset).name}`
-  // Keep the order: the operator compares this text with that of pods which an older release made.
+  // Keep the key order: this text is compared with that of pods created by older releases.
   return JSON.stringify({ labelColumns, path, ...others })
 })
 
-/** What transfers may take of the node's link. */
+/** Returns the environment variable for the bandwidth limit, if there is one. */
 export function rateEnvironment(bytesPerSecond: number | undefined): EnvironmentVariable[] {
   return bytesPerSecond === undefined ? [] : [{ name: BYTES_PER_SECOND, value: String(bytesPerSecond) }]
 }
 
-/** The part of a pod that `madeOf` reads. */
+/** Extracts the fields of a pod that `actualConfigKey` reads. */
 export function profilePartOf({ spec }: Pod): Pick<PodSpec, 'containers' | 'volumes'> {
   const [container] = spec?.containers ?? []
   const env = container?.env?.filter(({ name }) => name === DATASET || name === BYTES_PER_SECOND)
@@ -52,7 +52,7 @@ export function profilePartOf({ spec }: Pod): Pick<PodSpec, 'containers' | 'volu
   }
 }
 
-/** To compare with `wouldBeMadeOf`. */
+/** The pod is outdated if this key differs from `desiredConfigKey`. */
 export function madeOf({ spec }: Pod): string {
   const folder = spec?.volumes?.find(({ name }) => name === DATA_VOLUME)?.hostPath?.path
   return textOf(folder, spec?.containers[0]?.env ?? [])

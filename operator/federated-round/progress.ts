@@ -1,16 +1,16 @@
-// How far the hub has got with a campaign. Pure.
+// Reads a campaign's progress from the hub's state. Pure.
 import type { RoundState } from '#federation/wire/generated/tributary.ts'
 import { RoundState_Phase as Phase } from '#federation/wire/generated/tributary.ts'
 import type { Observation } from './decision.ts'
 
-/** The last round whose merged model exists and was evaluated. */
+/** Returns the last round that was merged and evaluated. */
 export function lastDone(seen: Observation): RoundState | undefined {
   if (seen.hub.kind !== 'known') return undefined
   const { current, history } = seen.hub.state
   return current?.phase === Phase.DONE ? current : history.find((round) => round.phase === Phase.DONE)
 }
 
-/** The metric of `until` when it is good enough after this round. */
+/** Describes how the round met the spec.until target; undefined if it did not. */
 export function targetReached(seen: Observation, round: RoundState): string | undefined {
   const until = seen.campaign.spec.until
   const value = until && round.metrics[until.metric]

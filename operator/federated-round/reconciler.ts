@@ -1,4 +1,4 @@
-// A FederatedRound's four parts, put together for the shared frame.
+// Wires the FederatedRound's observe, decide, act and event steps into the shared reconcile loop.
 import type { FederatedRoundStatus } from '#crds/federated-round.ts'
 import { keyOf } from '#operator/kube/types.ts'
 import type { Reconciler } from '#operator/reconcile.ts'
@@ -34,9 +34,9 @@ export function federatedRoundReconciler(
       if (pod === undefined) return acting
       return rejected.track({ campaign: keyOf(seen.campaign), pod, now: seen.now }, acting)
     },
-    // If the API server refuses one node's pod (a quota, Pod Security), the others still train.
+    // If the API server rejects one node's pod (quota, Pod Security), the other nodes still train.
     isIndependent: ({ kind }) => ['createPod', 'createEdgeController', 'deletePod'].includes(kind),
-    // If the hub does not hear that a campaign is over, its pods go all the same.
+    // A finished campaign's pods must be deleted even if notifying the hub fails.
     isOptional: (action) =>
       action.kind === 'rememberDeletion' || (action.kind === 'applyCampaign' && action.plan.finished),
   }

@@ -1,5 +1,5 @@
-// The record that the hub keeps of a campaign under its namespace, name and spec. Pure. It has the UID of the FederatedRound and, once that
-// is complete, its result. It is made from the status alone, so it can be written again after the hub lost it.
+// The record that the hub stores for a campaign, keyed by namespace, name and spec. Pure. It holds the object's UID
+// and, once complete, its result. It is derived from the status alone, so it can be rewritten if the hub loses it.
 import { z } from 'zod'
 import { FederatedRoundStatus } from '#crds/federated-round.ts'
 import { digestOf } from '#federation/wire/digest.ts'
@@ -8,18 +8,18 @@ import type { FederatedRound } from '#operator/objects.ts'
 import { once } from '#operator/once.ts'
 import { toSortedJson } from '#operator/sorted-json.ts'
 
-/** Without the parts that name nodes or grow with the data: a record has a size limit. */
+/** Excludes fields that list nodes or grow with the data, because records have a size limit. */
 export const Result = FederatedRoundStatus.pick({
   ...{ round: true, roundProgress: true, attempt: true, updates: true, updatesProgress: true },
   ...{ metric: true, metricName: true, modelVersion: true, baseVersion: true, history: true },
 } as const)
 export type CampaignResult = z.output<typeof Result>
 
-/** A result that this release cannot read still says that the campaign is complete. */
+/** A result that this release cannot parse still marks the campaign as complete. */
 const CampaignRecord = z.object({ uid: z.string(), result: Result.catch({}).optional() })
 export type CampaignRecord = z.output<typeof CampaignRecord>
 
-/** `suspend` does not count: it is switched by hand, and says nothing about what is trained. */
+/** Excludes `suspend`, which users toggle and which does not affect what is trained. */
 const digestSpec = once((spec: FederatedRound['spec']): string =>
   digestOf(Buffer.from(toSortedJson({ ...spec, suspend: undefined }))),
 )
@@ -28,7 +28,7 @@ export function identifyCampaign({ namespace, name, spec }: FederatedRound): Cam
   return { namespace, name, specDigest: digestSpec(spec) }
 }
 
-/** Undefined for an empty or unreadable text. */
+/** Returns undefined if the text is empty or invalid. */
 export function parseRecord(text: string): CampaignRecord | undefined {
   try {
     return CampaignRecord.parse(JSON.parse(text))

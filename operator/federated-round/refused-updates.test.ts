@@ -1,4 +1,4 @@
-// People are told of a node that sends other bytes for what was accepted: in the status, and by one event.
+// A node that resends an accepted update with different content is reported in the status and by one event.
 import { expect, it } from 'vitest'
 import type { FederatedRoundStatus } from '#crds/federated-round.ts'
 import type { Conflict } from '#federation/wire/generated/tributary.ts'
@@ -22,22 +22,22 @@ const eventsOf = (before: FederatedRoundStatus, after: FederatedRoundStatus): st
     reason === 'OtherBytesRefused' ? [`${type} ${note}`] : [],
   )
 
-it('with both digests, once a node and round', () => {
+it('reports a conflicting update with both digests, once per node and round', () => {
   const [none, first] = [statusWith(), statusWith(conflict('x'))]
   const later = statusWith(conflict('y'), conflict('x', 2), conflict('x'))
   expect(none.refusedUpdates).toBeUndefined()
   expect(first.refusedUpdates).toEqual([conflict('x')])
   expect(eventsOf(none, first)).toEqual([
-    `Warning x: its update to round 1 was accepted with ${digest('a')}; ${digest('b')} is refused`,
+    `Warning x: update for round 1 was already accepted with ${digest('a')}; rejected ${digest('b')}`,
   ])
   expect(eventsOf(first, first)).toEqual([])
   expect(eventsOf(first, later).map((note) => note.slice(0, 31))).toEqual([
-    'Warning y: its update to round ',
-    'Warning x: its update to round ',
+    'Warning y: update for round 1 w',
+    'Warning x: update for round 2 w',
   ])
 })
 
-it('of at most ten in the status', () => {
+it('lists at most ten conflicting updates in the status', () => {
   const many = Array.from({ length: 12 }, (_, i) => conflict(`n${i}`))
   expect(statusWith(...many).refusedUpdates).toEqual(many.slice(0, 10))
 })

@@ -8,7 +8,7 @@ import { createdPod, RejectedPods } from './rejected-pods.ts'
 
 const ready = (seen: Observation) => decide(seen).status?.conditions?.find(({ type }) => type === 'Ready')
 
-/** The next observation, after every creation was rejected. */
+/** Returns the next observation, after every pod creation was rejected. */
 function rejectAll(seen: Observation): Observation {
   const names = decide(seen).actions.flatMap((action) => createdPod(action) ?? [])
   return {
@@ -17,7 +17,7 @@ function rejectAll(seen: Observation): Observation {
   }
 }
 
-describe('a campaign whose pods are rejected', () => {
+describe('campaign with rejected pods', () => {
   const open = aSight({ hub: aHubState({ current: aRoundState() }), pods: [aPod('a')] })
   const campaign = aCampaign({}, { status: decide(rejectAll(open)).status })
   const short = (attempt: number) =>
@@ -31,7 +31,7 @@ describe('a campaign whose pods are rejected', () => {
   it.each([
     { name: 'in an open round', seen: rejectAll(open), reason: 'PodsRejected' },
     {
-      name: 'if only an edge controller is',
+      name: 'if only an edge controller pod is rejected',
       seen: rejectAll({ ...open, ...zoned, pods: all }),
       reason: 'PodsRejected',
     },
@@ -42,7 +42,7 @@ describe('a campaign whose pods are rejected', () => {
       seen: { ...open, campaign, hub: short(3) },
       reason: 'QuorumNotReached',
     },
-  ])('is not Ready and quotes the API server $name', ({ seen, reason }) => {
+  ])("is not Ready and includes the API server's message $name", ({ seen, reason }) => {
     expect(ready(seen)).toMatchObject({ status: 'False', reason })
     expect(ready(seen)?.message).toContain('exceeded quota')
   })
@@ -56,7 +56,7 @@ describe('a campaign whose pods are rejected', () => {
   })
 })
 
-describe('a failed creation', () => {
+describe('RejectedPods', () => {
   const fail = async (rejected: RejectedPods, now: number, status: number, message: string) => {
     const error = new ApiError({ status, reason: '', message })
     await expect(rejected.track({ campaign: 'c', pod: 'p', now }, Promise.reject(error))).rejects.toBe(error)
@@ -71,11 +71,11 @@ describe('a failed creation', () => {
     { status: 500, message: 'etcdserver: leader changed', counts: false },
     { status: 409, message: 'Operation cannot be fulfilled on resourcequotas', counts: false },
     { status: 0, message: 'no answer', counts: false },
-  ])('with $status $message is a rejection: $counts', async ({ status, message, counts }) => {
+  ])('treats status $status ($message) as a rejection: $counts', async ({ status, message, counts }) => {
     expect(await fail(new RejectedPods(), 0, status, message)).toBe(counts ? message : undefined)
   })
 
-  it('keeps its message for a minute, and is forgotten after a success', async () => {
+  it('keeps a rejection message for a minute, and clears it after a successful creation', async () => {
     const rejected = new RejectedPods()
     const messages = []
     for (const now of [0, 59_000, 60_000]) messages.push(await fail(rejected, now, 403, `at ${now}`))

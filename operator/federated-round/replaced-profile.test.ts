@@ -1,4 +1,4 @@
-// `kubectl replace --force` deletes a DeviceProfile and makes it anew: what is so while no node matches.
+// `kubectl replace --force` deletes and recreates a DeviceProfile. These tests cover the gap, when no node matches.
 import { describe, expect, it } from 'vitest'
 import { RoundState_Phase as Phase } from '#federation/wire/generated/tributary.ts'
 import {
@@ -32,27 +32,27 @@ const without = (profile: object, phase: Phase, tier = aZoneStatus('a')) =>
 
 const MISSING = { profiles: [], missingProfiles: ['gateway'] }
 
-it('does not make nodes that train count as gone', () => {
+it('does not report training nodes as NodeGone while their profile is missing', () => {
   const causes = (profile: object) =>
     without(profile, Phase.COLLECTING).status?.participants?.map(({ node, reason }) => [node, reason])
   expect(causes(MISSING)).toEqual(nodes.map(({ name }) => [name, 'NotConnected']))
   expect(causes({ nodes: nodes.slice(1) })).toContainEqual(['a', 'NodeGone'])
 })
 
-describe('while a profile is being replaced, a zone', () => {
-  it('keeps its controller in a round that runs', () => {
+describe('zone whose profile is being replaced', () => {
+  it('keeps its controller during a round', () => {
     const { actions, status } = without(MISSING, Phase.COLLECTING)
     expect(actions).toEqual(without({}, Phase.COLLECTING).actions)
     expect(status?.tiers).toEqual(without({}, Phase.COLLECTING).status?.tiers)
   })
 
-  it('keeps it between two rounds', () => {
+  it('keeps its controller between rounds', () => {
     const { actions, status } = without(MISSING, Phase.DONE)
     expect(actions).toEqual([])
     expect(status?.tiers).toMatchObject([{ node: 'a', epoch: 1 }])
   })
 
-  it('gets none when it had none', () => {
+  it('gets no controller if it had none', () => {
     const { actions } = without(MISSING, Phase.COLLECTING, aZoneStatus('', { pod: '', podUid: undefined }))
     expect(actions.map(({ kind }) => kind)).toEqual(['applyCampaign'])
   })

@@ -30,7 +30,7 @@ function restored(record: string, campaign: Partial<FederatedRound> = {}): Obser
   return aSight({ now: createdAt, campaign: aCampaign({}, changes), recorded: recorded(record) })
 }
 
-describe('a completed campaign that is restored with a new UID', () => {
+describe('completed campaign restored with a new UID', () => {
   it.each([
     { name: 'without a status', status: undefined },
     { name: 'with the status of an earlier round', status: running.status },
@@ -52,20 +52,24 @@ describe('a completed campaign that is restored with a new UID', () => {
     expect(kinds(decide(restored(recordOf(first), { status: first.status })))).toEqual([])
   })
 
-  it('stays completed if this release cannot read its result', () => {
+  it('stays completed if this release cannot parse its result', () => {
     const decision = decide(restored('{"uid":"uid-round","result":{"round":"three"}}'))
     expect(ready(decision)).toMatchObject({ status: 'True', reason: 'Restored' })
   })
 })
 
-describe('a completed campaign whose hub has no record', () => {
+describe('completed campaign with no record in the hub', () => {
   const { observedUid: _, ...ofRelease2 } = completed.status ?? {}
   const campaign = aCampaign({}, { status: ofRelease2 })
 
   it.each([
     { name: 'after an upgrade', hub: hubAt({ current: done(3), ...published }), first: [] },
-    { name: 'on an empty volume', hub: aHubState({ known: false }), first: [] },
-    { name: 'in a backup where it still runs', hub: inRound3, first: ['applyCampaign'] },
+    { name: 'when the hub volume is empty', hub: aHubState({ known: false }), first: [] },
+    {
+      name: 'when the hub was restored from a backup in which it is still running',
+      hub: inRound3,
+      first: ['applyCampaign'],
+    },
   ])('keeps its status and is recorded $name', ({ hub, first }) => {
     const decision = decide(aSight({ campaign, hub, recorded: recorded('') }))
     expect(decision.status).toEqual(ofRelease2)
@@ -73,21 +77,21 @@ describe('a completed campaign whose hub has no record', () => {
     expect(recordOf(decision)).toBe(recordOf(completed))
   })
 
-  it('sends nothing to a hub of an older release, and asks a silent hub again', () => {
+  it('sends no record to an older hub, and requeues if the hub is unreachable', () => {
     expect(kinds(decide(aSight({ campaign })))).toEqual([])
     const silent = decide(aSight({ campaign, hub: { kind: 'unreachable', message: 'no answer' } }))
     expect(silent.requeueAfterMs).toBeGreaterThan(0)
   })
 })
 
-describe('a running campaign that is restored with a new UID', () => {
+describe('running campaign restored with a new UID', () => {
   const { observedUid: _, ...ofRelease2 } = { ...running.status, modelVersion: 'v3' }
 
   it.each([
     { name: 'without a status', record: recordOf(running), status: undefined, when: 'before it completed' },
     { name: 'with its status', record: '', status: running.status, when: 'in round 3' },
-    { name: 'with a status of 0.2.0', record: '', status: ofRelease2, when: 'in round 3' },
-  ])('starts from round 1 $name, and says so once', ({ record, status, when }) => {
+    { name: 'with a status from release 0.2.0', record: '', status: ofRelease2, when: 'in round 3' },
+  ])('restarts from round 1 $name, and reports the restart once', ({ record, status, when }) => {
     const decision = decide(restored(record, { status }))
     const after = decision.status ?? {}
     expect(after).toMatchObject({ phase: 'Training', round: 0, history: [] })
@@ -101,41 +105,44 @@ describe('a running campaign that is restored with a new UID', () => {
   })
 })
 
-describe('a running campaign whose hub was restored from a backup', () => {
+describe('running campaign whose hub was restored from a backup', () => {
   const allDone = decide(aSight({ hub: hubAt({ current: done(3) }) }))
 
   it.each([
     { name: 'before round 1', before: running, current: undefined },
     { name: 'in an earlier round', before: running, current: aRoundState({ round: 2 }) },
     { name: 'after an earlier round', before: running, current: done(2) },
-    { name: 'in a round that is done since', before: allDone, current: aRoundState({ round: 3 }) },
-  ])('fails, keeps its history and publishes nothing if that was made $name', ({ before, current }) => {
-    const campaign = aCampaign({ publish: 'EveryRound' }, { status: before.status })
-    const decision = decide(aSight({ campaign, hub: hubAt({ current }) }))
-    expect(ready(decision)).toMatchObject({ status: 'False', reason: 'HubDataLost' })
-    expect(decision.status).toMatchObject({ phase: 'Failed', round: 3, history: before.status?.history })
-    expect(decision.actions).toMatchObject([{ kind: 'applyCampaign', plan: { finished: true } }])
-  })
+    { name: 'during a round that has since finished', before: allDone, current: aRoundState({ round: 3 }) },
+  ])(
+    'fails, keeps its history and publishes nothing if the backup was taken $name',
+    ({ before, current }) => {
+      const campaign = aCampaign({ publish: 'EveryRound' }, { status: before.status })
+      const decision = decide(aSight({ campaign, hub: hubAt({ current }) }))
+      expect(ready(decision)).toMatchObject({ status: 'False', reason: 'HubDataLost' })
+      expect(decision.status).toMatchObject({ phase: 'Failed', round: 3, history: before.status?.history })
+      expect(decision.actions).toMatchObject([{ kind: 'applyCampaign', plan: { finished: true } }])
+    },
+  )
 
-  it('continues if that was made in the open round, and keeps the version that it published', () => {
+  it('continues and keeps its published version if the backup was taken in the open round', () => {
     const campaign = aCampaign({}, { status: { ...running.status, modelVersion: 'v3' } })
     const { status } = decide(aSight({ campaign, hub: inRound3 }))
     expect(status).toMatchObject({ phase: 'Training', modelVersion: 'v3' })
   })
 })
 
-describe('the identity of a campaign', () => {
+describe('identifyCampaign', () => {
   const digest = (campaign: FederatedRound) => identifyCampaign(campaign).specDigest
 
   it.each([
     { spec: { suspend: true }, isSame: true },
     { spec: { rounds: 4 }, isSame: false },
     { spec: { training: { loss: { type: 'SoftmaxCrossEntropy' }, seed: 7 } }, isSame: false },
-  ])('with $spec is the same: $isSame', ({ spec, isSame }) => {
+  ])('keeps the digest after the spec change $spec: $isSame', ({ spec, isSame }) => {
     expect(digest(aCampaign(spec)) === digest(aCampaign())).toBe(isSame)
   })
 
-  it('does not depend on the order of keys', () => {
+  it('does not depend on key order', () => {
     const campaign = aCampaign()
     const spec = Object.fromEntries(Object.entries(campaign.spec).reverse()) as FederatedRound['spec']
     expect(digest({ ...campaign, spec })).toBe(digest(campaign))

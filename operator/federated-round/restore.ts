@@ -5,12 +5,12 @@ import type { FederatedRound } from '#operator/objects.ts'
 import type { Observation } from './decision.ts'
 import type { CampaignResult } from './record.ts'
 
-/** Between the clocks of the operator and the API server. */
+/** Allowed skew between the operator's clock and the API server's. */
 const CLOCK_SKEW_MS = 60_000
 
 /**
- * A campaign that was restored with a new UID before it ended starts again: the hub and the nodes keep their work by UID. The restored
- * status describes that work, so the decision must not see it.
+ * An unfinished campaign restored with a new UID must restart, because the hub and the nodes store their work by UID.
+ * The restored status describes the old work, so it is hidden from the decision.
  */
 export function discardRestoredProgress(seen: Observation): Observation {
   const { campaign, recorded } = seen
@@ -20,13 +20,13 @@ export function discardRestoredProgress(seen: Observation): Observation {
   const isForeign = hasForeignStatus(campaign)
   if (!isForeign && (!hasPredecessor || status?.restarted !== undefined)) return seen
   const when = isForeign && status?.round ? `in round ${status.round}` : 'before it completed'
-  const restarted = `restored with a new UID ${when}: the campaign starts again from round 1`
+  const restarted = `restored with a new UID ${when}: the campaign restarts from round 1`
   return { ...seen, campaign: { ...campaign, status: { ...(!isForeign && status), restarted } } }
 }
 
 function hasForeignStatus({ uid, createdAt, status }: FederatedRound): boolean {
   if (status?.observedUid !== undefined) return status.observedUid !== uid
-  // Releases up to 0.2.0 wrote no UID. Their first status set this condition.
+  // Releases up to 0.2.0 wrote no UID, but their first status set this condition, so its time shows the age.
   const first = status?.conditions?.find(({ type }) => type === 'Complete')
   return first !== undefined && Date.parse(first.lastTransitionTime) < createdAt - CLOCK_SKEW_MS
 }
@@ -34,16 +34,16 @@ function hasForeignStatus({ uid, createdAt, status }: FederatedRound): boolean {
 export function describeRestored({ round, modelVersion }: CampaignResult): string {
   const after = round === undefined ? '' : ` after round ${round}`
   const published = modelVersion === undefined ? '' : ` and published ${modelVersion}`
-  return `completed${after}${published} before it was restored; to train again, delete it and create it again`
+  return `completed${after}${published} before it was restored; to train again, delete and recreate it`
 }
 
-/** Says what the status has seen and the hub no longer has; undefined if nothing. The hub persists a round before it shows it. */
+/** Describes progress that the status shows but the hub has lost. The hub persists rounds before reporting them. */
 export function findLostProgress({ hub, campaign: { status = {} } }: Observation): string | undefined {
   const { round: begun = 0, history = [] } = status
   if (hub.kind !== 'known' || begun === 0) return undefined
-  if (!hub.state.known) return `the hub has lost its data of this campaign, which was at round ${begun}`
+  if (!hub.state.known) return `the hub has lost its data for this campaign, which was at round ${begun}`
   const { round = 0, phase } = hub.state.current ?? {}
   const done = phase === Phase.DONE ? round : round - 1
   if (round >= begun && history.every((shown) => shown.round <= done)) return undefined
-  return `the hub was restored to round ${round} of this campaign, and has lost its work up to round ${begun}: create the FederatedRound again`
+  return `the hub was restored to round ${round} of this campaign and has lost its progress up to round ${begun}: recreate the FederatedRound`
 }

@@ -1,9 +1,9 @@
-// Where a campaign stands, from one observation. Pure. The first check with an answer decides. The status keeps what cannot be observed
-// again: that the campaign has ended, and since when it waits.
+// Assesses which state a campaign is in, from one observation. Pure. The first check that matches wins. Two facts
+// cannot be observed again and are read from the status: that the campaign has ended, and when it began waiting.
 //
-//   hub silent → HubUnreachable            model missing / not admitted → Waiting
+//   hub unreachable → HubUnreachable       model missing / not admitted → Waiting
 //   round open → Running                   round done → Publishing → Completed, or the next round
-//   too few usable nodes → Waiting         attempt short of the quorum → Planning again, at last Failed
+//   too few usable nodes → Waiting         attempt below quorum → retry, then Failed
 import type { Reason } from '#crds/reasons.ts'
 import type { ParticipantState, RoundPlan, RoundState } from '#federation/wire/generated/tributary.ts'
 import { RoundState_Phase as Phase } from '#federation/wire/generated/tributary.ts'
@@ -35,7 +35,7 @@ export type Situation =
   | { kind: 'hubOutdated'; round: RoundState }
   | { kind: 'planning'; plan: RoundPlan; short: RoundState | undefined }
 
-/** Pause after the first attempt without a quorum; doubles with each further one. */
+/** Backoff after the first attempt that misses its quorum; doubles with each further attempt. */
 const ATTEMPT_BACK_OFF_MS = 10_000
 const LONGEST_BACK_OFF_MS = 600_000
 
@@ -95,7 +95,7 @@ function activeDeadlineExceeded({ campaign, now }: Observation): Situation | und
   if (seconds === undefined || now < campaign.createdAt + seconds * 1000) return undefined
   return failed(
     'DeadlineExceeded',
-    `the campaign was not complete within ${seconds} s (activeDeadlineSeconds)`,
+    `the campaign did not complete within ${seconds} s (activeDeadlineSeconds)`,
   )
 }
 
@@ -103,7 +103,7 @@ function hubIsSilent({ hub }: Observation): Situation | undefined {
   return hub.kind === 'unreachable' ? { kind: 'hubUnreachable', message: hub.message } : undefined
 }
 
-/** The hub would repeat rounds, while the nodes keep updates and state of the rounds that it lost. */
+/** Fails the campaign, because the hub would repeat rounds for which nodes still hold updates and state. */
 function hubHasForgotten(seen: Observation): Situation | undefined {
   const lost = findLostProgress(seen)
   return lost === undefined ? undefined : failed('HubDataLost', lost)
@@ -119,7 +119,7 @@ function modelWasReplaced({ hub, model, campaign }: Observation): Situation | un
   if (started === '' || !model || model.uid === started) return undefined
   return failed(
     'ModelReplaced',
-    `EdgeModel ${campaign.spec.modelRef.name} was deleted and created again after the campaign began: create another FederatedRound`,
+    `EdgeModel ${campaign.spec.modelRef.name} was deleted and recreated after the campaign started: create a new FederatedRound`,
   )
 }
 
@@ -129,11 +129,11 @@ function modelIsNotUsable(seen: Observation): Situation | undefined {
     return waiting(
       seen,
       'ModelNotFound',
-      `there is no EdgeModel ${name} in namespace ${seen.campaign.namespace}`,
+      `EdgeModel ${name} not found in namespace ${seen.campaign.namespace}`,
     )
   switch (seen.model.admitted) {
     case 'Refused':
-      return failed('ModelRefused', `EdgeModel ${name} was refused: ${seen.model.message}`)
+      return failed('ModelRefused', `EdgeModel ${name} was rejected: ${seen.model.message}`)
     case 'NotYet':
       return waiting(seen, 'ModelNotReady', `EdgeModel ${name} is not admitted yet: ${seen.model.message}`)
     case 'Yes':
@@ -163,7 +163,7 @@ function publicationIsOwed(seen: Observation): Situation | undefined {
   return { kind: seen.model?.ignoresRollout ? 'hubOutdated' : 'publishing', round: done }
 }
 
-/** Newest version that this campaign published, of that round or a later one. */
+/** Returns the newest version that this campaign published, if it is from the given round or a later one. */
 export function publishedVersion({ hub }: Observation, roundNumber = 0): number | undefined {
   if (hub.kind !== 'known' || hub.state.publishedVersion === 0) return undefined
   return hub.state.publishedRound >= roundNumber ? hub.state.publishedVersion : undefined
@@ -186,16 +186,16 @@ function attemptsAreUsedUp(seen: Observation): Situation | undefined {
   const short = shortRound(seen)
   const { maxAttempts, minUpdates } = seen.campaign.spec.completion
   if (!short) return undefined
-  // Updates that came since may complete the quorum. One more attempt then merges them.
+  // Updates that arrived after the attempt closed may complete the quorum; allow one extra attempt to merge them.
   const attempts = short.received < minUpdates ? maxAttempts : maxAttempts + 1
   if (short.attempt < attempts) return undefined
   return failed(
     'QuorumNotReached',
-    `round ${short.round} had ${short.received} of at least ${minUpdates} updates after ${short.attempt} attempts${because(short)}${toldFailure(seen)}`,
+    `round ${short.round} received ${short.received} of ${minUpdates} required updates after ${short.attempt} attempts${because(short)}${toldFailure(seen)}`,
   )
 }
 
-/** Without a pause, a short trouble could use up all attempts within a second. */
+/** Without backoff, a brief outage could exhaust all attempts within a second. */
 function attemptWasJustShort(seen: Observation): Situation | undefined {
   const short = shortRound(seen)
   if (!short) return undefined
@@ -211,7 +211,7 @@ function nodesAreMissing(seen: Observation): Situation | undefined {
   return isEnough ? undefined : waiting(seen, 'NotEnoughNodes', message)
 }
 
-/** @param kept nodes that count even if they cannot train */
+/** @param kept nodes that count toward the quorum even if they cannot train */
 export function countNodes(seen: Observation, kept: string[] = []): { isEnough: boolean; message: string } {
   const { minUpdates } = seen.campaign.spec.completion
   const usable = usableOf(seen)
@@ -228,7 +228,7 @@ function shortRound({ hub }: Observation): RoundState | undefined {
   return current?.phase === Phase.SHORT ? current : undefined
 }
 
-/** Nodes whose update already counts in the next attempt or, with FedBuff, in the next round. */
+/** Lists nodes whose update already counts in the next attempt or, with FedBuff, in the next round. */
 function keptNodes(seen: Observation): string[] {
   const short = shortRound(seen)
   const counts = ({ round, updateAccepted, countsNext }: ParticipantState): boolean =>
@@ -242,14 +242,14 @@ function statesOf({ hub }: Observation): ParticipantState[] {
   return hub.kind === 'known' ? hub.state.participants : []
 }
 
-/** The first reason of a node that could not train, as the end of a sentence. */
+/** Formats the first node failure, or else the pod rejection, as a message suffix. */
 function toldFailure(seen: Observation): string {
   const told = statesOf(seen).find(({ failureReason }) => failureReason !== '')
   const cause = told ? `${told.node} ${told.failureReason}: ${told.failureMessage}` : shownRejection(seen)
   return cause === undefined ? '' : `; ${cause}`
 }
 
-/** What keeps the hub from going on with the round, as the end of a sentence. */
+/** Formats the hub's explanation of why the round is blocked as a message suffix. */
 export function because(round: RoundState): string {
   return round.message === '' ? '' : `: ${round.message}`
 }
@@ -260,7 +260,7 @@ function nextRound(seen: Observation): RoundPlan {
   const attempt = (short?.attempt ?? 0) + 1
   const { minUpdates, deadlineSeconds } = seen.campaign.spec.completion
   const usable = usableOf(seen)
-  // Nodes that still train for a short attempt go on, but their places in the next one go to others.
+  // Nodes still training for a failed attempt continue, but do not keep their slots in the retry.
   const isRepeated = short !== undefined && !isBuffered(seen.campaign.spec)
   const training = isRepeated ? [] : trainingNodes(usable, statesOf(seen))
   const keep = [...new Set([...keptNodes(seen), ...training])]
@@ -283,7 +283,7 @@ function waiting(seen: Observation, reason: Reason, message: string): Situation 
   if (seen.now >= until) {
     return failed(
       'StartDeadlineExceeded',
-      `waited ${seen.campaign.spec.startDeadlineSeconds} s (startDeadlineSeconds): ${message}`,
+      `timed out after ${seen.campaign.spec.startDeadlineSeconds} s (startDeadlineSeconds): ${message}`,
     )
   }
   return { kind: 'waiting', reason, message: `${message}; waiting until ${timestamp(until)}`, since, until }

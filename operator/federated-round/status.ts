@@ -1,4 +1,4 @@
-// The status of a FederatedRound: recomputed whole on every pass from the observation and its situation.
+// Builds a FederatedRound's status. Every reconcile recomputes it in full from the observation and situation.
 import type { FederatedRoundStatus } from '#crds/federated-round.ts'
 import type { CampaignState, RoundState } from '#federation/wire/generated/tributary.ts'
 import { RoundState_Phase as Phase } from '#federation/wire/generated/tributary.ts'
@@ -15,7 +15,7 @@ import { surveyStatus } from './survey-status.ts'
 import { zonesStatus } from './edge-controllers/status.ts'
 import type { Placement } from './edge-controllers/placement.ts'
 
-/** Rounds kept in status; older ones are in the hub. */
+/** Number of rounds kept in the status; the hub has the older ones. */
 const HISTORY = 10
 
 export function statusOf(
@@ -45,12 +45,12 @@ export function statusOf(
   })
 }
 
-/** The hub does not answer, or has lost its data. */
+/** Whether the hub is unreachable or has lost the campaign's data. */
 function isHubMute(seen: Observation): boolean {
   return seen.hub.kind === 'unreachable' || findLostProgress(seen) !== undefined
 }
 
-/** A failed campaign shows what its nodes reported last, which is often why it failed. */
+/** A failed campaign shows its nodes' last reports, which often explain the failure. */
 function participantsOf(seen: Observation, situation: Situation): FederatedRoundStatus['participants'] {
   const told = seen.campaign.status?.participants
   if (situation.kind === 'ended' && situation.outcome === 'Complete') return told
@@ -58,16 +58,16 @@ function participantsOf(seen: Observation, situation: Situation): FederatedRound
   return isHubMute(seen) ? withTold(found, told ?? []) : found
 }
 
-/** The time goes on while the hub is silent. */
+/** The start deadline keeps running while the hub is unreachable. */
 function waitingSince(situation: Situation, told: FederatedRoundStatus | undefined): string | undefined {
   if (situation.kind === 'hubUnreachable') return told?.waitingSince
   return situation.kind === 'waiting' ? timestamp(situation.since) : undefined
 }
 
-/** The status of an ended campaign stays, whatever happens to nodes and model. */
+/** A finished campaign's status is final, regardless of later changes to nodes or model. */
 function asTold(status: FederatedRoundStatus, generation: number): FederatedRoundStatus {
   const told = status.conditions ?? []
-  // Campaigns that failed under an older release get this condition now.
+  // Backfill Stalled for campaigns that failed under an older release.
   const stalled = isTrue(told, 'Stalled')
     ? []
     : told.filter(({ type }) => type === 'Failed' && isTrue(told, type))
@@ -88,7 +88,7 @@ const PHASES = {
   [Phase.EVALUATING]: 'Evaluating',
 }
 
-/** One word for people. */
+/** Summarizes the situation as status.phase. */
 export function phaseOf(situation: Situation): string {
   switch (situation.kind) {
     case 'ended':
@@ -109,7 +109,7 @@ export function phaseOf(situation: Situation): string {
   }
 }
 
-/** What only the hub knows, as it was last seen. */
+/** Keeps the last known values of the fields that come from the hub. */
 function lastKnown(status: FederatedRoundStatus | undefined): Partial<FederatedRoundStatus> {
   if (!status) return {}
   const { conditions: _conditions, participants: _participants, waitingSince: _since, ...kept } = status
@@ -137,7 +137,7 @@ function progress(seen: Observation): Partial<FederatedRoundStatus> {
   }
 }
 
-/** A version was published, even while the hub has lost it. */
+/** Never decreases: a published version stays in the status even if the hub has lost it. */
 function modelVersionOf(seen: Observation): Partial<FederatedRoundStatus> {
   const shown = Number(seen.campaign.status?.modelVersion?.slice(1) ?? 0)
   const version = Math.max(publishedVersion(seen) ?? 0, shown)

@@ -13,7 +13,7 @@ const model = {
   survey: { columns: 2, classes: 2 },
 }
 
-it('shows that nodes are asked, and has the hub ask them', () => {
+it('reports the Surveying phase and includes the survey in the plan', () => {
   const current = aRoundState({ phase: Phase.SURVEYING, received: 1 })
   const { status, actions } = decide(aSight({ model, hub: aHubState({ current }) }))
   expect(status).toMatchObject({ phase: 'Surveying', updatesProgress: '1/3' })
@@ -21,7 +21,7 @@ it('shows that nodes are asked, and has the hub ask them', () => {
   expect(plan?.training?.survey).toEqual({ minimumSamples: 20, columns: 2, classes: 2 })
 })
 
-it('shows what the data look like, by the names that the EdgeModel has', () => {
+it("reports survey statistics under the EdgeModel's column and class names", () => {
   const survey = {
     ...{ nodes: 3, samples: 300, classes: [290, 10] },
     columns: [
@@ -40,7 +40,7 @@ it('shows what the data look like, by the names that the EdgeModel has', () => {
   })
 })
 
-it('names a node whose columns are not those of the others, though it trains', () => {
+it('reports ColumnsDiffer for a node with different columns, even if its update was accepted', () => {
   const participants = ['a', 'b', 'c'].map((node) =>
     aParticipant(node, { updateAccepted: true, otherColumns: node === 'b' }),
   )

@@ -1,4 +1,4 @@
-// What the nodes reported of their data before the first round, in sum, with the EdgeModel's names.
+// Builds status.survey: data statistics aggregated before the first round, with the EdgeModel's column names.
 import { MOST_COLUMNS } from '#crds/survey.ts'
 import type { FederatedRoundStatus } from '#crds/federated-round-status.ts'
 import type { DataSurvey, SurveyedColumn } from '#federation/wire/generated/tributary.ts'
@@ -17,7 +17,7 @@ export function surveyStatus(
       deviation: rounded(column.deviation),
       missing: shareMissing(column),
     }))
-    // The mean of categories says nothing.
+    // The mean of a categorical column is meaningless.
     .filter(({ name }) => !Object.hasOwn(featureCategories, name))
     .slice(0, MOST_COLUMNS)
   const ofClass = classes.slice(0, MOST_COLUMNS).map((count, index) => ({
@@ -33,7 +33,7 @@ function shareMissing({ count, missing }: SurveyedColumn): string {
   return `${((100 * missing) / Math.max(1, count + missing)).toFixed(1)} %`
 }
 
-/** For people. */
+/** Rounds to four significant digits for display. */
 function rounded(value: number): number {
   return Number(value.toPrecision(4))
 }

@@ -1,4 +1,4 @@
-// The Events of a FederatedRound, from the difference between two statuses. A crash may lose an event. The conditions still have the fact.
+// Derives a FederatedRound's events from two consecutive statuses. A crash may lose an event, but not its condition.
 import type { FederatedRoundStatus } from '#crds/federated-round.ts'
 import type { EventFact } from '#operator/events.ts'
 import { conditionEvents, nodeEvents } from '#operator/events.ts'
@@ -7,12 +7,12 @@ export function transitions(
   before: FederatedRoundStatus | undefined,
   after: FederatedRoundStatus,
 ): EventFact[] {
-  // Its rounds and its version are not news.
+  // A restored campaign's rounds and version are old, so emit no events for them.
   const isRestored = after.conditions?.some(({ reason }) => reason === 'Restored')
   return [
     ...restarted(before, after),
     ...(isRestored ? [] : [roundStarted, roundsDone, published].flatMap((find) => find(before, after))),
-    // A pod that starts is no news.
+    // These reasons are normal while a pod starts, so emit no events for them.
     ...nodeEvents(before?.participants, after.participants, ['PodPending', 'NotConnected']),
     ...newlyRefused(before, after),
     ...newlyDropping(before, after),
@@ -35,7 +35,7 @@ function restarted(before: FederatedRoundStatus | undefined, after: FederatedRou
   return [{ type: 'Warning', reason: 'CampaignRestarted', note: after.restarted }]
 }
 
-/** Once for each node, although its share changes while its data grow. */
+/** Emits one event per node, even though the dropped share changes as the node's data grows. */
 function newlyDropping(before: FederatedRoundStatus | undefined, after: FederatedRoundStatus): EventFact[] {
   const toCauses = (status: FederatedRoundStatus | undefined) =>
     status?.data?.dropping?.map((entry) => ({ ...entry, reason: 'DataDropped' }))
@@ -52,9 +52,13 @@ function roundStarted(before: FederatedRoundStatus | undefined, after: Federated
       ? {
           type: 'Warning',
           reason: 'RoundRepeated',
-          note: `round ${roundNumber}: attempt ${attempt} wants ${wanted} updates`,
+          note: `retrying round ${roundNumber} (attempt ${attempt}); expecting ${wanted} updates`,
         }
-      : { type: 'Normal', reason: 'RoundStarted', note: `round ${roundNumber} wants ${wanted} updates` },
+      : {
+          type: 'Normal',
+          reason: 'RoundStarted',
+          note: `round ${roundNumber} started; expecting ${wanted} updates`,
+        },
   ]
 }
 
@@ -82,12 +86,12 @@ function published(before: FederatedRoundStatus | undefined, after: FederatedRou
     {
       type: 'Normal',
       reason: 'VersionPublished',
-      note: `the merged model is version ${after.modelVersion} of the EdgeModel`,
+      note: `published the merged model as version ${after.modelVersion} of the EdgeModel`,
     },
   ]
 }
 
-/** Only an edge controller that replaces another one is news. */
+/** Emits an event when an edge controller is replaced, but not for a zone's first controller. */
 function newEpochs(before: FederatedRoundStatus | undefined, after: FederatedRoundStatus): EventFact[] {
   const epochs = new Map((before?.tiers ?? []).map((tier) => [tier.zone, tier]))
   return (after.tiers ?? [])
@@ -95,13 +99,13 @@ function newEpochs(before: FederatedRoundStatus | undefined, after: FederatedRou
       const previous = epochs.get(zone)
       if (!previous || previous.epoch === 0 || previous.epoch >= epoch) return []
       const why = message === undefined ? '' : `: ${message}`
-      const note = `zone ${zone}: the controller of epoch ${epoch} is on node ${node}${why}`
+      const note = `zone ${zone}: edge controller replaced; epoch ${epoch} is on node ${node}${why}`
       return [{ type: 'Warning', reason: 'ControllerReplaced', note }]
     })
     .slice(0, 10)
 }
 
-/** A node that sends other bytes for an accepted update is broken, or is not the node that it claims to be. */
+/** A node that resends an accepted update with different content is faulty or is being impersonated. */
 function newlyRefused(before: FederatedRoundStatus | undefined, after: FederatedRoundStatus): EventFact[] {
   const known = new Set((before?.refusedUpdates ?? []).map(({ round, node }) => `${round}/${node}`))
   return (after.refusedUpdates ?? [])
@@ -109,6 +113,6 @@ function newlyRefused(before: FederatedRoundStatus | undefined, after: Federated
     .map(({ round, node, acceptedDigest, refusedDigest }) => ({
       type: 'Warning',
       reason: 'OtherBytesRefused',
-      note: `${node}: its update to round ${round} was accepted with ${acceptedDigest}; ${refusedDigest} is refused`,
+      note: `${node}: update for round ${round} was already accepted with ${acceptedDigest}; rejected ${refusedDigest}`,
     }))
 }

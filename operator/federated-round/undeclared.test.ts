@@ -9,7 +9,7 @@ const [vibration, inspections] = ['vibration', 'inspections'].map((name) => ({
 }))
 const bearing = { name: 'bearing', sensor: 'vibration' }
 
-describe('labels that come later', () => {
+describe('findProfileError with delayed labels', () => {
   it.each([
     { name: 'a sensor', found: { name: 'findings', sensor: 'inspections' }, want: undefined },
     {
@@ -18,14 +18,14 @@ describe('labels that come later', () => {
       want: { reason: 'DatasetNotFound', message: expect.stringContaining('each with a sensor') as string },
     },
     {
-      name: 'a data set that the profile has not',
+      name: 'a data set that the profile lacks',
       found: { name: 'others', sensor: 'inspections' },
       want: {
         reason: 'DatasetNotFound',
         message: expect.stringContaining('from data set findings') as string,
       },
     },
-  ])('of $name: $want.reason', ({ found, want }) => {
+  ])('checks labels from $name: $want.reason', ({ found, want }) => {
     const sensors = [vibration, inspections]
     const profile = aListeningProfile({ sensors, datasets: [bearing, found], actuators: [] })
     const later = { dataset: 'findings', withinSeconds: 3600 }

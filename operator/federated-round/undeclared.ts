@@ -1,4 +1,4 @@
-// What is missing in the DeviceProfiles of a campaign: a profile, the data set, or the bandwidth of links.
+// Checks that a campaign's DeviceProfiles exist and declare the data sets and link bandwidth that it needs.
 import type { Reason } from '#crds/reasons.ts'
 import type { DataProfile } from '#operator/objects.ts'
 import type { Observation } from './decision.ts'
@@ -12,16 +12,16 @@ export function whatIsUndeclared({
 }: Observation): { reason: Reason; message: string } | undefined {
   const { dataset, participants } = campaign.spec
   if (missingProfiles.length > 0) {
-    const message = `there is no DeviceProfile ${missingProfiles.join(', ')} in namespace ${campaign.namespace}`
+    const message = `DeviceProfile ${missingProfiles.join(', ')} not found in namespace ${campaign.namespace}`
     return { reason: 'ProfileNotFound', message }
   }
   if (!profiles.some(({ spec }) => spec.datasets.some((entry) => entry.name === dataset))) {
-    const message = `no DeviceProfile of ${participants.profiles.join(', ')} has a data set ${dataset}`
+    const message = `data set ${dataset} not found in DeviceProfile ${participants.profiles.join(', ')}`
     return { reason: 'DatasetNotFound', message }
   }
   const source = model?.data?.later?.dataset
   if (source !== undefined && !hasLabels(profiles, dataset, source)) {
-    const message = `labels come from data set ${source} of the same DeviceProfile, as outputs.later of the EdgeModel says: ${participants.profiles.join(', ')} must have both ${dataset} and ${source}, each with a sensor`
+    const message = `the EdgeModel's outputs.later reads labels from data set ${source} of the same DeviceProfile: ${participants.profiles.join(', ')} must have both ${dataset} and ${source}, each with a sensor`
     return { reason: 'DatasetNotFound', message }
   }
   const unknown = profiles.filter((profile) => isLinkUnknown(campaign, profile)).map(({ name }) => name)
@@ -30,7 +30,7 @@ export function whatIsUndeclared({
   return { reason: 'LinkUnknown', message }
 }
 
-/** Whether a profile has the data set, and the one that its labels come from: readings about the same devices. */
+/** Whether one profile has both the data set and its label source as sensor data, so that they share devices. */
 export function hasLabels(
   profiles: readonly Pick<DataProfile, 'spec'>[],
   dataset: string,

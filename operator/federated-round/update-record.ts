@@ -1,4 +1,4 @@
-// Keeps the hub's record of a campaign (record.ts) equal to the status. Pure.
+// Keeps the hub's campaign record (record.ts) in sync with the status. Pure.
 import type { FederatedRoundStatus } from '#crds/federated-round.ts'
 import { CampaignPlan } from '#federation/wire/generated/tributary.ts'
 import { isTrue } from '#operator/conditions.ts'
@@ -6,7 +6,7 @@ import { toSortedJson } from '#operator/sorted-json.ts'
 import type { Action, Observation } from './decision.ts'
 import { identifyCampaign, Result } from './record.ts'
 
-/** Updates the hub's record if it differs from the status. A campaign that is not complete replaces the record of its predecessor too. */
+/** Updates the record if it differs from the status. An unfinished campaign also overwrites its predecessor's. */
 export function updateRecord({ campaign, recorded }: Observation, status: FederatedRoundStatus): Action[] {
   if (!recorded) return []
   const result = isTrue(status.conditions, 'Complete') ? Result.catch({}).parse(status) : undefined

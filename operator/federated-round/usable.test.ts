@@ -1,4 +1,4 @@
-// Which nodes a round asks, and what people are told of the others.
+// Tests which nodes are selected for a round, and how excluded nodes are reported.
 import { describe, expect, it } from 'vitest'
 import { RoundState_Phase as Phase } from '#federation/wire/generated/tributary.ts'
 import type { NodeView, PodView } from '#operator/objects.ts'
@@ -23,7 +23,7 @@ interface Given {
   template?: object
 }
 
-/** Round 1 is done; node a is as given, b and c are well. */
+/** Round 1 is done; node a has the given state, and nodes b and c are healthy. */
 function sight({ node, pod, connected = false, template = {} }: Given): Observation {
   return aSight({
     campaign: aCampaign({ template, completion: { minUpdates: 3 } }),
@@ -42,7 +42,7 @@ const tainted = { taints: [{ key: 'node.kubernetes.io/disk-pressure', effect: 'N
 const pending: Partial<PodView> = { phase: 'Pending', isBound: false }
 const noMemory = { ...pending, reason: 'Unschedulable', message: 'Insufficient memory' }
 
-describe('a node', () => {
+describe('node availability', () => {
   it.each<{ name: string; given: Given; why?: string }>([
     { name: 'that is Ready', given: {} },
     {
@@ -60,17 +60,17 @@ describe('a node', () => {
       why: 'NodeNotReady',
     },
     {
-      name: 'that is not Ready, whose pod is told to go',
+      name: 'that is not Ready, whose pod is terminating',
       given: { node: { ready: 'False' }, pod: { deleting: true }, connected: true },
       why: 'NodeNotReady',
     },
     { name: 'with a taint', given: { node: tainted }, why: 'NodeNotReady' },
     {
-      name: 'with a taint, whose pod waits for it to go',
+      name: 'with a taint and a pending pod',
       given: { node: tainted, pod: pending },
       why: 'NodeNotReady',
     },
-    { name: 'with a taint that came after its pod', given: { node: tainted, pod: {} } },
+    { name: 'that was tainted after its pod was bound', given: { node: tainted, pod: {} } },
     {
       name: 'with a taint that is tolerated',
       given: { node: tainted, template: { tolerations: [{ operator: 'Exists' }] } },
@@ -83,8 +83,8 @@ describe('a node', () => {
     { name: 'that is cordoned', given: { node: { unschedulable: true } }, why: 'NodeNotReady' },
     { name: 'that is cordoned, with a pod', given: { node: { unschedulable: true }, pod: {} } },
     { name: 'whose pod is new', given: { pod: pending } },
-    { name: 'without room for its pod', given: { pod: noMemory }, why: 'PodPending' },
-  ])('$name is asked, or left out with a reason: $why', ({ given, why }) => {
+    { name: 'without enough memory for its pod', given: { pod: noMemory }, why: 'PodPending' },
+  ])('selects a node $name, or excludes it with reason: $why', ({ given, why }) => {
     const { actions, status } = decide(sight(given))
     const plan = actions.find((action) => action.kind === 'applyCampaign')?.plan
     expect(plan?.round?.participants).toEqual(why === undefined ? ['a', 'b', 'c'] : undefined)
@@ -96,7 +96,7 @@ describe('a node', () => {
   })
 })
 
-describe('a pod that its node refuses', () => {
+describe('pod rejected by its node', () => {
   const refused: Partial<PodView> = {
     phase: 'Failed',
     reason: 'OutOfmemory',
@@ -113,18 +113,18 @@ describe('a pod that its node refuses', () => {
   const isReplaced = (seconds: number, pod = refused): boolean =>
     after(seconds, pod).actions.some(({ kind }) => kind === 'deletePod')
 
-  it('is replaced after a minute, and says why until then', () => {
+  it('is reported as PodFailed, and replaced after a minute', () => {
     expect([0, 1, 59, 60].map((seconds) => isReplaced(seconds))).toEqual([false, false, false, true])
     expect(after(1, refused).status?.participants).toContainEqual({
       ...{ node: 'a', reason: 'PodFailed', message: 'Pod was rejected: not enough memory' },
     })
   })
 
-  it('is replaced at once when this clock is behind that of the API server', () => {
+  it("is replaced immediately if the operator's clock is behind the API server's", () => {
     expect(isReplaced(-1)).toBe(true)
   })
 
-  it('is not taken for one that ended by itself', () => {
+  it('replaces a pod immediately if it failed without a rejection reason', () => {
     expect(isReplaced(1, { phase: 'Failed' })).toBe(true)
   })
 })

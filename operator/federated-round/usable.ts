@@ -1,5 +1,5 @@
-// Why nodes cannot train in the next round. Pure. A node whose pod is connected to the hub can train, even if
-// Kubernetes calls it not Ready: behind a bad link that may last for hours.
+// Determines why a node cannot train in the next round. Pure. A node whose pod is connected to the hub can train even
+// if Kubernetes marks it not Ready, which can last for hours on a poor link.
 import type { NodeView, PodView } from '#operator/objects.ts'
 import { once } from '#operator/once.ts'
 import { refusalOf } from '#operator/taints.ts'
@@ -11,7 +11,7 @@ export interface Cause {
   message: string
 }
 
-/** What keeps a node from training; undefined when nothing does. */
+/** Returns a function that gives the reason why a node cannot train, or undefined if it can. */
 export const obstaclesIn = once(
   ({ hub, pods, campaign }: Observation): ((node: NodeView) => Cause | undefined) => {
     const states = hub.kind === 'known' ? hub.state.participants : []
@@ -28,11 +28,11 @@ export const obstaclesIn = once(
 function notReady({ ready, readySince }: NodeView): Cause | undefined {
   if (ready === 'True') return undefined
   return ready === 'Unknown'
-    ? { reason: 'NodeUnreachable', message: `the node has not been heard since ${readySince}` }
+    ? { reason: 'NodeUnreachable', message: `the node has been unreachable since ${readySince}` }
     : { reason: 'NodeNotReady', message: `the node has not been Ready since ${readySince}` }
 }
 
-/** Taints only keep new pods away. */
+/** Taints block only new pods, so a pod that is already bound passes. */
 function placeless(node: NodeView, pod: PodView | undefined, tolerations: Toleration[]): Cause | undefined {
   if (pod?.isBound && pod.phase !== 'Failed') return undefined
   const refusal = refusalOf(node, tolerations)

@@ -1,4 +1,4 @@
-// Small builders for tables of decisions: every field has a sensible value, a test names only what it is about.
+// Builders for table tests of decide. Every field has a sensible default, so a test sets only what matters to it.
 import { withFiles } from '#crds/readings.ts'
 import { DeviceProfileSpec } from '#crds/device-profile.ts'
 import { FederatedRoundSpec } from '#crds/federated-round.ts'
@@ -15,7 +15,7 @@ import { edgeControllerName } from '#operator/federated-round/edge-controllers/p
 import type { ZoneStatus } from '#operator/federated-round/edge-controllers/placement.ts'
 import type { EdgeControllerView, DataProfile, FederatedRound, NodeView, PodView } from '#operator/objects.ts'
 
-/** 2026-01-01T00:00:00Z, the moment at which the tables' campaigns are created. */
+/** 2026-01-01T00:00:00Z, the creation time of the test campaigns. */
 export const T0 = Date.UTC(2026, 0, 1)
 
 export const SECOND = 1000
@@ -79,7 +79,7 @@ export function aPod(node: string, changes: Partial<PodView> = {}): PodView {
   }
 }
 
-/** The pod of zone `north`'s controller in an epoch. */
+/** Builds an edge controller pod, by default for zone `north` in epoch 1. */
 export function anEdgeController(
   node: string,
   changes: Partial<EdgeControllerView> = {},
@@ -89,7 +89,7 @@ export function anEdgeController(
   return { ...aPod(node), name, uid: `uid-${zone}-${epoch}`, zone, epoch, ...changes }
 }
 
-/** Status of a zone whose controller was seen. */
+/** Builds the status of a zone whose controller pod has been observed. */
 export function aZoneStatus(node: string, changes: Partial<ZoneStatus> = {}): ZoneStatus {
   const { zone = 'north', epoch = 1 } = changes
   const { name: pod, uid: podUid } = anEdgeController(node, { zone, epoch })
@@ -119,7 +119,7 @@ export function aHubState(changes: Partial<CampaignState> = {}): Observation['hu
   return { kind: 'known', state: CampaignState.fromPartial({ uid: 'uid-round', known: true, ...changes }) }
 }
 
-/** Three Ready nodes a, b, c; an admitted model; a hub that knows nothing of the campaign yet. */
+/** Defaults to three Ready nodes (a, b, c), an admitted model, and a hub with no record of the campaign. */
 export function aSight(changes: Partial<Observation> = {}): Observation {
   return {
     now: T0 + 10 * SECOND,

@@ -1,4 +1,4 @@
-// What Flux, Helm and cli-utils make of a custom resource: the rules of sigs.k8s.io/cli-utils/pkg/kstatus, for tables of decisions.
+// The rules of sigs.k8s.io/cli-utils/pkg/kstatus, by which Flux, Helm and cli-utils classify a custom resource.
 import type { Condition } from '#crds/kubernetes.ts'
 
 export type Verdict = 'Terminating' | 'InProgress' | 'Failed' | 'Current'

@@ -1,5 +1,5 @@
-// What the reconcilers make of the world around them, judged by the state of that world. The world is an API server, or
-// what stands in for one. It has no kubelet and no garbage collector, so pods stay as they were created.
+// Reconciler scenarios that assert on cluster state. They run against a real or in-memory API server with no kubelet
+// and no garbage collector, so pods stay as they were created.
 import { inspect } from 'node:util'
 import { expect } from 'vitest'
 import { FINALIZER } from '#crds/names.ts'
@@ -24,9 +24,9 @@ import { ScriptedHub } from './scripted-hub.ts'
 export interface World {
   client: KubeClient
   makeNamespace: (name: string) => Promise<void>
-  /** As a user does it: the object gets the defaults of its kind. */
+  /** Applies a manifest as a user would, including the kind's defaults. */
   apply: (manifest: Manifest) => Promise<void>
-  /** As a scheduler does it. */
+  /** Binds a pod to a node as the scheduler would. */
   bind: (pod: Pod, node: string) => Promise<void>
 }
 
@@ -38,16 +38,16 @@ export interface Story {
 export interface Running extends World {
   hub: ScriptedHub
   namespace: string
-  /** What the operator logged as an error. */
+  /** Returns the operator's error log. */
   troubles: () => string
-  /** The controllers that have finished a pass. */
+  /** Lists the controllers that have finished a reconcile. */
   active: () => Promise<unknown[]>
   stop: () => Promise<void>
 }
 
 const EDGE = ['edge-1', 'edge-2', 'edge-3']
 
-/** Before the first story. */
+/** Call once before the first scenario. */
 export async function makeNodes(world: World): Promise<void> {
   for (const name of EDGE) await makeNode(world, name, { tier: 'edge' })
 }
@@ -94,7 +94,7 @@ const round = (namespace: string, spec: Record<string, unknown> = {}): Manifest 
 
 let count = 0
 
-/** An operator of its own for a namespace of its own. */
+/** Starts an operator with a fresh namespace, unless `reuse` is set. */
 export async function startOperator(
   world: World,
   { hub = new ScriptedHub(), reuse, wrapClock = (clock) => clock }: OperatorChoices = {},
@@ -139,7 +139,7 @@ export async function startOperator(
 
 interface OperatorChoices {
   hub?: ScriptedHub
-  /** The namespace of an operator that ended. */
+  /** The namespace of a stopped operator to reuse. */
   reuse?: string
   wrapClock?: (clock: Clock) => Clock
 }
@@ -159,7 +159,7 @@ async function withOperator(
   }
 }
 
-/** A story about a campaign that is there from the beginning. */
+/** Runs a scenario with an operator and a newly created campaign. */
 export function withCampaign(
   world: World,
   spec: Record<string, unknown>,
@@ -187,10 +187,10 @@ export const podsOf = ({ client, namespace }: Running): Promise<Pod[]> => client
 
 export const isStaying = (pod: Pod): boolean => pod.metadata.deletionTimestamp === undefined
 
-/** The EdgeModel names the version that the campaign made: another controller writes that. */
+/** Waits until the EdgeModel's status, written by a different controller, shows the campaign's version. */
 async function modelFollows({ client, namespace }: Running): Promise<void> {
   const latest = async () => (await client.get(edgeModels, ref(namespace)))?.status?.latestVersion
-  await until('the model follows', async () => (await latest()) === 'v2')
+  await until('the EdgeModel shows v2', async () => (await latest()) === 'v2')
 }
 
 export async function phaseIs(running: Running, phase: string): Promise<void> {
@@ -203,7 +203,7 @@ export async function threePods(running: Running): Promise<Pod | undefined> {
 }
 
 export async function isGone(running: Running): Promise<void> {
-  await until('it is gone', async () => (await getRound(running)) === undefined)
+  await until('the FederatedRound is deleted', async () => (await getRound(running)) === undefined)
 }
 
 export async function isTold(running: Running, reason: string): Promise<void> {
@@ -224,7 +224,7 @@ export async function roundIsOpen(running: Running, number = 1): Promise<void> {
 
 const CAMPAIGNS: Story[] = [
   {
-    name: 'carry a campaign from manifests to a published version, and its deletion',
+    name: 'run a campaign from manifests to a published version, then delete it',
     run: (world) =>
       withCampaign(world, {}, async (running) => {
         const { client, hub, namespace } = running
@@ -254,11 +254,11 @@ const CAMPAIGNS: Story[] = [
         )
         await client.delete(federatedRounds, ref(namespace))
         await isGone(running)
-        expect(() => hub.campaignOf(namespace)).toThrow('knows no campaign')
+        expect(() => hub.campaignOf(namespace)).toThrow('has no campaign')
       }),
   },
   {
-    name: 'write nothing once all is settled, not even after a restart',
+    name: 'write nothing in a steady state, even after a restart',
     run: (world) =>
       withCampaign(world, { rounds: 1 }, async (running) => {
         const { client, hub, namespace, stop } = running
@@ -276,7 +276,7 @@ const CAMPAIGNS: Story[] = [
         const before = await versions()
         const again = await startOperator(world, { hub, reuse: namespace })
         const kinds = ['federatedround', 'edgemodel', 'deviceprofile']
-        await until('a pass of each kind', async () => {
+        await until('a reconcile of each kind', async () => {
           const active = await again.active()
           return kinds.every((kind) => active.includes(kind))
         })
@@ -285,7 +285,7 @@ const CAMPAIGNS: Story[] = [
       }),
   },
   {
-    name: 'repeat a short round, fail when its attempts are used up, and say what a node reported last',
+    name: "retry a round below quorum, fail after the last attempt, and report a node's last failure",
     run: (world) =>
       withCampaign(world, { completion: { minUpdates: 2, maxAttempts: 2 } }, async (running) => {
         const { hub, namespace } = running
@@ -302,11 +302,11 @@ const CAMPAIGNS: Story[] = [
         expect(failed).toMatchObject({ status: 'True', reason: 'QuorumNotReached' })
         const participant = { node: 'edge-1', reason: 'DatasetUnreadable', message: 'no such file' }
         expect(status?.participants).toContainEqual(participant)
-        await until('the pods are told', () => hub.campaignOf(namespace).plan.finished)
+        await until('the plan is marked finished', () => hub.campaignOf(namespace).plan.finished)
       }),
   },
   {
-    name: 'let pods go while suspended and go on afterwards',
+    name: 'delete pods while a campaign is suspended, and resume it afterwards',
     run: (world) =>
       withCampaign(world, {}, async (running) => {
         const { apply, hub, namespace } = running
@@ -320,7 +320,7 @@ const CAMPAIGNS: Story[] = [
       }),
   },
   {
-    name: 'train a model again when its schedule says so',
+    name: 'retrain a model on its schedule',
     run: (world) => {
       let aheadMs = 0
       const story = async (running: Running): Promise<void> => {
@@ -332,7 +332,7 @@ const CAMPAIGNS: Story[] = [
         const retraining = { federatedRoundRef: { name: 'digits' }, schedule: '* * * * *' }
         await apply(placed(namespace, minimalModel({ retraining })))
         const seen = async () => (await client.get(edgeModels, ref(namespace)))?.status?.retraining
-        await until('it awaits a time', async () => (await seen())?.nextTime !== undefined)
+        await until('nextTime is set', async () => (await seen())?.nextTime !== undefined)
         aheadMs = 60_000
         await client.mergePatch(edgeModels, ref(namespace), { metadata: { labels: { touched: 'yes' } } })
         await isTold(running, 'RetrainingStarted')
@@ -340,7 +340,7 @@ const CAMPAIGNS: Story[] = [
         const copy = await client.get(federatedRounds, { namespace, name })
         expect(copy?.spec).toEqual((await getRound(running))?.spec)
         expect(copy?.metadata.ownerReferences?.[0]?.kind).toBe('EdgeModel')
-        // Operators of later stories see this namespace, too.
+        // Clean up, because operators in later scenarios also watch this namespace.
         await client.delete(edgeModels, ref(namespace))
         await until('the model is gone', async () => !(await client.get(edgeModels, ref(namespace))))
         const left = async () =>
@@ -359,7 +359,7 @@ const CAMPAIGNS: Story[] = [
 
 const NODES: Story[] = [
   {
-    name: 'place an edge controller in a zone, remember it, and give the zone another one when its node is gone',
+    name: "place a zone's edge controller, record it in the status, and replace it when its node is deleted",
     run: (world) =>
       withOperator(world, async (running) => {
         const { apply, client, namespace } = running
@@ -383,7 +383,7 @@ const NODES: Story[] = [
         const second = await zoneIn(2)
         expect(second?.node).toMatch(/^zoned-/)
         expect(second?.node).not.toBe(first?.node)
-        await until('the old pod is told to go', async () => {
+        await until('the old pod is deleted', async () => {
           const old = await client.get(pods, { namespace, name: first?.pod ?? '' })
           return old === undefined || !isStaying(old)
         })
@@ -393,7 +393,7 @@ const NODES: Story[] = [
       }),
   },
   {
-    name: 'await the pod of an unreachable node before a deleted campaign goes',
+    name: 'wait for the pod on an unreachable node before finalizing a deleted campaign',
     run: (world) =>
       withCampaign(world, {}, async (running) => {
         const { bind, client, namespace } = running
@@ -403,9 +403,9 @@ const NODES: Story[] = [
         await setReady(world, 'edge-1', 'Unknown')
         try {
           await client.delete(federatedRounds, ref(namespace))
-          await until('the others are gone', async () => (await podsOf(running)).length === 1)
+          await until('the other pods are gone', async () => (await podsOf(running)).length === 1)
           await phaseIs(running, 'Deleting')
-          await until('what it waits for', async () => {
+          await until('the AwaitingPods condition', async () => {
             const conditions = (await getRound(running))?.status?.conditions ?? []
             const found = conditions.find(({ type }) => type === 'Progressing')
             const awaited = `${name} (node edge-1, unreachable since `
@@ -419,13 +419,13 @@ const NODES: Story[] = [
       }),
   },
   {
-    name: 'name the node and the reason when one cannot be reached, and leave its pod alone',
+    name: 'report an unreachable node with its reason, and keep its pod',
     run: (world) =>
       withCampaign(world, {}, async (running) => {
         await threePods(running)
         await setReady(world, 'edge-2', 'Unknown')
         try {
-          await until('node and reason', async () => {
+          await until('the node is reported as NodeUnreachable', async () => {
             const participants = (await getRound(running))?.status?.participants ?? []
             return participants.some(({ node, reason }) => node === 'edge-2' && reason === 'NodeUnreachable')
           })
@@ -437,7 +437,7 @@ const NODES: Story[] = [
       }),
   },
   {
-    name: 'ask no node that would not take a pod, and say why',
+    name: 'exclude a tainted node from the round and report the taint',
     run: async (world) => {
       const taint = { key: 'dedicated', value: 'video', effect: 'NoSchedule' }
       await changeTaints(world, 'edge-3', (taints) => [...taints, taint])
@@ -460,7 +460,7 @@ const NODES: Story[] = [
 
 const SENSORS: Story[] = [
   {
-    name: 'make collectors for a profile with sensors, say what they hear, and remove them with the sensors',
+    name: 'create collectors for a profile with sensors, report their devices, and delete them with the sensors',
     run: (world) =>
       withOperator(world, async (running) => {
         const { apply, client, hub, namespace } = running
@@ -474,7 +474,7 @@ const SENSORS: Story[] = [
         await until('collectors', async () => (await made()) !== undefined && (await isHeard(0)))
         const before = await made()
         hub.collect((await gateway())?.metadata.uid ?? '', { collectors: 3, devices: 12 })
-        // The operator would look by itself a few seconds later.
+        // Trigger a reconcile instead of waiting a few seconds for the next poll.
         await client.mergePatch(
           deviceProfiles,
           { namespace, name: 'gateway' },
@@ -487,17 +487,20 @@ const SENSORS: Story[] = [
           spec: { template: { spec: { tolerations: null } } },
         })
         const tolerations = async () => (await made())?.spec?.template.spec.tolerations?.length
-        await until('what somebody changed is as before', async () => (await tolerations()) === 1)
+        await until('the manual edit is reverted', async () => (await tolerations()) === 1)
         await apply(placed(namespace, minimalProfile({ nodeSelector })))
         await until('no collectors', async () => (await made()) === undefined)
-        await until('no word of them', async () => !(await gateway())?.status?.conditions?.[1])
+        await until(
+          'the Collecting condition is removed',
+          async () => !(await gateway())?.status?.conditions?.[1],
+        )
       }),
   },
 ]
 
 const MEMORY: Story[] = [
   {
-    name: 'have the hub drop a campaign whose FederatedRound vanished while nobody looked',
+    name: 'remove a campaign from the hub if its FederatedRound was deleted while the operator was down',
     run: async (world) => {
       const before = await startOperator(world)
       const { client, hub, namespace } = before
@@ -511,14 +514,14 @@ const MEMORY: Story[] = [
       expect(hub.campaigns.size).toBe(1)
       const after = await startOperator(world, { hub, reuse: namespace })
       try {
-        await until('the hub has dropped it', () => hub.campaigns.size === 0)
+        await until('the hub has removed the campaign', () => hub.campaigns.size === 0)
       } finally {
         await after.stop()
       }
     },
   },
   {
-    name: 'tell the pods that come which campaigns were deleted',
+    name: 'pass the UIDs of deleted campaigns to new pods',
     run: (world) =>
       withCampaign(world, {}, async (running) => {
         const { apply, client, hub, namespace } = running
@@ -537,13 +540,13 @@ const MEMORY: Story[] = [
       }),
   },
   {
-    name: 'say that the hub is silent, touch nothing, and go on when it is back',
+    name: 'report an unreachable hub, create no pods, and continue when it is back',
     run: (world) =>
       withOperator(world, async (running) => {
         const { client, hub, namespace } = running
         hub.silent = true
         await startCampaign(running)
-        await until('the reason', async () => {
+        await until('the HubUnreachable reason', async () => {
           const conditions = (await getRound(running))?.status?.conditions ?? []
           return conditions.some((condition) => condition.reason === 'HubUnreachable')
         })
@@ -554,9 +557,9 @@ const MEMORY: Story[] = [
       }),
   },
   {
-    name: 'let go of what was made and deleted while the hub was silent as soon as it is back',
+    name: 'finalize a model that was created and deleted during a hub outage as soon as the hub is back',
     run: (world) => {
-      /** On it no wait of more than 3 s ever ends, so the fourth back-off lasts until somebody wakes the key. */
+      /** Timers longer than 3 s never fire on this clock, so only an explicit requeue ends the fourth backoff. */
       const impatient = (clock: Clock): Clock => ({
         now: () => clock.now(),
         monotonic: () => clock.monotonic(),
@@ -570,7 +573,7 @@ const MEMORY: Story[] = [
         await client.delete(edgeModels, ref(namespace))
         await until('four attempts', () => troubles().split('reconcile failed').length > 4)
         hub.return()
-        await until('it is gone', async () => (await seen()) === undefined)
+        await until('the EdgeModel is deleted', async () => (await seen()) === undefined)
       }
       return withOperator(world, story, impatient)
     },

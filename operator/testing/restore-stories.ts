@@ -1,4 +1,4 @@
-// What the reconcilers do when objects or the hub are restored from a backup.
+// Reconciler scenarios in which Kubernetes objects or the hub are restored from a backup.
 import { expect } from 'vitest'
 import { LABELS } from '#crds/names.ts'
 import { HistoryState, ModelState_Phase as Phase } from '#federation/wire/generated/tributary.ts'
@@ -40,7 +40,7 @@ async function complete(running: Running): Promise<void> {
   await until('no pods', async () => !(await podsOf(running)).some(isStaying))
 }
 
-/** Removes the objects while no operator runs, and applies the manifests again. */
+/** Simulates a restore: deletes the objects while the operator is stopped, then reapplies the manifests. */
 async function restore(
   before: Running,
   spec: Record<string, unknown>,
@@ -88,7 +88,7 @@ const withCompleted = (world: World, story: (running: Running) => Promise<void>)
 
 export const RESTORE_STORIES: readonly Story[] = [
   {
-    name: 'keep a campaign completed through an emptied hub and two restores, until it is deleted',
+    name: 'keep a campaign completed across a wiped hub and two restores, until it is deleted',
     run: (world) =>
       withCompleted(world, async (first) => {
         first.hub.completions.clear()
@@ -96,7 +96,7 @@ export const RESTORE_STORIES: readonly Story[] = [
         await isRecorded(first)
         await restore(first, ONE_ROUND, async (second) => {
           await staysCompleted(second)
-          await until('the model is reported', () => second.hub.orphanedModels.size > 0)
+          await until('the model is marked as orphaned', () => second.hub.orphanedModels.size > 0)
           await restore(second, ONE_ROUND, async (third) => {
             await staysCompleted(third)
             await deleteAndCreate(third)
@@ -107,7 +107,7 @@ export const RESTORE_STORIES: readonly Story[] = [
       }),
   },
   {
-    name: 'train a campaign that is restored with another spec',
+    name: 'retrain a campaign that is restored with a different spec',
     run: (world) =>
       withCompleted(world, (before) =>
         restore(before, { rounds: 2 }, (running) => phaseIs(running, 'Training')),
@@ -137,7 +137,7 @@ export const RESTORE_STORIES: readonly Story[] = [
         await restore(before, {}, async (running) => {
           await isTold(running, 'CampaignRestarted')
           const uid = (await getRound(running))?.metadata.uid
-          await until('only its own pods', async () => {
+          await until('only pods of the new campaign remain', async () => {
             const owners = (await podsOf(running)).map(
               ({ metadata }) => metadata.labels?.[LABELS.federatedRound],
             )
@@ -147,7 +147,7 @@ export const RESTORE_STORIES: readonly Story[] = [
       }),
   },
   {
-    name: 'let a campaign wait while its model is recovered',
+    name: 'make a campaign wait while its model is being recovered',
     run: (world) =>
       withCampaign(world, ONE_ROUND, async (running) => {
         const { hub, namespace } = running

@@ -1,5 +1,5 @@
-// A hub as tests of the reconcilers need it: it keeps plans, answers with states that a test sets, and can fall
-// silent. The real hub is tested against the real operator in the stories.
+// A fake hub for reconciler tests. It stores plans, returns the states that a test sets, and can simulate an outage.
+// The e2e tests cover the real hub with the real operator.
 import {
   CampaignState,
   Change_Kind as ChangeKind,
@@ -32,7 +32,7 @@ export class ScriptedHub implements HubClient {
   readonly campaigns = new Map<string, Campaign>()
   readonly models = new Map<string, { plan: ModelPlan; state: ModelState }>()
   readonly orphanedModels = new Set<string>()
-  /** By namespace and name. */
+  /** Campaign records by namespace and name. */
   readonly completions = new Map<string, CampaignPlan>()
   readonly #collections = new Map<string, CollectionState>()
   silent = false
@@ -71,7 +71,7 @@ export class ScriptedHub implements HubClient {
     })
   }
 
-  /** Opens the planned round; the same attempt again changes nothing. */
+  /** Opens the planned round. Repeating the same attempt has no effect. */
   applyCampaign(plan: CampaignPlan): Promise<void> {
     if (plan.completion !== undefined)
       return this.#answer(() => {
@@ -153,14 +153,14 @@ export class ScriptedHub implements HubClient {
     this.#news = NOBODY
   }
 
-  /** Answers again, and its change stream is opened again. */
+  /** Ends the outage and reopens the change stream. */
   return(): void {
     this.silent = false
     this.#news.returned()
     this.#tellAll()
   }
 
-  /** Ends the current round of the namespace's campaign as given. */
+  /** Ends the current round of the namespace's campaign, with the given overrides. */
   endRound(namespace: string, changes: Partial<RoundState> = {}): void {
     const campaign = this.campaignOf(namespace)
     const current = RoundState.fromPartial({
@@ -173,7 +173,7 @@ export class ScriptedHub implements HubClient {
     this.#tell(ChangeKind.CAMPAIGN, campaign.plan)
   }
 
-  /** All edge controllers of the namespace's campaign, each in its planned epoch, are connected, but for those that are silent. */
+  /** Marks all edge controllers of the namespace's campaign as connected, except those listed in `silent`. */
   hear(namespace: string, { silent = [] }: { silent?: readonly string[] } = {}): void {
     const campaign = this.campaignOf(namespace)
     const tiers = campaign.plan.tiers.map(({ name, epoch }) =>
@@ -183,31 +183,31 @@ export class ScriptedHub implements HubClient {
     this.#tell(ChangeKind.CAMPAIGN, campaign.plan)
   }
 
-  /** What the hub finds out about the namespace's model: agents that report, a file that is refused. */
+  /** Updates the state of the namespace's model, for example with agent reports or a rejection. */
   report(namespace: string, changes: Partial<ModelState>): void {
     const model = [...this.models.values()].find(({ plan }) => plan.namespace === namespace)
-    if (!model) throw new Error(`the hub knows no model of ${namespace}`)
+    if (!model) throw new Error(`the hub has no model in namespace ${namespace}`)
     model.state = { ...model.state, ...changes }
     this.#tell(ChangeKind.MODEL, model.plan)
   }
 
-  /** What collectors say of the DeviceProfile. */
+  /** Sets the collector reports for a DeviceProfile. */
   collect(uid: string, said: Partial<CollectionState>): void {
     this.#collections.set(uid, CollectionState.fromPartial(said))
   }
 
   campaignOf(namespace: string): Campaign {
     const campaign = [...this.campaigns.values()].find(({ plan }) => plan.namespace === namespace)
-    if (!campaign) throw new Error(`the hub knows no campaign of ${namespace}`)
+    if (!campaign) throw new Error(`the hub has no campaign in namespace ${namespace}`)
     return campaign
   }
 
   #answer<T>(answer: () => T): Promise<T> {
-    if (this.silent) return Promise.reject(new Error('UNAVAILABLE: the scripted hub is silent'))
+    if (this.silent) return Promise.reject(new Error('UNAVAILABLE: simulated hub outage'))
     return Promise.resolve(answer())
   }
 
-  /** As the real one does: whoever begins to watch is told of everything known. */
+  /** Like the real hub, sends a new watcher one change for every known object. */
   #tellAll(): void {
     for (const { plan } of this.models.values()) this.#tell(ChangeKind.MODEL, plan)
     for (const { plan } of this.campaigns.values()) this.#tell(ChangeKind.CAMPAIGN, plan)

@@ -1,4 +1,4 @@
-// What an edge controller is given: enough to find its parent and to be found, a folder that outlives it, and nothing more.
+// Tests the edge controller pod manifest: addresses, persistent directory and minimal privileges.
 import { describe, expect, it } from 'vitest'
 import type { Pod } from '#operator/kube/resources.ts'
 import { aCampaign } from '#operator/testing/builders.ts'
@@ -20,15 +20,15 @@ const made = (controller: object = {}) =>
     settings,
   ) as Pod
 
-describe("an edge controller's pod", () => {
-  it('says whose it is in labels that the operator reads again', () => {
+describe('edge controller pod', () => {
+  it('has zone and epoch labels that the operator reads back, and an owner reference', () => {
     const view = edgeControllerView(made())
     expect(view).toMatchObject({ name: 'digits-abc-2', node: 'a', zone: 'North_1', epoch: 2 })
     expect(view).toMatchObject(podView(made()))
     expect(made().metadata.ownerReferences?.[0]).toMatchObject({ kind: 'FederatedRound', controller: true })
   })
 
-  it('is told where the hub is, which zone it has, and where it is reached', () => {
+  it('receives the hub address, its zone and its own address in the environment', () => {
     const environment = Object.fromEntries(
       (made().spec?.containers[0]?.env ?? []).map(({ name, value, valueFrom }) => [
         name,
@@ -47,19 +47,19 @@ describe("an edge controller's pod", () => {
     })
   })
 
-  it('has the priority that the manifest names', () => {
+  it('uses the configured priorityClassName', () => {
     expect(made({ priorityClassName: 'zone-critical' }).spec?.priorityClassName).toBe('zone-critical')
     expect(made().spec).not.toHaveProperty('priorityClassName')
   })
 
-  it('is told what it may take of the link, if that is limited', () => {
+  it('receives the bandwidth limit if one is set', () => {
     const campaign = aCampaign({ hierarchy: { type: 'Zones' } })
     const { spec } = edgeControllerPod(campaign, { ...wanted, bytesPerSecond: 250_000 }, settings) as Pod
     const limit = { name: 'TRIBUTARY_BYTES_PER_SECOND', value: '250000' }
     expect(spec?.containers[0]?.env).toContainEqual(limit)
   })
 
-  it('keeps what it accepted in a folder of its zone and campaign on the node, which is made for its user', () => {
+  it('stores state in a host directory per zone and campaign, owned by its user', () => {
     const { volumes, initContainers, containers, securityContext } = made().spec ?? {}
     const paths = volumes?.flatMap(({ name, hostPath }) => (hostPath ? [[name, hostPath.path]] : []))
     const folder = '/var/lib/tributary-campaigns/.controllers/North_1'
@@ -73,14 +73,14 @@ describe("an edge controller's pod", () => {
     expect(containers?.[0]?.volumeMounts?.map(({ name }) => name)).toEqual(['token', 'state'])
   })
 
-  it('takes a port of the node only when the manifest names one', () => {
+  it('reserves a hostPort only if a port is configured', () => {
     const container = (controller?: object) => made(controller).spec?.containers[0]
     expect(container()?.ports).toBeUndefined()
     expect(container({ port: 8444 })?.ports).toEqual([{ name: 'tier', containerPort: 8444, hostPort: 8444 }])
     expect(container({ port: 8444 })?.env).toContainEqual({ name: 'TRIBUTARY_PORT', value: '8444' })
   })
 
-  it('stays on an unreachable node, in the network of the node, without a token of the API server', () => {
+  it('tolerates an unreachable node indefinitely, uses the host network, and has no API token', () => {
     const { spec } = made()
     expect(spec).toMatchObject({ hostNetwork: true, automountServiceAccountToken: false })
     const keys = (spec?.tolerations ?? []).filter(({ effect }) => effect === 'NoExecute')
@@ -91,7 +91,7 @@ describe("an edge controller's pod", () => {
     expect(spec?.containers[0]?.securityContext).toMatchObject({ capabilities: { drop: ['ALL'] } })
   })
 
-  it('is not made for a flat campaign', () => {
+  it('throws for a campaign without zones', () => {
     expect(() => edgeControllerPod(aCampaign(), wanted, settings)).toThrow('FederatedRound digits is flat')
   })
 })

@@ -1,5 +1,5 @@
-// The manifest of an edge controller's pod. It uses the node's network, because training pods and agents of the zone reach it by
-// the node's address. It keeps accepted updates in a folder of the node (docs/threat-model.md).
+// Builds the manifest of an edge controller pod. It uses the host network, because the zone's training pods and agents
+// reach it at the node's address. It persists accepted updates in a host directory (see the threat model).
 import { zonesOf } from '#crds/hierarchy.ts'
 import { COMPONENTS, LABELS } from '#crds/names.ts'
 import { containerSecurity, podSecurity, TOKEN_FOLDER } from '#operator/edge-pod.ts'
@@ -67,7 +67,7 @@ function container(campaign: FederatedRound, wanted: Wanted, settings: PodSettin
     args: ['aggregate'],
     env: environment(campaign, wanted, settings),
     resources,
-    // Tells the scheduler that the port is taken. Without a fixed port the edge controller chooses a free one.
+    // hostPort reserves the port with the scheduler. Without a fixed port, the controller picks a free one.
     ...(port === undefined ? {} : { ports: [{ name: 'tier', containerPort: port, hostPort: port }] }),
     terminationMessagePolicy: 'FallbackToLogsOnError',
     securityContext: containerSecurity,
@@ -79,8 +79,8 @@ function container(campaign: FederatedRound, wanted: Wanted, settings: PodSettin
 }
 
 /**
- * Each zone has a folder with one folder a campaign, so that the first container clears old campaigns away as it does for training
- * pods. No campaign's folder can be called .controllers.
+ * Each zone has a directory with one subdirectory per campaign, so the init container can clean up old campaigns as it
+ * does for training pods. `.controllers` cannot collide with a campaign's directory name.
  */
 function folders(campaign: FederatedRound, zone: string, { campaignsFolder }: PodSettings): Volume[] {
   const ofZone = `${campaignsFolder}/.controllers/${zone}`

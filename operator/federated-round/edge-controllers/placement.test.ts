@@ -1,4 +1,4 @@
-// Where edge controllers run, as tables: what was seen, and what becomes of epoch, node, pods, plan and status.
+// Table tests of edge controller placement: from an observation to the epoch, node, pods, plan and status.
 import { describe, expect, it } from 'vitest'
 import { MOST_ZONES } from '#crds/federated-round-status.ts'
 import { RoundState_Phase as Phase, TierState } from '#federation/wire/generated/tributary.ts'
@@ -41,7 +41,7 @@ interface Given {
   spec?: object
 }
 
-/** A round runs on a, b, c and d; the status knows `tiers`. */
+/** Observes a round running on nodes a to d, with `tiers` in the status. */
 function sight(given: Given): Observation {
   const status = given.tiers && { tiers: given.tiers }
   const fleet = given.nodes ?? nodes
@@ -81,7 +81,7 @@ const available = (seen: Observation) =>
   decide(seen).status?.conditions?.find(({ type }) => type === 'ControllersAvailable')
 
 describe('zones', () => {
-  it('get a controller on one of their nodes, and the rest of the fleet belongs to the hub', () => {
+  it('places one controller in each zone, and leaves unlabeled nodes to the hub', () => {
     const { tiers, plan, created } = outcome(sight({}))
     expect(tiers.map(({ zone, epoch }) => [zone, epoch])).toEqual([
       ['north', 1],
@@ -96,19 +96,19 @@ describe('zones', () => {
     ])
   })
 
-  it('are of another label when the manifest says so', () => {
+  it('groups nodes by the configured nodeLabel', () => {
     const pooled = nodes.map((node) => ({ ...node, labels: { site: 'north', pool: 'p1' } }))
     const { tiers } = outcome(sight({ zones: { nodeLabel: 'pool' }, nodes: pooled }))
     expect(tiers.map(({ zone }) => zone)).toEqual(['p1'])
   })
 
-  it('are none in a flat campaign', () => {
+  it('creates no zones for a flat campaign', () => {
     const seen = { ...sight({}), campaign: aCampaign() }
     expect(outcome(seen)).toMatchObject({ tiers: [], plan: [], created: [] })
     expect(available(seen)).toBeUndefined()
   })
 
-  it('need a node that trains: a zone of others has no controller, but its other nodes belong to it', () => {
+  it('skips zones without training nodes, but counts non-training nodes as zone members', () => {
     const gateway = aNode('gateway', { labels: { [LABEL]: 'north' } })
     const elsewhere = aNode('office', { labels: { [LABEL]: 'west' } })
     const { tiers, plan } = outcome(sight({ nodes: [...nodes, gateway, elsewhere] }))
@@ -116,24 +116,26 @@ describe('zones', () => {
     expect(plan[0]?.nodes).toEqual(['a', 'b', 'gateway'])
   })
 
-  it('do not include nodes whose label is empty', () => {
+  it('ignores nodes with an empty zone label', () => {
     expect(outcome(sight({ nodes: [inZone('', 'a')] })).tiers).toEqual([])
   })
 
-  it('are at most as many as the status can hold; those that have a place keep it', () => {
+  it('caps the number of zones, and keeps those that already have a controller', () => {
     const many = Array.from({ length: MOST_ZONES + 3 }, (_, k) => inZone(`z${1000 + k}`, `n${k}`))
     const kept = aZoneStatus('n102', { zone: 'z1102' })
     const seen = sight({ nodes: many, tiers: [kept] })
     const { tiers, status } = outcome(seen)
     expect(tiers).toHaveLength(MOST_ZONES)
     expect(tiers.map(({ zone }) => zone)).toContain('z1102')
-    expect(available(seen)?.message).toContain('the nodes of 3 further zones train through the hub')
+    expect(available(seen)?.message).toContain(
+      'nodes in 3 more zones (over the zone limit) connect directly to the hub',
+    )
     expect(status?.zonesProgress).toBe(`0/${MOST_ZONES}`)
   })
 })
 
-describe('the node of a controller', () => {
-  it('is the same for every operator, and not the same for every zone and campaign', () => {
+describe('controller node selection', () => {
+  it('is deterministic, but varies between campaigns', () => {
     const fleet = Array.from({ length: 16 }, (_, k) => inZone('north', `n${k}`))
     const chosen = (uid: string) => {
       const seen = sight({ nodes: fleet })
@@ -148,7 +150,7 @@ describe('the node of a controller', () => {
     { name: 'matches the selector', changes: { labels: { [LABEL]: 'north', gateway: 'yes' } } },
     { name: 'is Ready', changes: {}, others: { ready: 'False' as const } },
     { name: 'is not cordoned', changes: {}, others: { unschedulable: true } },
-  ])('$name', ({ changes, others = {} }) => {
+  ])('picks a node that $name', ({ changes, others = {} }) => {
     const selected = 'labels' in changes
     const fleet = ['a', 'b', 'e', 'f'].map((name) => inZone('north', name, others))
     const seen = sight({
@@ -158,7 +160,7 @@ describe('the node of a controller', () => {
     expect(north(seen)?.node).toBe('g')
   })
 
-  it('may be none: then the zone belongs to the hub, and the status says so', () => {
+  it('reports NoNode and leaves the zone to the hub if no node qualifies', () => {
     const seen = sight({ zones: { controller: { nodeSelector: { matchLabels: { gateway: 'yes' } } } } })
     expect(north(seen)).toMatchObject({ state: 'NoNode', node: '', pod: '', epoch: 0 })
     expect(outcome(seen)).toMatchObject({ plan: [], created: [] })
@@ -169,11 +171,11 @@ describe('the node of a controller', () => {
 interface Row {
   name: string
   given: Given
-  /** Node and epoch of zone north afterwards. */
+  /** Expected node and epoch of zone north. */
   want: [string, number]
   created?: string[]
   deleted?: string[]
-  /** Whether the hub's plan has the zone, and whether its nodes wait for a controller. */
+  /** Whether the hub's plan includes the zone; `replaced` is whether its nodes wait for a controller. */
   planned?: boolean
   replaced?: boolean
 }
@@ -192,29 +194,29 @@ const unreachable = (seconds: number) => [inZone('north', 'a', lostSince(seconds
 const oldPod = anEdgeController('a').name
 
 const ROWS: Row[] = [
-  { name: 'stays where it is', given: running, want: ['a', 1] },
+  { name: 'stays on its node while healthy', given: running, want: ['a', 1] },
   {
-    name: 'stays although its node does not match a changed selector',
+    name: 'stays on its node even if that no longer matches the selector',
     given: { ...running, zones: { controller: { nodeSelector: { matchLabels: { gateway: 'yes' } } } } },
     want: ['a', 1],
   },
   {
-    name: 'stays while its node is unreachable for less than the tolerance',
+    name: 'stays while its node has been unreachable for less than lostAfterSeconds',
     given: { ...running, nodes: unreachable(59) },
     want: ['a', 1],
   },
   {
-    name: 'stays while the hub hears it, whatever Kubernetes says of the node',
+    name: 'stays while connected to the hub, even if its node is unreachable',
     given: { ...running, nodes: unreachable(600), states: [{ connected: true }] },
     want: ['a', 1],
   },
   {
-    name: 'stays while its node is unreachable when the hub heard it a moment ago',
+    name: 'stays on an unreachable node if it was connected recently',
     given: { ...running, nodes: unreachable(600), states: [heard] },
     want: ['a', 1],
   },
   {
-    name: 'is replaced when its node is unreachable for longer, and its pod deleted',
+    name: 'is replaced, and its pod deleted, once its node has been unreachable for lostAfterSeconds',
     given: { ...running, nodes: unreachable(61) },
     want: ['b', 2],
     created: ['north/2'],
@@ -222,7 +224,7 @@ const ROWS: Row[] = [
     replaced: true,
   },
   {
-    name: 'is replaced although an earlier epoch is connected',
+    name: 'is replaced even if a controller of an earlier epoch is connected',
     given: {
       ...running,
       tiers: [aZoneStatus('a', { epoch: 2 })],
@@ -235,31 +237,31 @@ const ROWS: Row[] = [
     deleted: [anEdgeController('a', { epoch: 2 }).name],
   },
   {
-    name: 'is waited for when no other node can take over',
+    name: 'stays on an unreachable node if no other node is available',
     given: { ...running, nodes: [inZone('north', 'a', lostSince(600)), ...nodes.slice(2)] },
     want: ['a', 1],
   },
   {
-    name: 'is waited for when the manifest says so',
+    name: 'stays on an unreachable node with whenLost: UseHub',
     given: { ...running, nodes: unreachable(600), zones: { controller: { whenLost: 'UseHub' } } },
     want: ['a', 1],
     replaced: false,
   },
   {
-    name: 'is replaced at once when its node was deleted',
+    name: 'is replaced immediately when its node is deleted',
     given: { ...running, nodes: nodes.slice(1) },
     want: ['b', 2],
     created: ['north/2'],
     deleted: [oldPod],
   },
   {
-    name: 'is none for the hub when its node was deleted and nothing takes over',
+    name: 'is dropped from the plan when its node is deleted with whenLost: UseHub',
     given: { ...running, nodes: nodes.slice(1), zones: { controller: { whenLost: 'UseHub' } } },
     want: ['a', 1],
     planned: false,
   },
   {
-    name: 'leaves a node that left the zone',
+    name: 'moves off a node that left the zone',
     given: {
       ...running,
       nodes: [inZone('south', 'a'), ...nodes.slice(1)],
@@ -270,13 +272,13 @@ const ROWS: Row[] = [
     deleted: [oldPod],
   },
   {
-    name: 'begins anew under another name when its pod was deleted',
+    name: 'starts a new epoch with a new pod name when its pod is deleted',
     given: { tiers: [aZoneStatus('a')], states: [heard], controllers: [] },
     want: ['a', 2],
     created: ['north/2'],
   },
   {
-    name: 'begins anew when another pod has its name',
+    name: 'starts a new epoch when a different pod has its name',
     given: {
       tiers: [aZoneStatus('a')],
       states: [heard],
@@ -287,7 +289,7 @@ const ROWS: Row[] = [
     deleted: [oldPod],
   },
   {
-    name: 'begins anew when its pod failed',
+    name: 'starts a new epoch when its pod fails',
     given: {
       tiers: [aZoneStatus('a')],
       states: [heard],
@@ -298,12 +300,12 @@ const ROWS: Row[] = [
     deleted: [oldPod],
   },
   {
-    name: 'waits for a pod that is going away, which has the folder still',
+    name: 'keeps its epoch while its terminating pod still uses the state directory',
     given: { tiers: [aZoneStatus('a')], controllers: [anEdgeController('a', { deleting: true })] },
     want: ['a', 1],
   },
   {
-    name: 'waits with its next pod while one of an earlier epoch is on the node',
+    name: 'delays its new pod while a pod of an earlier epoch is still on the node',
     given: {
       tiers: [aZoneStatus('a', { epoch: 3, podUid: undefined })],
       controllers: [anEdgeController('a', { deleting: true })],
@@ -311,7 +313,7 @@ const ROWS: Row[] = [
     want: ['a', 3],
   },
   {
-    name: 'is not made again while its node is away and nobody knows what became of the pod',
+    name: 'is not recreated while its node is unreachable and its pod is missing',
     given: {
       tiers: [aZoneStatus('a')],
       controllers: [],
@@ -320,13 +322,13 @@ const ROWS: Row[] = [
     want: ['a', 1],
   },
   {
-    name: 'is made again under its name when nobody has ever seen its pod',
+    name: 'is created under the same name if its pod was never observed',
     given: { tiers: [aZoneStatus('a', { podUid: undefined })], controllers: [] },
     want: ['a', 1],
     created: ['north/1'],
   },
   {
-    name: 'is left alone when it is of a later epoch than the status that was seen',
+    name: 'is not deleted if its epoch is newer than the observed status',
     given: {
       tiers: [aZoneStatus('a')],
       controllers: [anEdgeController('a'), anEdgeController('b', { epoch: 2 })],
@@ -335,7 +337,7 @@ const ROWS: Row[] = [
   },
 ]
 
-describe('a controller', () => {
+describe('edge controller', () => {
   it.each(ROWS)('$name', ({ given, want, created = [], deleted = [], planned = true, replaced }) => {
     const found = outcome(sight(with2(given)))
     const tier = found.tiers.find(({ zone }) => zone === 'north')
@@ -353,7 +355,7 @@ describe('a controller', () => {
       })
   })
 
-  it('remembers its epoch while no node of the zone may train, and goes on from there', () => {
+  it('keeps its epoch while the zone has no training nodes, and later continues from it', () => {
     const empty = sight({ ...running, nodes: nodes.slice(2) })
     const { tiers, deleted } = outcome(empty)
     expect(tiers[0]).toMatchObject({ zone: 'north', state: 'Empty', epoch: 1, node: '', pod: '' })
@@ -361,7 +363,7 @@ describe('a controller', () => {
     expect(north(sight({ tiers }))).toMatchObject({ epoch: 2 })
   })
 
-  it('gets no new place while no round runs', () => {
+  it('is not moved while no round is running', () => {
     const seen = sight({ ...running, nodes: nodes.slice(1) })
     const waiting: Observation = { ...seen, model: undefined, hub: aHubState({}) }
     expect(north(waiting)).toMatchObject({ node: 'a', epoch: 1 })
@@ -370,25 +372,25 @@ describe('a controller', () => {
   it.each([
     { name: 'the campaign is suspended', spec: { suspend: true }, phase: Phase.DONE },
     { name: 'the campaign has ended', spec: { rounds: 1, publish: 'Never' }, phase: Phase.DONE },
-  ])('goes away with the training pods when $name', ({ spec, phase }) => {
+  ])('is deleted with the training pods when $name', ({ spec, phase }) => {
     const seen = sight({ ...running, spec })
     const hub = aHubState({ current: aRoundState({ phase }) })
     expect(outcome({ ...seen, hub }).deleted).toContain(oldPod)
   })
 
-  it('hears of the end of the campaign, though no training pod is left to hear it', () => {
+  it('is notified that the campaign ended, even if no training pod is left', () => {
     const seen = sight({ ...running, spec: { rounds: 1, publish: 'Never' } })
     const hub = aHubState({ current: aRoundState({ phase: Phase.DONE }) })
     const { actions } = decide({ ...seen, hub, pods: [] })
     expect(actions.map(({ kind }) => kind)).toEqual(['applyCampaign', 'deletePod'])
   })
 
-  it('goes away with its FederatedRound', () => {
+  it('is deleted with its FederatedRound', () => {
     const seen = sight(running)
     expect(outcome({ ...seen, campaign: { ...seen.campaign, deleting: true } }).deleted).toContain(oldPod)
   })
 
-  it('has a name of its own for each zone and epoch', () => {
+  it('has a unique, valid pod name for each zone and epoch', () => {
     const round = { name: 'a-very-long-name-of-a-campaign-that-goes-on-and-on-for-63-chars', uid: 'u' }
     const names = ['n', 's'].flatMap((zone) =>
       [1, 2, 100000].map((epoch) => edgeControllerName(round, zone, epoch)),
@@ -398,32 +400,36 @@ describe('a controller', () => {
   })
 })
 
-describe('the nodes of a zone whose controller nobody hears', () => {
+describe('zone nodes with a disconnected controller', () => {
   const placedAt = (seconds: number) => new Date(T0 + 10 * SECOND - seconds * SECOND).toISOString()
   const lastSeenUnixMs = (seconds: number) => T0 + 10 * SECOND - seconds * SECOND
   it.each([
-    { name: 'wait for it while it starts', tier: { placedAt: placedAt(59) }, want: true },
-    { name: 'belong to the hub when it does not start', tier: { placedAt: placedAt(60) }, want: false },
+    { name: 'wait for the controller while it is starting', tier: { placedAt: placedAt(59) }, want: true },
     {
-      name: 'wait for it while it may have restarted',
+      name: 'fall back to the hub if the controller does not start in time',
+      tier: { placedAt: placedAt(60) },
+      want: false,
+    },
+    {
+      name: 'wait for the controller while it may be restarting',
       tier: { placedAt: placedAt(600) },
       state: { lastSeenUnixMs: lastSeenUnixMs(59) },
       want: true,
     },
     {
-      name: 'belong to the hub when it was not heard for longer',
+      name: 'fall back to the hub after lostAfterSeconds without contact',
       tier: { placedAt: placedAt(600) },
       state: { lastSeenUnixMs: lastSeenUnixMs(60) },
       want: false,
     },
     {
-      name: 'wait for it when it is connected, as they always do',
+      name: 'keep using a controller that is connected',
       tier: { placedAt: placedAt(600) },
       state: { connected: true },
       want: true,
     },
     {
-      name: 'belong to the hub at once when the manifest says so',
+      name: 'fall back to the hub immediately with whenLost: UseHub',
       tier: { placedAt: placedAt(1) },
       zones: { controller: { whenLost: 'UseHub' } },
       want: false,
@@ -439,59 +445,65 @@ describe('the nodes of a zone whose controller nobody hears', () => {
   })
 })
 
-describe('the plan of a zone', () => {
+describe('zone plan', () => {
   it.each([
     { minUpdates: 1, deadlineSeconds: undefined, want: [1, 48] },
     { minUpdates: 5, deadlineSeconds: 10, want: [3, 10] },
     { minUpdates: '50%', deadlineSeconds: 59, want: [2, 59] },
     { minUpdates: '100%', deadlineSeconds: undefined, want: [3, 48] },
     { minUpdates: '1%', deadlineSeconds: undefined, want: [1, 48] },
-  ])('has of $minUpdates and $deadlineSeconds a quorum and a deadline: $want', ({ want, ...zones }) => {
-    // 3 nodes of the zone were asked, a fourth was not; the round's own deadline is after 60 s.
-    const fleet = ['a', 'b', 'c', 'z'].map((name) => inZone('north', name))
-    const { plan } = outcome(sight({ zones, nodes: fleet }))
-    expect([plan[0]?.minimumUpdates, plan[0]?.deadlineSeconds]).toEqual(want)
-  })
+  ])(
+    'resolves minUpdates $minUpdates and deadlineSeconds $deadlineSeconds to $want',
+    ({ want, ...zones }) => {
+      // Three of the zone's four nodes are participants; the round's deadline is 60 s.
+      const fleet = ['a', 'b', 'c', 'z'].map((name) => inZone('north', name))
+      const { plan } = outcome(sight({ zones, nodes: fleet }))
+      expect([plan[0]?.minimumUpdates, plan[0]?.deadlineSeconds]).toEqual(want)
+    },
+  )
 
-  it('has a quorum of one when nobody of the zone was asked', () => {
+  it('has a quorum of 1 if the zone has no participants', () => {
     const { plan } = outcome(sight({ zones: { minUpdates: '50%' }, nodes: [inZone('north', 'z')] }))
     expect(plan[0]?.minimumUpdates).toBe(1)
   })
 })
 
-describe('the status of a zone', () => {
+describe('zone status', () => {
   it.each([
-    { name: 'its pod is not there yet', controllers: [], want: { state: 'Starting' } },
+    { name: 'has no pod yet', controllers: [], want: { state: 'Starting' } },
     {
-      name: 'nobody hears it',
+      name: 'is disconnected',
       controllers: [anEdgeController('a')],
-      want: { state: 'NotConnected', message: 'the edge controller runs but is not connected to the hub' },
+      want: {
+        state: 'NotConnected',
+        message: 'the edge controller is running but is not connected to the hub',
+      },
     },
     {
-      name: 'it takes updates',
+      name: 'is accepting updates',
       controllers: [anEdgeController('a')],
       states: [{ connected: true, round: 1, received: 1, wanted: 2 }],
       want: { state: 'Connected', received: 1, wanted: 2 },
     },
     {
-      name: 'it has sent its intermediate update',
+      name: 'has sent its aggregated update',
       controllers: [anEdgeController('a')],
       states: [{ connected: true, round: 1, received: 2, wanted: 2, delivered: true }],
       want: { state: 'Delivered', received: 2 },
     },
     {
-      name: 'what it said is of an earlier round',
+      name: 'last reported on an earlier round',
       controllers: [anEdgeController('a')],
       states: [{ connected: true, round: 0, received: 2, wanted: 1 }],
       want: { state: 'Connected', received: 0, wanted: 2 },
     },
     {
-      name: 'its disk is full',
+      name: 'has a full disk',
       controllers: [anEdgeController('a')],
       states: [{ connected: true, problemReason: 'DiskFull', problemMessage: '0 bytes left' }],
       want: { state: 'DiskFull', message: '0 bytes left' },
     },
-  ])('says when $name', ({ controllers, states = [], want }) => {
+  ])('reports the state of a controller that $name', ({ controllers, states = [], want }) => {
     const podUid = controllers.length === 0 ? undefined : anEdgeController('a').uid
     const seen = sight({ tiers: [aZoneStatus('a', { podUid })], controllers, states })
     expect(north(seen)).toMatchObject(want)
@@ -500,20 +512,25 @@ describe('the status of a zone', () => {
 
   it.each([
     {
-      name: 'all are connected',
+      name: 'all controllers are connected',
       states: [{}, { name: 'south' }],
       want: ['True', 'AllConnected'],
       shown: '2/2',
     },
-    { name: 'one is not', states: [{}], want: ['False', 'ControllersMissing'], shown: '1/2' },
-  ])('is summed up: $name', ({ states, want, shown }) => {
+    {
+      name: 'one controller is disconnected',
+      states: [{}],
+      want: ['False', 'ControllersMissing'],
+      shown: '1/2',
+    },
+  ])('summarizes the zones when $name', ({ states, want, shown }) => {
     const connected = states.map((state) => ({ ...state, connected: true }))
     const seen = sight({ ...with2(running), states: connected })
     expect([available(seen)?.status, available(seen)?.reason]).toEqual(want)
     expect(decide(seen).status?.zonesProgress).toBe(shown)
   })
 
-  it('says in a condition, with a warning, when a disk is full, and takes it back when there is room', () => {
+  it('reports DiskFull in a condition and a warning, and clears it when space is freed', () => {
     const problem = { problemReason: 'DiskFull', problemMessage: '0 bytes left' }
     const [full, roomy] = [problem, {}].map((found) => {
       const states = [
@@ -534,18 +551,24 @@ describe('the status of a zone', () => {
     expect(transitions(after, after ?? {})).toEqual([])
   })
 
-  it('warns of nothing while controllers start', () => {
+  it('reports ControllersStarting while controllers start', () => {
     expect(available(sight({}))).toMatchObject({ status: 'Unknown', reason: 'ControllersStarting' })
   })
 
   const ago = (seconds: number): number => T0 + 10 * SECOND - seconds * SECOND
   it.each([
-    { name: 'was not heard yet', placed: 59, heard: undefined, want: 'Starting' },
-    { name: 'was not heard in this epoch yet', placed: 59, heard: 60, want: 'Starting' },
-    { name: 'was not heard for as long as a lost one', placed: 60, heard: undefined, want: 'NotConnected' },
-    { name: 'was heard and is not any more', placed: 59, heard: 58, want: 'NotConnected' },
-    { name: 'was placed when none is awaited', placed: 0, heard: undefined, lost: 0, want: 'NotConnected' },
-  ])('is $want while the pod of a controller runs that $name', ({ placed, heard, lost = 60, want }) => {
+    { name: 'has not connected yet', placed: 59, heard: undefined, want: 'Starting' },
+    { name: 'has not connected in this epoch yet', placed: 59, heard: 60, want: 'Starting' },
+    { name: 'has not connected within lostAfterSeconds', placed: 60, heard: undefined, want: 'NotConnected' },
+    { name: 'connected and then disconnected', placed: 59, heard: 58, want: 'NotConnected' },
+    {
+      name: 'was just placed with lostAfterSeconds: 0',
+      placed: 0,
+      heard: undefined,
+      lost: 0,
+      want: 'NotConnected',
+    },
+  ])('is $want for a running controller pod that $name', ({ placed, heard, lost = 60, want }) => {
     const placedAt = new Date(ago(placed)).toISOString()
     const seen = sight({
       tiers: [aZoneStatus('a', { placedAt })],
@@ -561,20 +584,20 @@ describe('the status of a zone', () => {
     else expect(verdict).toMatchObject({ status: 'False', reason: 'ControllersMissing' })
   })
 
-  it('stays as it was last seen while the hub is silent', () => {
+  it('keeps the last known zones while the hub is unreachable', () => {
     const seen = sight(with2(running))
     const silent: Observation = { ...seen, hub: { kind: 'unreachable', message: 'refused' } }
     expect(decide(silent).status?.tiers).toEqual(seen.campaign.status?.tiers)
     expect(available(silent)).toMatchObject({ status: 'Unknown', reason: 'HubUnreachable' })
   })
 
-  it('tells of a controller that took over, once', () => {
+  it('emits ControllerReplaced once for a replaced controller', () => {
     const seen = sight({ ...running, nodes: nodes.slice(1) })
     const before = seen.campaign.status
     const after = decide(seen).status ?? {}
     const replaced = transitions(before, after).filter(({ reason }) => reason === 'ControllerReplaced')
     expect(replaced.map(({ note }) => note)).toEqual([
-      'zone north: the controller of epoch 2 is on node b: node a was deleted',
+      'zone north: edge controller replaced; epoch 2 is on node b: node a was deleted',
     ])
     expect(transitions(after, after)).toEqual([])
   })

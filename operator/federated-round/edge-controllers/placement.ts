@@ -1,6 +1,6 @@
-// Decides which zones have an edge controller, on which node, and in which epoch. Pure. The operator writes the result to the status
-// before it acts. So a zone's epoch only rises, and no two pods of edge controllers ever have the same name, which is their fence.
-// An edge controller is called a controller in this folder.
+// Decides which zones get an edge controller ("controller" in this directory), on which node, and in which epoch. Pure.
+// The operator writes the result to the status before acting, so a zone's epoch only increases and no two controller
+// pods ever share a name. The name serves as a fencing token.
 import { createHash } from 'node:crypto'
 import { MOST_ZONES } from '#crds/federated-round-status.ts'
 import type { FederatedRoundStatus } from '#crds/federated-round.ts'
@@ -16,41 +16,40 @@ import type { Observation } from '../decision.ts'
 import { compareNames } from '../participants.ts'
 import { nodeNamed, poolOf } from '../pool.ts'
 
-/** A pod that cannot run keeps its node for at least and at most so long. */
+/** Bounds of the grace period before a pod that cannot run is moved to another node. */
 const SHORTEST_TRIAL_MS = 60_000
 const LONGEST_TRIAL_MS = 3_600_000
 
-/** What the status keeps of a zone. */
+/** A zone's entry in status.tiers. */
 export type ZoneStatus = NonNullable<FederatedRoundStatus['tiers']>[number]
 
 export interface Placement {
   zone: string
-  /** 0: the zone never had a controller. */
+  /** 0 if the zone has never had a controller. */
   epoch: number
-  /** Empty: no controller. */
+  /** Empty if the zone has no controller. */
   node: string
   pod: string
   podUid: string | undefined
-  /** When the epoch began, as in the status. */
+  /** When the epoch began, in the status's timestamp format. */
   placedAt: string | undefined
   /** All nodes of the zone, sorted by name. */
   members: string[]
-  /** False when no node of the zone may train any more. */
+  /** False if no node in the zone matches the campaign anymore. */
   trains: boolean
-  /** Why the controller counts as lost, while no other one takes over. */
+  /** Why the controller is considered lost; set until it is replaced. */
   lost: string | undefined
-  /** The node was deleted: the controller cannot come back. */
+  /** The node was deleted, so the controller cannot come back. */
   gone: boolean
-  /** While the hub does not hear the controller. True: its nodes wait for it, or for the next one. False: they train through the hub. */
+  /** Whether nodes wait for a disconnected controller or its replacement (true) or fall back to the hub (false). */
   awaited: boolean
-  /** Why the last epoch ended. Only in the pass that begins this one. */
+  /** Why the previous epoch ended. Set only in the reconcile that starts the new epoch. */
   because: string | undefined
 }
 
 /**
- * Place: a round is planned or runs, so each zone gets a controller.
- * Keep: between rounds, and when a campaign fails, controllers stay where they are.
- * None: the campaign is suspended or complete, and needs no controllers.
+ * Place: a round is planned or running, so every zone gets a controller.¶Keep: between rounds or after a failure,
+ * controllers stay where they are.¶None: the campaign is suspended or complete and needs no controllers.
  */
 type Care = 'Place' | 'Keep' | 'None'
 
@@ -60,10 +59,10 @@ export function placements(seen: Observation, care: Care): Placement[] {
   const recorded = new Map((seen.campaign.status?.tiers ?? []).map((tier) => [tier.zone, tier]))
   const training = trainingZones(seen, zones)
   const nodes = Map.groupBy(seen.nodes, (node) => zoneOf(node, zones))
-  return namesOf([...recorded.keys()], [...training]).map((zone) => {
+  return namesOf([...recorded.keys()], [...training]).map((zone): Placement => {
     const facts = { seen, zones, zone, nodes: nodes.get(zone) ?? [] }
     const before = beforeOf(facts, recorded.get(zone))
-    // Whoever replaces a profile deletes it for a moment. Its zones keep their controllers.
+    // Replacing a profile deletes it briefly; its zones must keep their controllers meanwhile.
     const mayTrain = training.has(zone) || (seen.missingProfiles.length > 0 && before.node !== '')
     if (!mayTrain) return { ...withoutEdgeController(before), trains: false }
     if (care === 'Place') return place(facts, before)
@@ -71,7 +70,7 @@ export function placements(seen: Observation, care: Care): Placement[] {
   })
 }
 
-/** How many zones get no controller because there are more than MOST_ZONES. */
+/** Counts the zones that get no controller because the zone limit is exceeded. */
 export function furtherZones(seen: Observation, placed: Placement[]): number {
   const zones = zonesOf(seen.campaign.spec.hierarchy)
   if (!zones) return 0
@@ -89,7 +88,7 @@ function trainingZones(seen: Observation, zones: Zones): Set<string> {
   return found
 }
 
-/** At most MOST_ZONES: first those that the status has, then new ones in byte order. */
+/** Applies the zone limit. Zones already in the status take priority, then new zones in name order. */
 function namesOf(recorded: string[], training: string[]): string[] {
   const fresh = training.filter((zone) => !recorded.includes(zone)).sort(compareNames)
   return [...recorded, ...fresh].slice(0, MOST_ZONES).sort(compareNames)
@@ -105,7 +104,7 @@ interface ZoneFacts {
 
 function beforeOf(facts: ZoneFacts, recorded: ZoneStatus | undefined): Placement {
   const { epoch = 0, node = '', pod = '', podUid, placedAt } = recorded ?? {}
-  const before = {
+  const before: Placement = {
     zone: facts.zone,
     epoch,
     node,
@@ -122,13 +121,13 @@ function beforeOf(facts: ZoneFacts, recorded: ZoneStatus | undefined): Placement
   return { ...before, awaited: isAwaited(facts, before) }
 }
 
-/** Nodes wait for a silent controller for lostAfterSeconds, whatever keeps it silent. */
+/** Nodes wait up to lostAfterSeconds for a disconnected controller, whatever the cause. */
 function isAwaited({ seen, zones }: ZoneFacts, before: Placement): boolean {
   const { whenLost, lostAfterSeconds } = zones.controller
   return whenLost === 'Replace' && seen.now - lastHeardMs(seen, before) < lostAfterSeconds * 1000
 }
 
-/** Infinity while the hub hears the controller. The start of its epoch if the hub never heard it. */
+/** Time of the last contact with the hub: Infinity while connected, the epoch's start if it never connected. */
 function lastHeardMs(seen: Observation, placement: Placement): number {
   const state = stateOf(seen, placement)
   if (state?.connected) return Infinity
@@ -152,10 +151,10 @@ function place(facts: ZoneFacts, before: Placement): Placement {
   const { here = [], elsewhere = [] } = Object.groupBy(usable(facts), ({ name }) =>
     name === before.node ? 'here' : 'elsewhere',
   )
-  // A pod that worked before it ended restarts best on its own node, where its folder is. One that never started is only moved.
+  // If the terminated pod had connected, prefer its node, which holds its state. Otherwise prefer another node.
   const order = ended === undefined ? [elsewhere] : [elsewhere, here]
   if (wasHeard(facts.seen, before)) order.reverse()
-  const left = ended === undefined ? before : { ...before, lost: ended }
+  const left: Placement = ended === undefined ? before : { ...before, lost: ended }
   return begin(facts, left, { nodes: order.find(({ length }) => length > 0) ?? [], because })
 }
 
@@ -163,7 +162,7 @@ function whyLost(facts: ZoneFacts, before: Placement): string | undefined {
   return before.node === '' ? undefined : (lossOf(facts, before)?.why ?? endOfPod(facts, before))
 }
 
-/** Begins an epoch on the next of the nodes. Without a node, nothing changes. */
+/** Starts a new epoch on the next of the given nodes. Changes nothing if there are none. */
 function begin(
   facts: ZoneFacts,
   before: Placement,
@@ -175,11 +174,11 @@ function begin(
   const epoch = before.epoch + 1
   const pod = edgeControllerName(seen.campaign, zone, epoch)
   const begun = { epoch, node, pod, podUid: undefined, placedAt: timestamp(seen.now) }
-  const placement = { ...before, ...begun, lost: undefined, gone: false, because }
+  const placement: Placement = { ...before, ...begun, lost: undefined, gone: false, because }
   return { ...placement, awaited: isAwaited(facts, placement) }
 }
 
-/** Nodes that may take the zone's controller now. */
+/** Lists the nodes that can run the zone's controller now. */
 function usable({ seen, zones, nodes }: ZoneFacts): NodeView[] {
   const { nodeSelector } = zones.controller
   const { tolerations } = seen.campaign.spec.template
@@ -190,8 +189,8 @@ function usable({ seen, zones, nodes }: ZoneFacts): NodeView[] {
 }
 
 /**
- * Nodes take turns in the order of a hash. Every operator finds the same order, and zones and campaigns have different ones.
- * @param last the node whose turn it was; empty: none yet
+ * Picks the next node in hash order, which is deterministic but differs between zones and campaigns.¶@param last the
+ * previously used node, or empty if there is none
  */
 function next(nodes: NodeView[], salt: string, last: string): string | undefined {
   const rankOf = (name: string): string => createHash('sha256').update(`${salt}/${name}`).digest('hex')
@@ -204,7 +203,7 @@ function next(nodes: NodeView[], salt: string, last: string): string | undefined
 
 interface Loss {
   why: string
-  /** Whether another node takes over, when there is one. */
+  /** Whether to move the controller to another node, if one is available. */
   takeOver: boolean
   gone: boolean
 }
@@ -214,44 +213,44 @@ function lossOf({ seen, zones, zone }: ZoneFacts, before: Placement): Loss | und
   const node = nodeNamed(seen, before.node)
   const takeOver = whenLost === 'Replace'
   if (!node) return { why: `node ${before.node} was deleted`, takeOver, gone: true }
-  // The node has another zone now, and will not come back by itself.
+  // The node was relabeled into another zone, so waiting would not help.
   if (zoneOf(node, zones) !== zone)
     return { why: `node ${before.node} left the zone`, takeOver: true, gone: false }
   const { connected = false, lastSeenUnixMs = 0 } = stateOf(seen, before) ?? {}
-  // A controller that the hub heard a moment ago may be reconnecting.
+  // A controller that was connected recently may just be reconnecting.
   const silentMs = seen.now - Math.max(Date.parse(node.readySince), lastSeenUnixMs)
   if (node.ready === 'True' || connected || silentMs < lostAfterSeconds * 1000) return undefined
   return { why: `node ${before.node} has not been Ready since ${node.readySince}`, takeOver, gone: false }
 }
 
-/** What the hub says of the zone's controller; undefined when it speaks of another epoch. */
+/** Returns the hub's state for the zone's controller; undefined if the hub reports a different epoch. */
 export function stateOf({ hub }: Observation, { zone, epoch }: Placement): TierState | undefined {
   if (hub.kind !== 'known') return undefined
   return hub.state.tiers.find((tier) => tier.name === zone && tier.epoch === epoch)
 }
 
 /**
- * Why the pod of this epoch will never work again; undefined while it may. A pod that was deleted by force may still run, so its name is
- * not used again. A pod that is being deleted keeps its epoch until it is gone, because the next pod on that node takes over its folder.
+ * Returns why this epoch's pod is permanently gone, or undefined. A force-deleted pod may still be running, so its name
+ * is never reused. A terminating pod keeps its epoch until it is gone, because its successor reuses its directory.
  */
 function endOfPod(facts: ZoneFacts, before: Placement): string | undefined {
   const { pod, podUid } = before
   const found = facts.seen.edgeControllers.find(({ name }) => name === pod)
   if (!found || found.uid !== podUid) return podUid === undefined ? undefined : `pod ${pod} was deleted`
-  // A node that refuses this pod would refuse the next one as well.
+  // A node that rejected this pod would likely reject the next one too, so wait out the grace period.
   if (!isFinished(found) || (!wasHeard(facts.seen, before) && isOnTrial(facts, before))) return undefined
-  return `pod ${pod} ended: ${found.message || found.reason || found.phase}`
+  return `pod ${pod} terminated: ${found.message || found.reason || found.phase}`
 }
 
-/** Whether the hub has heard the controller of this epoch. */
+/** Whether this epoch's controller has ever connected to the hub. */
 export function wasHeard(seen: Observation, placement: Placement): boolean {
   const { connected = false, lastSeenUnixMs = 0 } = stateOf(seen, placement) ?? {}
   return connected || lastSeenUnixMs >= Date.parse(placement.placedAt ?? '')
 }
 
 /**
- * Whether a controller that the hub does not hear keeps its node. The time doubles with each epoch, up to an hour, so that a zone in which
- * no node can run the controller does not try them all the time.
+ * Whether a disconnected controller may still keep its node. The grace period doubles with each epoch, up to an hour,
+ * so that a zone where no node can run the controller does not cycle through its nodes constantly.
  */
 function isOnTrial({ seen, zones }: ZoneFacts, before: Placement): boolean {
   const firstMs = Math.max(zones.controller.lostAfterSeconds * 1000, SHORTEST_TRIAL_MS)
@@ -259,7 +258,7 @@ function isOnTrial({ seen, zones }: ZoneFacts, before: Placement): boolean {
   return seen.now - lastHeardMs(seen, before) < trialMs
 }
 
-/** What keeps the pod from running on a Ready node, once its time there is over. */
+/** Returns why the pod cannot run on its Ready node, once the grace period has expired. */
 function obstacleTo(facts: ZoneFacts, before: Placement): string | undefined {
   const { seen, zones } = facts
   const { pod, node } = before
@@ -267,7 +266,7 @@ function obstacleTo(facts: ZoneFacts, before: Placement): string | undefined {
   const isWell = nodeNamed(seen, node)?.ready === 'True'
   if (zones.controller.whenLost !== 'Replace' || !isWell || isOnTrial(facts, before)) return undefined
   if (!found || found.deleting || found.reason === '') return undefined
-  return `it could not run on node ${node}: ${obstacleOf(found)}`
+  return `the pod failed to run on node ${node}: ${obstacleOf(found)}`
 }
 
 export function obstacleOf({ reason, message }: EdgeControllerView): string {
@@ -278,7 +277,7 @@ export function isFinished({ phase }: EdgeControllerView): boolean {
   return phase === 'Failed' || phase === 'Succeeded'
 }
 
-/** Differs for each zone and epoch. */
+/** The name is unique for each zone and epoch. */
 export function edgeControllerName(
   round: Pick<FederatedRound, 'name' | 'uid'>,
   zone: string,

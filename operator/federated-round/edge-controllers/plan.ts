@@ -1,4 +1,4 @@
-// The edge controllers as the hub gets them: the nodes of each, its quorum and its deadline. Pure.
+// Builds the hub's plan for each edge controller: its member nodes, quorum and deadline. Pure.
 import { zonesOf } from '#crds/hierarchy.ts'
 import type { Zones } from '#crds/hierarchy.ts'
 import type { TierNode } from '#federation/wire/generated/tributary.ts'
@@ -6,7 +6,7 @@ import { once } from '#operator/once.ts'
 import type { Observation } from '../decision.ts'
 import type { Placement } from './placement.ts'
 
-/** Nodes of a zone without an edge controller train through the hub. */
+/** Omits zones without an edge controller; their nodes connect directly to the hub. */
 export function edgeControllerPlans(
   { campaign }: Observation,
   placed: Placement[],

@@ -4,7 +4,7 @@ import { decide } from '../decide.ts'
 
 const LABEL = 'topology.kubernetes.io/zone'
 
-describe('what an edge controller may take of the link', () => {
+describe('edge controller bandwidth limit', () => {
   const profileOf = (place: string, bandwidth: string) => {
     const { spec } = aProfile()
     const nodeSelector = { matchLabels: { place } }
@@ -15,9 +15,9 @@ describe('what an edge controller may take of the link', () => {
   const gateways = { controller: { nodeSelector: { matchLabels: { gateway: 'yes' } } } }
 
   it.each([
-    { what: 'is the share of its node', place: 'fast', rate: 500_000 },
-    { what: 'is the least of its zone when its node does not train', place: 'office', rate: 50_000 },
-    { what: 'is everything when nothing else is said', place: 'fast', rate: undefined, transfer: {} },
+    { what: "equals its node's limit", place: 'fast', rate: 500_000 },
+    { what: 'is the lowest limit in the zone if its node does not train', place: 'office', rate: 50_000 },
+    { what: 'is unset without transfer.linkFraction', place: 'fast', rate: undefined, transfer: {} },
   ])('$what', ({ place, rate, transfer = { linkFraction: 0.5 } }) => {
     const seen = aSight({
       campaign: aCampaign({

@@ -1,10 +1,10 @@
-// Which pods of edge controllers the operator creates and deletes, given where each zone has its controller. Pure.
+// Decides which edge controller pods to create and delete for the given placements. Pure.
 import type { EdgeControllerView } from '#operator/objects.ts'
 import type { Action, Observation } from '../decision.ts'
 import { poolByName } from '../pool.ts'
 import { isFinished, type Placement } from './placement.ts'
 
-/** Pods that no placement wants. A pod of a later epoch stays: then this observation is old. */
+/** Lists pods that match no placement. A pod of a later epoch is kept, as it means that the observation is stale. */
 export function superseded({ edgeControllers }: Observation, placed: Placement[]): EdgeControllerView[] {
   return edgeControllers.filter((pod) => {
     const placement = placed.find(({ zone }) => zone === pod.zone)
@@ -26,7 +26,7 @@ export function createEdgeControllers(seen: Observation, placed: Placement[]): A
     }))
 }
 
-/** The limit of its node. A node that does not train has none, and gets the lowest of its zone, as they probably share a link. */
+/** Uses the node's own limit. A non-training node has none, so use the zone's lowest: they likely share a link. */
 function rateAt(seen: Observation, node: string, members: string[]): { bytesPerSecond?: number } {
   const pool = poolByName(seen)
   const known = (pool.has(node) ? [node] : members).map((name) => pool.get(name)?.bytesPerSecond ?? Infinity)

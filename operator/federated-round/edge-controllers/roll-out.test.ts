@@ -1,4 +1,4 @@
-// Edge controllers after the end of their campaign, as a table: what the agents have, and whether the controllers stay.
+// Table tests of whether edge controllers are retained after their campaign ends, given the agents' versions.
 import { describe, expect, it } from 'vitest'
 import { AgentState, RoundState_Phase as Phase, TierState } from '#federation/wire/generated/tributary.ts'
 import type { FederatedRound } from '#operator/objects.ts'
@@ -24,9 +24,9 @@ const agent = (node: string, changes: Partial<AgentState> = {}): AgentState =>
   AgentState.fromPartial({ node, version: 1, connected: true, ...changes })
 
 interface Given {
-  /** Undefined: the hub is silent about the model. */
+  /** Undefined if the hub did not return the model's state. */
   agents: AgentState[] | undefined
-  /** When the campaign was completed, as its status says; absent: it is completed by this pass. */
+  /** Completion time in the status; if absent, this reconcile completes the campaign. */
   completedAt?: number
   connected?: boolean
   publishedVersion?: number
@@ -34,7 +34,7 @@ interface Given {
   spec?: object
 }
 
-/** Zone north has the nodes a and b and a controller on a; c is in no zone. The only round is done and version 2 is out. */
+/** Zone north has nodes a and b, with a controller on a; c has no zone. The only round published version 2. */
 function sight(given: Given): Observation {
   const { agents, completedAt, connected = true, publishedVersion = 2 } = given
   return aSight({
@@ -74,28 +74,28 @@ function outcome(seen: Observation) {
   }
 }
 
-describe('the controllers of a completed campaign', () => {
+describe('edge controller retention after completion', () => {
   const behind = [agent('a', { version: 2 }), agent('b')]
 
   it.each<{ name: string; given: Given }>([
-    { name: 'in the pass that completes it', given: { agents: behind } },
+    { name: 'in the reconcile that completes the campaign', given: { agents: behind } },
     { name: 'later', given: { agents: behind, completedAt: T0 + 11 * MINUTE } },
-    { name: 'while the hub is silent about the model', given: { agents: undefined } },
+    { name: "while the model's state is unavailable", given: { agents: undefined } },
     {
-      name: 'while the hub is silent',
+      name: 'while the hub is unreachable',
       given: {
         agents: undefined,
         completedAt: T0 + 11 * MINUTE,
         changes: { hub: { kind: 'unreachable', message: 'refused' } },
       },
     },
-  ])('stay until their agents have its version, and its training pods go: $name', ({ given }) => {
+  ])('keeps controllers until agents have the version, and deletes training pods: $name', ({ given }) => {
     const { trainingPodsGo, controllerGoes, requeueAfterMs } = outcome(sight(given))
     expect({ trainingPodsGo, controllerGoes }).toEqual({ trainingPodsGo: true, controllerGoes: false })
     expect(requeueAfterMs).toBeGreaterThan(0)
   })
 
-  it('are named in the plan that ends it, so that they hand out what they have', () => {
+  it('includes controllers in the final plan, so that they keep distributing the version', () => {
     expect(outcome(sight({ agents: behind })).told).toEqual({ finished: true, stay: true, tiers: 1 })
   })
 
@@ -104,23 +104,23 @@ describe('the controllers of a completed campaign', () => {
       name: 'every agent has the version',
       given: { agents: [agent('a', { version: 2 }), agent('b', { version: 3 })] },
     },
-    { name: 'an agent cannot load it', given: { agents: [agent('b', { failedVersion: 2 })] } },
+    { name: 'an agent cannot load the version', given: { agents: [agent('b', { failedVersion: 2 })] } },
     {
-      name: 'the agent that does not have it is not there',
+      name: 'the only outdated agent is disconnected',
       given: { agents: [agent('b', { connected: false })] },
     },
-    { name: 'the node that does not have it is in no zone', given: { agents: [agent('c')] } },
-    { name: 'the controller is not there', given: { agents: behind, connected: false } },
+    { name: 'the only outdated agent is not in a zone', given: { agents: [agent('c')] } },
+    { name: 'the controller is disconnected', given: { agents: behind, connected: false } },
     {
       name: 'nothing was published',
       given: { agents: behind, publishedVersion: 0, spec: { publish: 'Never' } },
     },
-    { name: 'it took ten minutes', given: { agents: behind, completedAt: T0 + 10 * MINUTE } },
+    { name: 'ten minutes have passed', given: { agents: behind, completedAt: T0 + 10 * MINUTE } },
     {
-      name: 'the hub was silent for ten minutes',
+      name: 'the hub has been unreachable for ten minutes',
       given: { agents: undefined, completedAt: T0 + 10 * MINUTE },
     },
-  ])('go when $name', ({ given }) => {
+  ])('deletes controllers when $name', ({ given }) => {
     expect(outcome(sight(given))).toEqual({
       told: { finished: true, stay: false, tiers: 1 },
       trainingPodsGo: true,
@@ -129,7 +129,7 @@ describe('the controllers of a completed campaign', () => {
     })
   })
 
-  it('are told without the UIDs of their pods from the end on, which may not have been seen yet', () => {
+  it('reports the same final zone status whether or not the pod UID was observed', () => {
     const seen = sight({ agents: behind })
     const unseen = { ...aZoneStatus('a'), podUid: undefined }
     const campaign = { ...seen.campaign, status: { ...seen.campaign.status, tiers: [unseen] } }
@@ -140,13 +140,13 @@ describe('the controllers of a completed campaign', () => {
     expect(shown[0]).toMatchObject([{ zone: 'north', node: 'a', epoch: 1, pod: aZoneStatus('a').pod }])
   })
 
-  it('go with a campaign that failed, whatever it published before', () => {
+  it('deletes the controllers of a failed campaign, even if it published a version', () => {
     const seen = sight({ agents: behind })
     const campaign = ended(seen.campaign.spec, T0 + 19 * MINUTE, 'Failed')
     expect(outcome({ ...seen, campaign }).controllerGoes).toBe(true)
   })
 
-  it('are not looked after again once they are gone', () => {
+  it('stops requeuing once the controllers are gone', () => {
     const seen = sight({ agents: behind, completedAt: T0 + 11 * MINUTE, changes: { edgeControllers: [] } })
     expect(decide(seen).requeueAfterMs).toBeUndefined()
   })

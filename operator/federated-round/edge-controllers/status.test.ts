@@ -1,4 +1,4 @@
-// What the status says of a zone that has no controller at work, and why.
+// Tests the status of a zone without a working controller.
 import { expect, it } from 'vitest'
 import type { FederatedRoundStatus } from '#crds/federated-round.ts'
 import { RoundState_Phase as Phase } from '#federation/wire/generated/tributary.ts'
@@ -28,16 +28,16 @@ const zone = (seen: Observation) => decide(seen).status?.tiers?.[0]
 const available = (seen: Observation) =>
   decide(seen).status?.conditions?.find(({ type }) => type === 'ControllersAvailable')
 
-it('is no trouble before a round is planned, when nobody has looked for nodes yet', () => {
+it('reports a zone as Starting before the first round is planned', () => {
   const seen = sight(
     { model: undefined, hub: aHubState() },
     { tiers: [aZoneStatus('', { epoch: 0, pod: '' })] },
   )
-  expect(zone(seen)).toMatchObject({ state: 'Starting', message: 'no round has begun yet' })
+  expect(zone(seen)).toMatchObject({ state: 'Starting', message: 'no round has started yet' })
   expect(available(seen)).toMatchObject({ status: 'Unknown', reason: 'ControllersStarting' })
 })
 
-it('is the same between two rounds as in them when no node can have the controller', () => {
+it('reports NoNode both during and between rounds if no node can run the controller', () => {
   const cordoned = nodes.map((node) => ({ ...node, unschedulable: true }))
   const status = { tiers: [aZoneStatus('', { epoch: 0, pod: '' })] }
   const phases = [Phase.COLLECTING, Phase.DONE, Phase.SHORT]
@@ -48,14 +48,14 @@ it('is the same between two rounds as in them when no node can have the controll
   expect(states).toEqual(['NoNode', 'NoNode', 'NoNode'])
 })
 
-it('is none when no node has the label', () => {
+it('reports NoZones if no node has the zone label', () => {
   expect(available(sight({ nodes: [aNode('d')] }))).toMatchObject({ status: 'False', reason: 'NoZones' })
 })
 
-it('is that the pod is gone when no node can take over, as all are drained', () => {
+it('reports a zone as Lost if its controller pod was deleted and all nodes are drained', () => {
   const drained = nodes.map((node) => ({ ...node, unschedulable: true }))
   const message = `pod ${anEdgeController('a').name} was deleted`
-  // In a round, between two, and in the pause before a further attempt: told once, not each time.
+  // The state must be the same during a round, between rounds and during backoff, so that it warns only once.
   for (const phase of [Phase.COLLECTING, Phase.DONE, Phase.SHORT]) {
     const hub = aHubState({ current: aRoundState({ phase, closedUnixMs: T0 + 9 * SECOND }) })
     const seen = sight({ nodes: drained, hub }, { tiers: [aZoneStatus('a')] })

@@ -1,4 +1,4 @@
-// What the status says of zones and their edge controllers: at most MOST_ZONES zones, and how many more there are.
+// Builds status.tiers and the ControllersAvailable condition, which also counts the zones over the zone limit.
 import type { FederatedRoundStatus } from '#crds/federated-round.ts'
 import { zonesOf } from '#crds/hierarchy.ts'
 import type { ConditionFacts, Verdict } from '#operator/conditions.ts'
@@ -8,12 +8,12 @@ import { askedOf } from './plan.ts'
 import { furtherZones, obstacleOf, stateOf, wasHeard } from './placement.ts'
 import type { Placement, ZoneStatus } from './placement.ts'
 
-/** States of an edge controller that takes updates. */
+/** States in which an edge controller accepts updates. */
 const AVAILABLE = ['Connected', 'Delivered', 'QuorumNotReached']
-/** Zones that a message names. */
+/** Maximum number of zones listed in a message. */
 const NAMED = 5
 
-/** @param isOver the status is final, and has no UIDs of pods: they only serve to notice that a pod is gone */
+/** @param isOver the status is final, so omit pod UIDs, which only serve to detect deleted pods */
 export function zonesStatus(
   seen: Observation,
   placed: Placement[],
@@ -52,16 +52,16 @@ interface Said {
   message: string
 }
 
-/** The first cause wins, in this order: the zone, the node, what the edge controller reports, its pod. */
+/** The first problem found wins, in this order: the zone, the node, the connection, the controller's own report. */
 function stateAndMessage(seen: Observation, placement: Placement): Said {
   const { node, lost, trains } = placement
-  if (!trains) return { state: 'Empty', message: 'no node of the zone matches the campaign any more' }
-  if (node === '' && !hasBegun(seen)) return { state: 'Starting', message: 'no round has begun yet' }
+  if (!trains) return { state: 'Empty', message: 'no node in the zone matches the campaign anymore' }
+  if (node === '' && !hasBegun(seen)) return { state: 'Starting', message: 'no round has started yet' }
   if (node === '')
     return {
       state: 'NoNode',
       message:
-        "no Ready node in this zone matches the controller's nodeSelector and tolerations; its nodes train through the hub",
+        "no Ready node in this zone matches the controller's nodeSelector and tolerations; its nodes connect directly to the hub",
     }
   if (lost !== undefined) return { state: 'Lost', message: lost }
   const state = stateOf(seen, placement)
@@ -70,12 +70,12 @@ function stateAndMessage(seen: Observation, placement: Placement): Said {
   return { state: state.delivered ? 'Delivered' : 'Connected', message: '' }
 }
 
-/** The operator places edge controllers with the first round. */
+/** Edge controllers are not placed until the first round starts. */
 function hasBegun({ hub }: Observation): boolean {
   return hub.kind === 'known' && hub.state.current !== undefined
 }
 
-/** Why the hub does not hear the edge controller. */
+/** Explains why the edge controller is not connected to the hub. */
 function unheard(seen: Observation, placement: Placement): Said {
   const pod = seen.edgeControllers.find(({ name }) => name === placement.pod)
   const obstacle = pod ? obstacleOf(pod) : ''
@@ -83,12 +83,12 @@ function unheard(seen: Observation, placement: Placement): Said {
     return { state: 'Starting', message: obstacle || (placement.because ?? '') }
   const silent =
     pod.phase === 'Running'
-      ? 'the edge controller runs but is not connected to the hub'
-      : `the pod of the controller is ${pod.phase}`
+      ? 'the edge controller is running but is not connected to the hub'
+      : `the edge controller pod is ${pod.phase}`
   return { state: 'NotConnected', message: obstacle || silent }
 }
 
-/** The epoch has just begun: the pod may still be starting. */
+/** Whether the epoch began so recently that the pod may still be starting. */
 function isNew(seen: Observation, placement: Placement): boolean {
   const controller = zonesOf(seen.campaign.spec.hierarchy)?.controller
   const placedMs = Date.parse(placement.placedAt ?? '')
@@ -97,7 +97,7 @@ function isNew(seen: Observation, placement: Placement): boolean {
 
 const isAvailable = ({ state }: ZoneStatus): boolean => AVAILABLE.includes(state)
 
-/** The condition of a campaign in zones; none when it is flat. */
+/** Returns no condition for a campaign without zones. */
 export function edgeControllersFact(seen: Observation, placed: Placement[]): ConditionFacts[] {
   const zones = zonesOf(seen.campaign.spec.hierarchy)
   if (!zones) return []
@@ -107,7 +107,7 @@ export function edgeControllersFact(seen: Observation, placed: Placement[]): Con
     .map((placement) => zoneStatusOf(seen, placement))
     .filter(({ state }) => state !== 'Empty')
   if (tiers.length === 0) {
-    const message = `no node that may train has the label ${zones.nodeLabel}; all train through the hub`
+    const message = `no matching node has the label ${zones.nodeLabel}; all nodes connect directly to the hub`
     return [{ type, status: 'False', reason: 'NoZones', message }]
   }
   const missing = tiers.filter((tier) => !isAvailable(tier))
@@ -131,5 +131,5 @@ function named(missing: ZoneStatus[]): string {
 }
 
 function further(count: number): string {
-  return count === 0 ? '' : `; the nodes of ${count} further zones train through the hub`
+  return count === 0 ? '' : `; nodes in ${count} more zones (over the zone limit) connect directly to the hub`
 }
