@@ -27,13 +27,13 @@ function plan(offered: typeof deltas): TierPlan {
 
 const names = (blobs: readonly { digest: string }[]) => blobs.map(({ digest }) => digest.slice(7))
 
-describe('what an edge controller fetches', () => {
-  it('before anybody asks is the parameters, or where there are differences the last of them', () => {
+describe('blobs that an edge controller fetches', () => {
+  it('prefetches the newest delta, or the full parameters if there are no deltas', () => {
     expect(names(expectedBlobs(plan([])))).toEqual(['parameters'])
     expect(names(expectedBlobs(plan(deltas)))).toEqual(['last step'])
   })
 
-  it('when somebody asks may be any of them', () => {
+  it('fetches the full parameters or any delta on request', () => {
     expect(names(wantedBlobs(plan(deltas)))).toEqual(['parameters', 'last step', 'step before'])
   })
 })

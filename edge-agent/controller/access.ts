@@ -1,4 +1,4 @@
-// Who may read which bytes at an edge controller: training pods what the campaign names, agents the published models.
+// Blob authorization at an edge controller: training pods may read the campaign's blobs, agents published models.
 import { takesPart } from '#federation/coordinator/campaign/callers.ts'
 import type { ReviewedIdentity } from '#federation/coordinator/server/identity.ts'
 import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
@@ -11,23 +11,23 @@ export interface Known {
   readonly campaign: Campaign | undefined
 }
 
-/** Throws when the blob looks to this caller as if it were not there. */
+/** Throws UnknownBlob if the caller may not read the blob, so that its existence is not revealed. */
 export function mayRead(identity: ReviewedIdentity, digest: string, { plan, campaign }: Known): void {
   const named = campaign?.referencedBlobs().includes(digest) ?? false
-  // The model that the campaign started from is a published one.
+  // The campaign's base model is also a published model.
   const isModel = !named || digest === campaign?.start?.baseDigest
   if (plan && plan.agentUsername !== '' && identity.username === plan.agentUsername && isModel) return
   if (campaign && named && takesPart(identity, campaign)) return
   throw new RequestError('missing', 'UnknownBlob', `there is no blob ${digest}`)
 }
 
-/** What the zone's training pods may ask for. */
+/** All blobs that the zone's training pods may request. */
 export function wantedBlobs({ start, basis, merged }: TierPlan): Blob[] {
   const offers = [basis, merged].flatMap((offer) => [offer?.parameters, ...deltasOf(offer)])
   return [...graphsOf(start), ...offers].filter((blob) => blob !== undefined)
 }
 
-/** What they will ask for: where most pods have the parameters before, the difference to those alone. */
+/** Blobs worth prefetching. Most pods hold the previous parameters, so they need only the newest delta, if any. */
 export function expectedBlobs({ start, basis, merged }: TierPlan): Blob[] {
   const offers = [basis, merged].map((offer) => deltasOf(offer)[0] ?? offer?.parameters)
   return [...graphsOf(start), ...offers].filter((blob) => blob !== undefined)

@@ -1,6 +1,6 @@
-// An edge controller: takes the updates of its zone with the hub's code, and sends the hub one sum a round. It serves the zone's nodes on
-// a port of its own node, from its disk, also while the hub cannot be reached. It ends when the campaign is over or another controller
-// has taken over.
+// Entry point of the edge controller. It collects its zone's updates with the same coordinator code as the hub and
+// sends the hub one sum per round. It serves the zone's nodes from its own disk, even while the hub is unreachable, and
+// exits when the campaign finishes or another controller replaces it.
 import { join } from 'node:path'
 
 import { Registry, collectDefaultMetrics } from 'prom-client'
@@ -13,13 +13,13 @@ import { checkVolumeFormat } from '#federation/coordinator/store/format.ts'
 import { formatHubAddress } from '#federation/wire/endpoint.ts'
 
 import { carefulWork } from './careful-work.ts'
-import { Controller } from './controller.ts'
+import { Controller, type ControllerParts } from './controller.ts'
 import { lastPort, rememberPort } from './last-port.ts'
 import type { AggregateOptions } from './options.ts'
 import { ownCertificate } from './own-certificate.ts'
 import { PlanMemory } from './plan-memory.ts'
 
-/** Resolves when the campaign is over or another controller has taken over, with a sentence about it; rejects with the signal's reason. */
+/** Resolves with the reason once the campaign finishes or this controller is fenced. Rejects on abort. */
 export async function runAggregation(options: AggregateOptions): Promise<string> {
   const { stateFolder, log, clock, signal } = options
   await makeDirectory(stateFolder)
@@ -33,7 +33,7 @@ export async function runAggregation(options: AggregateOptions): Promise<string>
   collectDefaultMetrics({ register: registry })
   const done = Promise.withResolvers<string>()
   const ended = AbortSignal.any([signal, over.signal])
-  const parts = {
+  const parts: ControllerParts = {
     ...options,
     memory,
     registry,
@@ -55,7 +55,7 @@ export async function runAggregation(options: AggregateOptions): Promise<string>
     return await Promise.race([done.promise, following])
   } finally {
     await journal.close()
-    over.abort(new Error('the controller stops'))
+    over.abort(new Error('the edge controller is stopping'))
     await controller.stop()
     await server?.close()
     await health?.close()
@@ -69,7 +69,7 @@ async function listen(
   const before = port === 0 ? await lastPort(stateFolder) : undefined
   const server = await controller.listen(before ?? port).catch(async (error: unknown) => {
     if (before === undefined) throw error
-    log.warn({ port: before, error: String(error) }, 'the port of the last time is taken')
+    log.warn({ port: before, error: String(error) }, 'previous port is in use; choosing another')
     return await controller.listen(0)
   })
   await rememberPort(stateFolder, server.port)

@@ -15,14 +15,14 @@ const update = (participant: string) => ({
 })
 const commit = { updates: [update('a'), update('b'), update('c')] }
 
-describe('the members that are offered', () => {
-  it('have digest, samples, steps and loss of their update', () => {
+describe('toMembers', () => {
+  it('includes the digest, samples, steps and loss of each update', () => {
     expect(membersOf(commit, new Set())[0]).toEqual({
       ...{ node: 'a', digest: 'sha256:a', samples: 2, steps: 3, loss: 0.5 },
     })
   })
 
-  it('are those that do not count already', () => {
+  it('omits members that the hub has already counted', () => {
     expect(membersOf(commit, new Set(['b'])).map(({ node }) => node)).toEqual(['a', 'c'])
   })
 })

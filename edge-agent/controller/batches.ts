@@ -1,8 +1,8 @@
-// Which updates of a round go to the hub as one sum: first those that are in when the round is over here, then those that came
-// afterwards, late or for a further attempt. Which updates are together is on the disk before they are offered, and changes only when
-// the hub has them in different rounds:
-//   batches/<n>/commit.json      the updates
-//   batches/<n>/outgoing         the way of their sum
+// Groups a round's updates into batches, each sent to the hub as one sum. The first holds the updates present when the
+// round closes here; later ones hold late updates and those of further attempts. A batch is persisted before it is
+// offered, and is split only if the hub counts its updates in different rounds.
+//   batches/<n>/commit.json      the batch's updates
+//   batches/<n>/outgoing         the delivery state of their sum
 import { join } from 'node:path'
 
 import { isOver } from '#federation/coordinator/placement.ts'
@@ -22,7 +22,7 @@ export interface Batch extends CommittedRound {
   readonly outgoing: Outgoing
 }
 
-/** In the order in which they were made; the last one may be made by this call, but not while the round collects. */
+/** Returns the round's batches, oldest first. Once the round has closed, unbatched updates form a new batch. */
 export async function batchesOf(campaign: Campaign, round: Round, nowMs: number): Promise<Batch[]> {
   const commits = await commitsOf(round)
   const together = new Set(commits.flatMap(({ updates }) => updates).map(({ participant }) => participant))
@@ -39,7 +39,7 @@ export async function batchesOf(campaign: Campaign, round: Round, nowMs: number)
   })
 }
 
-/** Leaves the updates of these nodes to the next batch. False when nobody would be left in this one. */
+/** Moves these nodes' updates to the next batch. Returns false, changing nothing, if this batch would be empty. */
 export async function setApart({ directory, commit }: Batch, nodes: readonly string[]): Promise<boolean> {
   const apart = new Set(nodes)
   const updates = commit.updates.filter(({ participant }) => !apart.has(participant))
@@ -48,7 +48,7 @@ export async function setApart({ directory, commit }: Batch, nodes: readonly str
   return true
 }
 
-/** What the hub is told of each update, but of those that count already. Sorted as the record is: the same updates have one digest. */
+/** The members to offer, minus those already counted. Keeps the record's order, so the offer's digest is stable. */
 export function membersOf(
   { updates }: Pick<CommitRecord, 'updates'>,
   counted: ReadonlySet<string>,

@@ -1,4 +1,4 @@
-// The cache between a hub that counts what it is asked for and a client, over real connections.
+// Tests the cache over real connections, between a client and a test hub that records its requests.
 import { mkdtemp, rm } from 'node:fs/promises'
 import type { AddressInfo } from 'node:net'
 import { createServer, get, type IncomingMessage, type Server } from 'node:http'
@@ -90,15 +90,15 @@ async function ask(
 const asked = (method: string) => hub.requests.filter((request) => request.method === method).length
 const bytes = Buffer.alloc(3_000_000, 'model')
 
-describe('the cache of an edge controller', () => {
-  it('asks the hub once for what many ask at the same time, and never again', async () => {
+describe('BlobCache', () => {
+  it('downloads a blob once for concurrent clients, and serves it from disk after a restart', async () => {
     const blob = hub.addBlob(bytes)
     referenced.set(blob.digest, blob.size)
     const answers = await Promise.all(Array.from({ length: 20 }, async () => await ask(blob.digest)))
     for (const { status, body } of answers) expect([status, digestOf(body)]).toEqual([200, blob.digest])
     expect((await ask(blob.digest)).body.equals(bytes)).toBe(true)
     expect(asked('GET')).toBe(1)
-    // It answers from what arrives before the blob has its name.
+    // Responses are streamed from the partial file, so wait until it has been renamed.
     await expect.poll(() => blobs.size(blob.digest)).toBe(bytes.length)
     cache = newCache()
     await cache.open()
@@ -106,7 +106,7 @@ describe('the cache of an edge controller', () => {
     expect(asked('GET')).toBe(1)
   })
 
-  it('gives the rest from any byte on', async () => {
+  it('serves a range request from any offset', async () => {
     const blob = hub.addBlob(bytes)
     referenced.set(blob.digest, blob.size)
     const { status, body } = await ask(blob.digest, { range: 'bytes=2999000-' })
@@ -114,7 +114,7 @@ describe('the cache of an edge controller', () => {
     expect(body.equals(bytes.subarray(2_999_000))).toBe(true)
   })
 
-  it('keeps models through a sweep, and what the campaign names for as long as it does', async () => {
+  it('always retains models, and retains campaign blobs only while they are referenced', async () => {
     const [named, model] = [hub.addBlob(bytes), hub.addBlob(Buffer.from('model'))]
     referenced.set(named.digest, named.size)
     await ask(named.digest)
@@ -124,10 +124,10 @@ describe('the cache of an edge controller', () => {
     expect(cache.kept()).toEqual(new Set([model.digest]))
   })
 
-  it('gives models back when the disk is full, and fetches them again', async () => {
+  it('evicts models when the disk is full, and downloads them again on demand', async () => {
     const model = hub.addBlob(bytes)
     await ask(model.digest)
-    // All of it has left before it has its name on the disk: until then it is on its way, and stays.
+    // The response can finish before the download is renamed, and an unfinished download is not evicted.
     const afterGivingBack = async (): Promise<number | undefined> => {
       await giveBackAll()
       return await blobs.size(model.digest)
@@ -137,7 +137,7 @@ describe('the cache of an edge controller', () => {
     expect((await ask(model.digest)).status).toBe(200)
   })
 
-  it('has nothing that the hub has not, and says so', async () => {
+  it('returns 404 for a blob that the hub does not have', async () => {
     const blob = { digest: digestOf(Buffer.from('unknown')), size: 7 }
     expect((await ask(blob.digest)).status).toBe(404)
   })

@@ -1,6 +1,6 @@
-// Blobs that an edge controller has for its zone. Each is fetched from the hub once, however many ask at the same time, and sent on while
-// it arrives. Blobs that the campaign names are kept as long as it names them. Published models, which agents ask for, are kept up to a
-// limit; the one that nobody asked for longest goes first. Nobody gets what the hub did not let the controller have.
+// The edge controller's blob cache. Concurrent requests share one download from the hub, which is streamed to clients
+// as it arrives. Blobs are retained while the campaign references them; published models are retained up to a size
+// limit, with LRU eviction. Clients can only get blobs that the hub lets this controller read.
 import { open, readdir, rm, stat } from 'node:fs/promises'
 import type { ServerResponse } from 'node:http'
 import { dirname, join } from 'node:path'
@@ -22,25 +22,25 @@ import { sendFile } from '#federation/wire/send-file.ts'
 export interface BlobCacheOptions {
   readonly blobs: BlobStore
   readonly hub: Sender
-  /** Blobs that the campaign names, with their sizes. */
+  /** Sizes of the blobs that the campaign references, by digest. */
   readonly referenced: () => ReadonlyMap<string, number | undefined>
   readonly idleMs: number
   readonly onFetched: (bytes: number) => void
   readonly onSent: (bytes: number) => void
   readonly onProblem: (error: Error) => void
-  /** Called when a fetch ends as the disk is full, with the bytes that are still missing. */
+  /** Called with the number of missing bytes when a download fails because the disk is full. */
   readonly onDiskFull: (missing: number) => void
   /** Uniform in [0, 1). */
   readonly random: () => number
   readonly signal: AbortSignal
 }
 
-/** Bytes of published models that are kept besides what the campaign names. */
+/** Size limit for cached published models. The campaign's own blobs do not count toward it. */
 const MOST_MODEL_BYTES = 4 * 1024 * 1024 * 1024
 const MOST_FETCHES = 64
-/** How often a file that arrives is looked at for more. */
+/** Interval at which a partial download is polled for new bytes. */
 const LOOK_MS = 20
-/** After this time the hub is asked again for a blob that it does not know. */
+/** How long a failed lookup at the hub is cached. */
 const UNKNOWN_FOR_MS = 5_000
 
 interface Fetch extends BlobReference {
@@ -58,7 +58,7 @@ export class BlobCache {
   readonly #options: BlobCacheOptions
   readonly #folder: string
   readonly #fetches = new Map<string, Promise<Fetch>>()
-  /** Digests of models by when they were asked for last, the oldest first; with their bytes. */
+  /** Sizes of cached models by digest, least recently used first. */
   readonly #models = new Map<string, number>()
 
   constructor(options: BlobCacheOptions) {
@@ -66,7 +66,7 @@ export class BlobCache {
     this.#folder = dirname(options.blobs.path(`sha256:${'0'.repeat(64)}`))
   }
 
-  /** Takes note of what an earlier process left. */
+  /** Indexes the blobs that a previous process left on disk. */
   async open(): Promise<void> {
     const found: { digest: string; size: number; usedMs: number }[] = []
     for (const name of await readdir(this.#folder)) {
@@ -78,10 +78,10 @@ export class BlobCache {
     giveBackWhenFull(async () => this.#dropModels())
   }
 
-  /** Whoever asks for one again gets it from the hub. */
+  /** Evicts cached models to free disk space. They are downloaded again on demand. */
   async #dropModels(): Promise<void> {
     const referenced = this.#options.referenced()
-    // What is on its way stays known: it goes the next time.
+    // A blob that is still downloading stays indexed, so the next eviction removes it.
     const isDispensable = (digest: string): boolean => !referenced.has(digest) && !this.#fetches.has(digest)
     for (const digest of [...this.#models.keys()].filter(isDispensable)) {
       this.#models.delete(digest)
@@ -89,7 +89,7 @@ export class BlobCache {
     }
   }
 
-  /** What must not be swept: the campaign's blobs, and the models that fit. */
+  /** Digests that garbage collection must retain: the campaign's blobs and the models within the size limit. */
   kept(): Set<string> {
     const referenced = this.#options.referenced()
     const kept = new Set(referenced.keys())
@@ -106,7 +106,7 @@ export class BlobCache {
     return kept
   }
 
-  /** Begins to fetch what will be asked for. */
+  /** Starts downloading these blobs in the background. */
   prefetch(wanted: readonly BlobReference[]): void {
     for (const { digest, size } of wanted) {
       this.#has({ digest, size }).catch((error: unknown) => {
@@ -125,7 +125,7 @@ export class BlobCache {
     if (start !== undefined) await this.#send(fetch, start, exchange.response)
   }
 
-  /** The blob on the disk, or on its way there. */
+  /** Returns the cached blob or its download in progress, starting the download if necessary. */
   async #has(wanted: { digest: string; size: number | undefined }): Promise<Fetch> {
     const { digest } = wanted
     const known = this.#fetches.get(digest)
@@ -138,14 +138,14 @@ export class BlobCache {
       throw new RequestError(
         'unavailable',
         'TooManyDownloads',
-        `${MOST_FETCHES} blobs are being fetched already`,
+        `${MOST_FETCHES} blob downloads are already in progress`,
       )
     }
     const begun = this.#begin(wanted)
     this.#fetches.set(digest, begun)
     begun.then(
       async ({ ended }) => ended.then(() => this.#fetches.delete(digest)),
-      // Asked again at once, the hub would say the same.
+      // Cache the failure: an immediate retry would get the same response from the hub.
       () => setTimeout(() => this.#fetches.delete(digest), UNKNOWN_FOR_MS).unref(),
     )
     return await begun
@@ -157,7 +157,7 @@ export class BlobCache {
       throw new RequestError(
         'tooLarge',
         'BlobTooLarge',
-        `blob ${digest} has ${size} bytes; at most ${MAXIMUM_BLOB_BYTES} are taken`,
+        `blob ${digest} has ${size} bytes; the limit is ${MAXIMUM_BLOB_BYTES}`,
       )
     }
     const fetch: Fetch = { digest, size, state: 'running', ended: Promise.resolve() }
@@ -199,13 +199,13 @@ export class BlobCache {
         throw new RequestError(
           'unavailable',
           'ParentUnreachable',
-          `blob ${digest} is not here, and the hub does not answer`,
+          `blob ${digest} is not cached, and the hub is unreachable`,
         )
       await sleep(backoff.next(), signal)
     }
   }
 
-  /** Sends what is there, and what arrives as it arrives. */
+  /** Streams the blob to the client, following the download if it is still in progress. */
   async #send(fetch: Fetch, start: number, response: ServerResponse): Promise<void> {
     const idle = new IdleTimer(this.#options.idleMs, () => response.destroy())
     const onSent = (bytes: number): void => {
@@ -218,17 +218,17 @@ export class BlobCache {
         at = await this.#sendArrived(fetch, { at, response, onSent })
       response.end()
     } catch {
-      // The client went away, or the rest did not come; it asks for the rest.
+      // The client disconnected or the download failed. The client will resume with a range request.
       response.destroy()
     } finally {
       idle.stop()
     }
   }
 
-  /** Sends what has arrived from a place on, waiting a moment when nothing has; returns the place behind it. */
+  /** Sends the bytes available from offset `at`, or waits briefly if there are none. Returns the next offset. */
   async #sendArrived(fetch: Fetch, { at, response, onSent }: Sending): Promise<number> {
     const { path, end } = await this.#arrived(fetch)
-    // It has its final name in the moment after it was looked for.
+    // The partial file may have been renamed to its final name since the stat.
     const file = end > at ? await open(path).catch(unlessMissing) : undefined
     if (file) {
       await using _closed = file
@@ -236,7 +236,7 @@ export class BlobCache {
       return end
     }
     if (fetch.state === 'failed') {
-      throw new DownloadRefused('DownloadFailed', `blob ${fetch.digest} did not arrive`)
+      throw new DownloadRefused('DownloadFailed', `failed to download blob ${fetch.digest}`)
     }
     await delay(LOOK_MS)
     return at
@@ -250,7 +250,7 @@ export class BlobCache {
     return { path: partial, end: Math.min(size, found?.size ?? 0) }
   }
 
-  /** Removes what arrived in part of blobs that nobody names any more. */
+  /** Removes abandoned partial downloads of blobs that are no longer referenced. */
   async dropPartials(): Promise<void> {
     const kept = this.kept()
     for (const name of await readdir(this.#folder)) {

@@ -1,5 +1,5 @@
-// Work that may end the whole edge controller, as it may need more memory than the container has. What has done so twice is not begun
-// again with the same memory: the zone's updates stay on the disk, and the hub hears what to change.
+// Guards work that may get the edge controller OOM-killed. Work that has crashed the process twice is not retried with
+// the same memory limit: the zone's updates stay on disk, and the remedy is reported to the hub.
 import { type Journal, SetAside } from '#federation/process/journal.ts'
 import { memoryLimit } from '#federation/process/memory.ts'
 import { RequestError } from '#federation/coordinator/errors.ts'
@@ -8,7 +8,7 @@ export const CONTROLLER_KILLED = 'ControllerKilled'
 
 const MIB = 1024 * 1024
 
-/** Rejects with a RequestError when the work is not done for that reason. @param name tells it from other work, with its size */
+/** Throws a RequestError if the work is quarantined. @param name identifies the work, including its size */
 export type CarefulWork = <Result>(name: string, work: () => Promise<Result>) => Promise<Result>
 
 interface Circumstances {
@@ -19,7 +19,7 @@ interface Circumstances {
 
 export function carefulWork(
   journal: Pick<Journal, 'run'>,
-  /** With another one the work is tried again. */
+  /** If any of these changes, quarantined work is retried. */
   { softwareVersion, pod, memoryBytes = memoryLimit() }: Circumstances,
 ): CarefulWork {
   return async (name, work) => {
@@ -30,8 +30,8 @@ export function carefulWork(
       throw new RequestError(
         'unavailable',
         CONTROLLER_KILLED,
-        `${name} has ended the edge controller ${error.deaths} times and is not tried again. It probably needs more than the ` +
-          `${Math.floor(memoryBytes / MIB)} MiB that the container may use: raise ` +
+        `${name} crashed the edge controller ${error.deaths} times and will not be retried. It probably needs more than ` +
+          `the container's limit of ${Math.floor(memoryBytes / MIB)} MiB: raise ` +
           'spec.hierarchy.zones.controller.resources.limits.memory, then delete the pod',
       )
     }

@@ -1,5 +1,5 @@
-// Where an edge controller's rounds differ from those of the hub: the campaign starts with the graphs that the hub compiled, rounds
-// open when the hub says so, and committed updates go to the hub, which sends the result back.
+// The round stages in which an edge controller differs from the hub: it uses the graphs that the hub compiled, opens
+// rounds when the hub's plan does, and sends committed updates to the hub, which returns the merged result.
 import type { Logger } from 'pino'
 
 import type { Clock } from '#federation/coordinator/clock.ts'
@@ -16,7 +16,7 @@ export interface ControllerStagesContext {
   readonly plan: () => TierPlan | undefined
   readonly clock: Clock
   readonly logger: Logger
-  /** Called when there may be something to be sent: a round is committed, or an update came after that. */
+  /** Called when there may be something to deliver: a round was committed, or a late update arrived. */
   readonly onUpdates: () => void
 }
 
@@ -55,7 +55,7 @@ export class ControllerStages implements Stages {
     return true
   }
 
-  /** Rounds that the hub has left behind take no more updates; those they hold are handed on. */
+  /** Closes rounds that the hub has moved past. Updates that they already hold are still forwarded. */
   async #endOvertaken(campaign: Campaign, { basis, merged }: TierPlan): Promise<boolean> {
     const now = this.#context.clock.now()
     const open = basis?.round ?? 0

@@ -1,5 +1,5 @@
-// The parts of an edge controller and how they work together. The hub's plan makes the campaign; runner and uploads are the hub's code;
-// a committed round is delivered to the hub; blobs that the zone's nodes ask for are fetched from the hub once.
+// Wires the edge controller together. The hub's plan configures the campaign, the shared coordinator runs rounds and
+// receives uploads, committed rounds are delivered to the hub, and blobs are cached for the zone's nodes.
 import { join } from 'node:path'
 
 import type { Registry } from 'prom-client'
@@ -43,16 +43,16 @@ export interface ControllerParts extends AggregateOptions {
   readonly registry: Registry
   readonly carefully: CarefulWork
   readonly onFenced: (detail: string) => void
-  /** The campaign is over: nothing of it is needed here any more. */
+  /** Called when the campaign has finished and its local state is no longer needed. */
   readonly onFinished: (detail: string) => void
 }
 
 const KEEPALIVE_MS = 14_000
 const IDLE_MS = 30_000
-/** No update counts in a later round here. Late ones are handed on: the hub counts them where the manifest says so. */
+/** A late update never counts in a later round here. It is forwarded, and the hub applies `lateUpdates`. */
 const OWN_RULES = { lateUpdates: 'DROP' } as const
 
-/** What exists once there is a plan. */
+/** Components that are created once the first plan is available. */
 interface Running {
   readonly campaign: Campaign
   readonly runner: CampaignRunner
@@ -106,7 +106,7 @@ export class Controller {
       idleMs: IDLE_MS,
       onFetched: () => undefined,
       onSent: (bytes) => this.#metrics.bytesSent.inc(bytes),
-      onProblem: (error) => log.warn({ error: error.message }, 'fetching a blob'),
+      onProblem: (error) => log.warn({ error: error.message }, 'failed to fetch blob'),
       onDiskFull: (missing) => {
         if (this.#running) noteUnfetched(this.#running.campaign, missing)
       },
@@ -136,7 +136,7 @@ export class Controller {
     })
   }
 
-  /** Follows the hub's plans; rejects with the signal's reason. */
+  /** Receives and applies the hub's plans until aborted, then rejects with the signal's reason. */
   async follow(hello: AggregatorHello): Promise<never> {
     const { onFenced } = this.#parts
     return await this.#link.follow({
@@ -172,7 +172,7 @@ export class Controller {
   }
 
   #notFollowed(error: unknown): void {
-    this.#parts.log.error({ err: error }, 'a plan could not be followed: trying again')
+    this.#parts.log.error({ err: error }, 'failed to apply plan; retrying')
     this.#problem = problemOf(error, this.#name)
     if (this.#running) this.#running.campaign.changed()
     else this.#speak?.(reportWithoutPlan(this.#problem))
@@ -184,11 +184,11 @@ export class Controller {
     for (const uid of await listDirectory(folder)) if (uid !== campaign) await removeTree(join(folder, uid))
     if (memory.plan?.plan?.uid !== campaign) return
     await this.#follow(memory.plan)
-    log.info({ epoch: memory.plan.epoch }, 'goes on with what is on the disk')
+    log.info({ epoch: memory.plan.epoch }, 'resumed campaign from persisted plan')
     this.#sweep()
   }
 
-  /** Makes the campaign what the plan says; its runner sees to the rest. */
+  /** Applies the plan to the campaign. The campaign's runner then acts on the change. */
   async #follow({ plan, settledRound }: TierPlan): Promise<void> {
     if (plan?.uid !== this.#parts.campaign)
       throw new Error(`the hub's plan is for campaign ${plan?.uid ?? '(none)'}`)

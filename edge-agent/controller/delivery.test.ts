@@ -33,7 +33,7 @@ interface Reply {
 const ACCEPTED: Reply = { status: 201, headers: { 'upload-complete': '?1', 'upload-offset': '8' } }
 const NOTHING_YET: Reply = { status: 200, headers: { 'upload-offset': '0' } }
 
-/** A hub that says what the test wants, and remembers what it was given. */
+/** A fake hub that returns scripted responses and records the offers and bodies it receives. */
 class ScriptedHub implements Hub {
   readonly offers: string[][] = []
   readonly bodies: number[][] = []
@@ -130,7 +130,7 @@ async function accept(participant: string, samples: number, values: number[]): P
 
 let carefully: CarefulWork
 
-/** As a process that starts with this memory. */
+/** Creates the crash guard of a newly started process with this memory limit. */
 async function startCarefully(memoryBytes = 2 ** 28): Promise<CarefulWork> {
   return carefulWork(await Journal.open(join(folder, 'journal'), () => 0), {
     softwareVersion: '1.2.3',
@@ -155,7 +155,7 @@ async function deliver(): Promise<Outgoing> {
   return sentOf(round)
 }
 
-/** The way of the first sum of a round. */
+/** The delivery state of the round's first batch. */
 function sentOf({ directory }: Round): Outgoing {
   return new Outgoing(join(directory, 'batches', '1', 'outgoing'))
 }
@@ -171,8 +171,8 @@ function refusal(reason: string): Error {
   return Object.assign(new Error(`as the test wants: ${reason}`), { metadata })
 }
 
-describe('the sum of a round', () => {
-  it('is each update times its samples, and is sent once', async () => {
+describe('delivery of a round sum', () => {
+  it('weights each update by its sample count and uploads the sum once', async () => {
     const outgoing = await deliver()
     expect(hub.offers).toEqual([['a', 'b']])
     expect(hub.bodies).toEqual([[31, 62]])
@@ -181,14 +181,14 @@ describe('the sum of a round', () => {
     expect(hub.offers).toHaveLength(1)
   })
 
-  it('leaves out who counts already, before a byte is sent', async () => {
+  it('excludes members that are already counted before uploading', async () => {
     hub.offerAnswers = [{ counted: ['a'] }]
     await deliver()
     expect(hub.offers).toEqual([['a', 'b'], ['b']])
     expect(hub.bodies).toEqual([[30, 60]])
   })
 
-  it('is offered again without those who came to count while it was on its way', async () => {
+  it('offers again without the members that were counted during the upload', async () => {
     hub.replies = [{ status: 409, title: 'MembersCounted' }]
     hub.offerAnswers = [{}, { counted: ['b'] }]
     const outgoing = await deliver()
@@ -200,7 +200,7 @@ describe('the sum of a round', () => {
     expect((await outgoing.delivered())?.outcome).toBe('accepted')
   })
 
-  it('is not made when nobody is left', async () => {
+  it('uploads nothing if all members are already counted', async () => {
     hub.offerAnswers = [{ counted: ['a', 'b'] }]
     const outgoing = await deliver()
     expect(hub.bodies).toEqual([])
@@ -208,20 +208,20 @@ describe('the sum of a round', () => {
   })
 
   it.each([
-    ['when it is offered', () => (hub.offerAnswers = [refusal('RoundClosed')])],
-    ['when it is sent', () => (hub.replies = [{ status: 410, title: 'RoundClosed' }])],
-  ])('may be late: the hub says so %s', async (_when, script) => {
+    ['the offer', () => (hub.offerAnswers = [refusal('RoundClosed')])],
+    ['the upload', () => (hub.replies = [{ status: 410, title: 'RoundClosed' }])],
+  ])('records the sum as late if the hub rejects %s with RoundClosed', async (_when, script) => {
     script()
     expect((await (await deliver()).delivered())?.outcome).toBe('late')
   })
 
-  it('says for good that another controller has taken over', async () => {
+  it('stops and reports fencing if another controller has replaced this one', async () => {
     hub.replies = [{ status: 403, title: 'EpochFenced' }]
     expect((await (await deliver()).delivered())?.detail).toContain('EpochFenced')
     expect(fenced).toEqual(['as the test wants'])
   })
 
-  it('has the same bytes after a crash, whatever came of the answer', async () => {
+  it('resends the same bytes after a crash loses the response', async () => {
     const refused = { status: 403, title: 'NotThisController' }
     hub.replies = [refused, refused]
     const outgoing = await deliver()
@@ -237,7 +237,7 @@ describe('the sum of a round', () => {
     ])
   })
 
-  it('keeps its bytes when it is late, as another attempt may take it, until its round is settled', async () => {
+  it('keeps the updates of a late sum for another attempt until the round is settled', async () => {
     hub.offerAnswers = [refusal('RoundClosed')]
     await deliver()
     expect(await bytesKept()).toHaveLength(2)
@@ -246,7 +246,7 @@ describe('the sum of a round', () => {
     expect(await bytesKept()).toEqual([])
   })
 
-  it('is over when the hub has it: the bytes go, and what was accepted stays on record', async () => {
+  it('deletes the bytes but keeps the update records once the hub accepts the sum', async () => {
     const outgoing = await deliver()
     expect(await outgoing.sum()).toBeUndefined()
     expect(await bytesKept()).toEqual([])
@@ -255,7 +255,7 @@ describe('the sum of a round', () => {
     expect(hub.offers).toHaveLength(1)
   })
 
-  it('goes without those who have their place in another round, who are a sum of their own', async () => {
+  it('sends members that count in another round as a separate sum', async () => {
     await accept('c', 2, [5, 6])
     await round.save('commit', commitOf(campaign.counted.of(1).values(), 0))
     hub.offerAnswers = [{ counted: ['a', 'c'], apart: ['c'] }, { counted: ['a'] }]
@@ -268,17 +268,17 @@ describe('the sum of a round', () => {
     expect(await bytesKept()).toEqual([])
   })
 
-  it('is not sent any more when its round is settled without it', async () => {
+  it('does not send the sum if its round is already settled', async () => {
     settled = 1
     const outgoing = await deliver()
     expect(hub.offers).toEqual([])
     expect((await outgoing.delivered())?.outcome).toBe('settled')
-    // Their nodes were told that they are accepted: people hear that they do not count.
+    // The nodes saw these updates accepted, so they must be reported as dropped.
     expect([...(await Round.load(round.directory))!.dropped.keys()]).toEqual(['a', 'b'])
   })
 })
 
-describe('a sum that cannot be made', () => {
+describe('failures while summing', () => {
   let next: Round
   beforeEach(async () => {
     next = await Round.create(campaign.roundDirectory(2), { ...round.attempt, round: 2 })
@@ -293,7 +293,7 @@ describe('a sum that cannot be made', () => {
     round = first
   }
 
-  it('as it would not be finite ends, and is told until there is another one', async () => {
+  it('abandons a non-finite sum and reports SumDiverged until a later sum succeeds', async () => {
     await accept('c', 1000, [3e38, 1])
     const delivery = begin()
     await delivery.ended()
@@ -309,7 +309,7 @@ describe('a sum that cannot be made', () => {
     expect(delivery.problem).toBeUndefined()
   })
 
-  it('as it ended the controller twice is not begun again, until there is more memory', async () => {
+  it('does not retry a sum that crashed the controller twice until the memory limit is raised', async () => {
     for (let death = 1; death <= 2; death++) {
       const process = await startCarefully()
       await new Promise<void>((resolve, reject) => {
@@ -321,16 +321,16 @@ describe('a sum that cannot be made', () => {
     carefully = await startCarefully()
     const delivery = begin()
     await expect.poll(() => delivery.problem?.reason).toBe('ControllerKilled')
-    expect(delivery.problem?.message).toContain('has ended the edge controller 2 times')
+    expect(delivery.problem?.message).toContain('crashed the edge controller 2 times')
     expect(hub.bodies).toEqual([])
     carefully = await startCarefully(2 ** 29)
     const next = begin()
-    // The delivery before, whose process has not ended here, may find the sum and send it, too.
+    // The previous Delivery is still running in this test, so it may upload the sum too.
     await expect.poll(() => hub.bodies).toContainEqual([31, 62])
     expect(next.problem).toBeUndefined()
   })
 
-  it('now is tried again, and holds up no other round', async () => {
+  it('retries a transient failure without blocking other rounds', async () => {
     await finishNext()
     const { digest } = round.updates.get('b')!
     const path = round.uploadPath('b', digest)
@@ -347,11 +347,11 @@ describe('a sum that cannot be made', () => {
   })
 })
 
-describe('a further attempt at a round that was committed', () => {
+describe('a new attempt at a committed round', () => {
   const again = async () => await round.saveAttempt({ ...round.attempt, attempt: 2 })
   const commit = async () => await round.save('commit', commitOf(campaign.counted.of(1).values(), 0))
 
-  it('collects, also after a restart, and sends what came for it alone', async () => {
+  it('collects updates again, even after a restart, and sends only the new ones', async () => {
     await deliver()
     await again()
     round = (await Round.load(round.directory))!
@@ -366,7 +366,7 @@ describe('a further attempt at a round that was committed', () => {
     expect(hub.bodies.at(-1)).toEqual([10, 12])
   })
 
-  it('is offered again what came when the attempt before was over, and only then', async () => {
+  it('offers a late sum again only once the new attempt has opened', async () => {
     hub.offerAnswers = [refusal('RoundClosed')]
     await deliver()
     await deliver()
@@ -377,7 +377,7 @@ describe('a further attempt at a round that was committed', () => {
   })
 })
 
-describe('updates that came when their round was closed', () => {
+describe('updates that arrive after their round has closed', () => {
   const late = () => new Outgoing(join(round.directory, 'batches', '2', 'outgoing'))
 
   beforeEach(async () => {
@@ -386,7 +386,7 @@ describe('updates that came when their round was closed', () => {
     await accept('d', 1, [1, 1])
   })
 
-  it('are a sum of their own of the same round, sent once', async () => {
+  it('sends late updates once, as a separate sum for the same round', async () => {
     await deliver()
     expect(hub.offers).toEqual([
       ['a', 'b'],
@@ -398,7 +398,7 @@ describe('updates that came when their round was closed', () => {
     expect(hub.offers).toHaveLength(2)
   })
 
-  it('are another sum when more of them come', async () => {
+  it('sends another sum when more late updates arrive', async () => {
     await deliver()
     await accept('e', 1, [7, 7])
     await deliver()
@@ -406,7 +406,7 @@ describe('updates that came when their round was closed', () => {
     expect(hub.bodies.at(-1)).toEqual([7, 7])
   })
 
-  it('stay together as they were offered first, whatever came of the answer and whoever came meanwhile', async () => {
+  it('keeps a batch unchanged when its response is lost and more updates arrive', async () => {
     hub.replies = [{ status: 403, title: 'NotThisController' }]
     await deliver()
     await rm(join(round.directory, 'batches', '2', 'outgoing', 'delivered.json'))
@@ -420,13 +420,13 @@ describe('updates that came when their round was closed', () => {
     ])
   })
 
-  it('are told of when the hub drops them', async () => {
+  it('records the batch as late if the hub rejects it with RoundClosed', async () => {
     hub.offerAnswers = [refusal('RoundClosed')]
     await deliver()
     expect((await late().delivered())?.outcome).toBe('late')
   })
 
-  it('go with the round when it is settled', async () => {
+  it('deletes the bytes of late updates when the round is settled', async () => {
     hub.replies = [{ status: 403, title: 'NotThisController' }]
     await deliver()
     settled = 1
@@ -436,7 +436,7 @@ describe('updates that came when their round was closed', () => {
     expect([...round.dropped.keys()]).toEqual([])
   })
 
-  it('of a round that ended below the quorum go with what was in time, once another round is there', async () => {
+  it('sends on-time and late updates of a round below quorum together once the next round opens', async () => {
     const second = await Round.create(campaign.roundDirectory(2), { ...round.attempt, round: 2 })
     campaign.add(second)
     round = second

@@ -1,6 +1,6 @@
-// From the updates of a round to the hub's answer: offer the members, leave out those that count already, sum the others, and send the
-// sum until there is an answer. Each step is on the disk before the next, so the same bytes are sent after a crash. An unreachable hub
-// is awaited without an end, while rounds go on. The hub decides what is late.
+// Delivers a round's updates to the hub: offer the members, drop those already counted, sum the rest, and upload the
+// sum until the hub responds. Each step is persisted before the next, so the same bytes are resent after a crash. An
+// unreachable hub is retried indefinitely while rounds continue. Only the hub decides what is late.
 import type { Logger } from 'pino'
 
 import type { Kernels } from '#kernels/kernels.ts'
@@ -25,7 +25,7 @@ import { CONTROLLER_KILLED, type CarefulWork } from './careful-work.ts'
 import { type Delivered, isOver, type Offer, type Sum } from './outgoing.ts'
 import type { Problem } from './zone-report.ts'
 
-/** As far as a delivery needs it. */
+/** The part of the hub client that delivery needs. */
 export interface Hub extends Sender {
   offer(offer: IntermediateOffer, signal: AbortSignal): Promise<OfferAnswer>
 }
@@ -39,12 +39,12 @@ export interface DeliveryContext {
   readonly carefully: CarefulWork
   readonly clock: Clock
   readonly logger: Logger
-  /** Up to which round everything is said, as the hub says. */
+  /** The last round that the hub has settled. No sum is needed for it or for earlier rounds. */
   readonly settledRound: () => number
   /** Uniform in [0, 1). */
   readonly random: () => number
   readonly backoff?: BackoffOptions | undefined
-  /** The hub says that another controller has taken over. */
+  /** Called when the hub reports that another controller has replaced this one. */
   readonly onFenced: (detail: string) => void
 }
 
@@ -56,7 +56,7 @@ interface Sending {
   readonly path: string
 }
 
-/** Refusals after which the members are offered anew. */
+/** Rejection reasons after which delivery restarts with a new offer. */
 const OFFER_AGAIN = new Set(['MembersCounted', 'OfferUnknown'])
 
 export class Delivery {
@@ -64,7 +64,7 @@ export class Delivery {
   readonly #context: DeliveryContext
   #running: Promise<void> | undefined
   #again = false
-  /** What stands in the way at the moment; undefined when nothing does. */
+  /** The problem that currently blocks delivery, if any. */
   problem: Problem | undefined
 
   constructor(campaign: Campaign, context: DeliveryContext) {
@@ -72,7 +72,7 @@ export class Delivery {
     this.#context = context
   }
 
-  /** Looks for what is to be sent; many pokes are one. */
+  /** Triggers a delivery pass. Calls made during a pass are coalesced into one more pass. */
   poke(): void {
     this.#again = true
     this.#running ??= this.#run().finally(() => {
@@ -104,7 +104,7 @@ export class Delivery {
     this.#campaign.changed()
   }
 
-  /** Each round by itself: what stands in the way of one does not hold up the others. */
+  /** Delivers each round independently, so a failure in one does not block the others. */
   async #deliverAll(): Promise<{ failure: Problem | undefined; newest: Delivered | undefined }> {
     const rounds = [...this.#campaign.rounds.values()].sort((a, b) => a.number - b.number)
     let failure: Problem | undefined
@@ -122,14 +122,14 @@ export class Delivery {
 
   #failed({ number: round }: Round, error: unknown): Problem {
     const message = error instanceof Error ? error.message : String(error)
-    this.#context.logger.warn({ round, error: message }, 'sending the sum of a round: trying again')
+    this.#context.logger.warn({ round, error: message }, 'failed to deliver round sum; retrying')
     const own = toRequestError(error, `the edge controller of ${this.#context.zone}`)
     if (own.kind === 'diskFull' || own.reason === CONTROLLER_KILLED)
       return { reason: own.reason, message: own.message }
     return { reason: 'ParentUnreachable', message }
   }
 
-  /** What was said of the newest sum of the round. */
+  /** Returns the outcome of the round's newest batch. */
   async #deliverRound(round: Round): Promise<Delivered | undefined> {
     const batches = await batchesOf(this.#campaign, round, this.#context.clock.now())
     const isSettled = round.number <= this.#context.settledRound()
@@ -147,7 +147,7 @@ export class Delivery {
     await outgoing.dropBytes()
   }
 
-  /** Their nodes were told that they are accepted. The hub, which never heard of them, tells people of those that do not count. */
+  /** Records updates that were accepted here but never reached the hub, so that the hub reports them as dropped. */
   async #noteDropped(round: Round, { commit }: Batch): Promise<void> {
     await this.#campaign.locked(async () => {
       for (const { participant } of commit.updates) await round.addDropped({ participant })
@@ -167,16 +167,16 @@ export class Delivery {
     const { spares, logger } = this.#context
     const delivered = { ...said, attempt: attempt.attempt }
     await outgoing.saveDelivered(delivered)
-    // What a crash leaves here goes when the round is settled.
+    // Bytes left behind by a crash here are removed when the round is settled.
     if (isOver(delivered)) {
       await dropCommittedBytes(this.#campaign, batch, spares)
       await outgoing.dropBytes()
     }
-    logger.info({ round: number, ...said }, 'sum of a round answered')
+    logger.info({ round: number, ...said }, 'round sum delivery finished')
     this.#campaign.changed()
   }
 
-  /** Undefined when the way has to be begun again. */
+  /** Returns undefined if delivery must restart with a new offer. */
   async #send(batch: Batch): Promise<Said | undefined> {
     const { outgoing } = batch
     const offer = (await outgoing.offer()) ?? (await this.#offer(batch))
@@ -193,7 +193,7 @@ export class Delivery {
     return undefined
   }
 
-  /** Asks until nothing of what is left counts already. Undefined when some have their place elsewhere, and are in the next batch now. */
+  /** Offers until no member is already counted. Returns undefined if some members were deferred to the next batch. */
   async #offer(batch: Batch): Promise<Offer | Said | undefined> {
     const { number: round, commit, outgoing } = batch
     const { zone: tier, hub } = this.#context
@@ -201,8 +201,7 @@ export class Delivery {
     const counted = new Set<string>()
     for (;;) {
       const members = membersOf(commit, counted)
-      if (members.length === 0)
-        return { outcome: 'nothing', detail: 'the update of each member counts already' }
+      if (members.length === 0) return { outcome: 'nothing', detail: 'all members are already counted' }
       const answer = await hub.offer({ campaign: uid, tier, round, members }, signal).catch(lateOffer)
       if (!('offerDigest' in answer)) return answer
       if (answer.counted.length === 0) {
@@ -213,8 +212,7 @@ export class Delivery {
       if (answer.apart.length > 0 && (await setApart(batch, answer.apart))) return undefined
       const size = counted.size
       for (const node of answer.counted) counted.add(node)
-      if (counted.size === size)
-        throw new Error('the hub says again that members count which were not offered')
+      if (counted.size === size) throw new Error('the hub reported members as counted that were not offered')
     }
   }
 
@@ -258,7 +256,7 @@ export class Delivery {
         random,
         backoff,
         onRetry: (error, waitMs) => {
-          logger.warn({ error: error.message, waitMs }, 'sending the sum of a round: trying again')
+          logger.warn({ error: error.message, waitMs }, 'failed to upload round sum; retrying')
           this.#setProblem({ reason: 'ParentUnreachable', message: error.message })
         },
       },
@@ -266,23 +264,23 @@ export class Delivery {
   }
 }
 
-/** Told until another sum can be made. */
+/** A diverged sum is reported until a later sum succeeds. */
 function problemWith(newest: Delivered | undefined): Problem | undefined {
   return newest?.outcome === 'diverged' ? { reason: 'SumDiverged', message: newest.detail } : undefined
 }
 
-/** The same updates would give the same numbers again. */
+/** Divergence is final: summing the same updates again would give the same values. */
 function noSum(error: unknown): Said {
   if (error instanceof SumDiverged) return { outcome: 'diverged', detail: error.message }
   throw error
 }
 
-/** In a further attempt at a round that took nothing when the sum came. */
+/** A sum that was rejected as late is offered again if the round has a new attempt. */
 function isWantedAgain(before: Delivered, { attempt }: Batch): boolean {
   return before.outcome === 'late' && before.attempt < attempt.attempt
 }
 
-/** What the hub has closed is late; everything else is asked again. */
+/** Maps RoundClosed to the outcome `late`. Other errors are rethrown and retried. */
 function lateOffer(error: unknown): Said {
   if (reasonOf(error) === 'RoundClosed') {
     return { outcome: 'late', detail: error instanceof Error ? error.message : String(error) }

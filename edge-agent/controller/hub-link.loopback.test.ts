@@ -25,9 +25,9 @@ afterEach(async () => {
   await rm(folder, { recursive: true, force: true })
 })
 
-describe('the link of an edge controller', () => {
+describe('HubClient', () => {
   it.each([{ bytesPerSecond: 125_000 }, { bytesPerSecond: undefined }])(
-    'sends and fetches $bytesPerSecond bytes a second',
+    'applies bytesPerSecond = $bytesPerSecond to uploads and downloads',
     async ({ bytesPerSecond }) => {
       const link = new HubLink({
         ...{ hub: hub.endpoint, bytesPerSecond },

@@ -1,5 +1,5 @@
-// An edge controller's connections to the hub: one stream for the life of the campaign, with the controller's hello first on each
-// new one, and requests for bytes.
+// The edge controller's hub client: one gRPC stream for the whole campaign, which sends a hello after every reconnect,
+// and HTTP requests for blobs and sums.
 import type { Logger } from 'pino'
 
 import type { BackoffOptions } from '#federation/wire/backoff.ts'
@@ -23,7 +23,7 @@ import type { Hub } from './delivery.ts'
 
 export interface HubLinkOptions {
   readonly hub: HubEndpoint
-  /** Of what is sent together, and of each blob that is fetched; undefined: as fast as the link. */
+  /** Rate limit for all uploads together, and for each download. Unlimited if undefined. */
   readonly bytesPerSecond?: number | undefined
   readonly log: Logger
   /** Uniform in [0, 1). */
@@ -34,7 +34,7 @@ export interface HubLinkOptions {
 
 export interface LinkListener {
   readonly hello: AggregatorHello
-  /** From now on messages go to this stream, which was opened anew. */
+  /** Called with the send function of each newly opened stream. */
   readonly speakThrough: (send: (message: AggregatorMessage) => void) => void
   readonly receive: (plan: TierPlan) => void
   readonly onFenced: (detail: string) => void
@@ -45,7 +45,7 @@ const OFFER_DEADLINE_MS = 30_000
 export class HubLink implements Hub {
   readonly #options: HubLinkOptions
   readonly #http: HubHttp
-  /** Of the newest stream. Offers use its connection: a connection of their own would have its own back-off. */
+  /** The current stream's client. Offers share its connection, because a separate one would back off independently. */
   #client: AggregationClient
 
   constructor(options: HubLinkOptions) {
@@ -71,7 +71,7 @@ export class HubLink implements Hub {
     return await promise.finally(() => until.removeEventListener('abort', cancel))
   }
 
-  /** Rejects with the signal's reason, and never otherwise. */
+  /** Keeps the stream open, reconnecting as needed. Rejects only on abort, with the signal's reason. */
   async follow({ hello, speakThrough, receive, onFenced }: LinkListener): Promise<never> {
     const { hub, log, random, backoff, signal } = this.#options
     return await keepStreamOpen<AggregatorMessage, TierAssignment>({
@@ -89,7 +89,7 @@ export class HubLink implements Hub {
         if (kind?.$case === 'plan') receive(kind.value)
       },
       onRetry: (error, waitMs) => {
-        log.warn({ error: error.message, waitMs }, 'stream to the hub: trying again')
+        log.warn({ error: error.message, waitMs }, 'hub stream failed; retrying')
         if (reasonOf(error) === EPOCH_FENCED) onFenced(error.message)
       },
       signal,

@@ -1,4 +1,4 @@
-// The port that was served last: those below were told it, so after a restart it is taken again where it is free.
+// Persists the listening port. The zone's nodes already know it, so a restarted controller reuses it if it is free.
 import { join } from 'node:path'
 
 import { z } from 'zod'

@@ -26,8 +26,8 @@ function plan(epoch: number, settledRound: number): TierPlan {
   return { epoch, plan: campaignPlan(), settledRound, agentUsername: 'agent', ...unset }
 }
 
-describe('what an edge controller keeps on its node', () => {
-  it('is the newest plan, whole, and never that of an earlier epoch', async () => {
+describe('persistent state of an edge controller', () => {
+  it('persists the newest plan and ignores plans of an earlier epoch', async () => {
     const memory = await PlanMemory.open(folder)
     expect(memory.plan).toBeUndefined()
     await memory.keep(plan(2, 1))
@@ -37,12 +37,12 @@ describe('what an edge controller keeps on its node', () => {
     expect((await PlanMemory.open(folder)).plan).toEqual(plan(2, 4))
   })
 
-  it('is refused when it is damaged, with the name of the file', async () => {
+  it('rejects a corrupt plan file and names it in the error', async () => {
     await writeFile(join(folder, 'tier-plan.bin'), Buffer.from([0xff, 0xff, 0xff]))
-    await expect(PlanMemory.open(folder)).rejects.toThrow('tier-plan.bin is damaged')
+    await expect(PlanMemory.open(folder)).rejects.toThrow('tier-plan.bin is corrupt')
   })
 
-  it('is one certificate for its name, whose key nobody else may read', async () => {
+  it('creates one certificate for the controller name, with a key that only its owner can read', async () => {
     const own = await ownCertificate(folder, Date.now())
     expect(new X509Certificate(own.certificate).checkHost('tributary-controller')).toBe(
       'tributary-controller',
@@ -51,13 +51,13 @@ describe('what an edge controller keeps on its node', () => {
     expect((await stat(join(folder, 'certificate'))).mode & 0o077).toBe(0)
   })
 
-  it('is the port that it was introduced with', async () => {
+  it('persists the listening port', async () => {
     expect(await lastPort(folder)).toBeUndefined()
     await rememberPort(folder, 30_001)
     expect(await lastPort(folder)).toBe(30_001)
   })
 
-  it('is how far a sum has come on its way, and that it arrived, when its bytes are gone', async () => {
+  it('persists the delivery state of a sum, and keeps the outcome after deleting the bytes', async () => {
     const outgoing = new Outgoing(folder)
     const member = { node: 'a', digest: 'sha256:a', samples: 1, steps: 1, loss: 0.5 }
     await outgoing.saveOffer({ members: [member], digest: 'sha256:offer' })

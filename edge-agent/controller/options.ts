@@ -1,4 +1,4 @@
-// What an edge controller is given from outside: nothing in this folder reads the environment, the clock or chance by itself.
+// The edge controller's options. Environment, clock and randomness are injected here, never read directly.
 import type { Logger } from 'pino'
 
 import type { Kernels } from '#kernels/kernels.ts'
@@ -10,21 +10,20 @@ export interface AggregateOptions {
   readonly hub: HubEndpoint
   /** UID of the FederatedRound. */
   readonly campaign: string
-  /** UID of the own pod. */
+  /** UID of this pod. */
   readonly pod?: string | undefined
-  /** The zone. */
   readonly zone: string
-  /** Where the zone's nodes reach this one. */
+  /** The address at which the zone's nodes reach this controller. */
   readonly nodeAddress: string
-  /** 0: the port of the last time when it is free, else any. */
+  /** 0 reuses the previous port if it is free, and otherwise picks any free port. */
   readonly port: number
-  /** Address to listen on; all unless given. */
+  /** Address to listen on. Defaults to all interfaces. */
   readonly host?: string | undefined
-  /** Port of health and metrics on 127.0.0.1; undefined: none. */
+  /** Port for health checks and metrics on 127.0.0.1. Disabled if undefined. */
   readonly healthPort?: number | undefined
-  /** Of what is sent to the hub together, and of each blob that is fetched from it; undefined: as fast as the link. */
+  /** Rate limit for all uploads to the hub together, and for each download. Unlimited if undefined. */
   readonly bytesPerSecond?: number | undefined
-  /** Everything durable lies below it. */
+  /** Root directory of all persistent state. */
   readonly stateFolder: string
   readonly softwareVersion: string
   readonly kernels: Kernels
@@ -32,7 +31,7 @@ export interface AggregateOptions {
   readonly clock: Clock
   /** Uniform in [0, 1). */
   readonly random: () => number
-  /** Between attempts to reach the hub; as everywhere unless given. */
+  /** Overrides the default backoff between attempts to reach the hub. */
   readonly backoff?: BackoffOptions | undefined
   readonly signal: AbortSignal
 }

@@ -1,7 +1,7 @@
-// What an edge controller has written down of a sum on its way to the hub, in a folder of its own:
-//   outgoing/offer.json         whose updates the hub wants; from here on the sum is fixed
-//   outgoing/sum.json, blobs/   the sum, until it is over
-//   outgoing/delivered.json     what the hub said of it
+// The persisted delivery state of one sum, in its own directory:
+//   outgoing/offer.json         the members that the hub agreed to; the sum is fixed from then on
+//   outgoing/sum.json, blobs/   the sum, until its outcome is final
+//   outgoing/delivered.json     the outcome
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 
@@ -22,15 +22,15 @@ export type Offer = z.infer<typeof Offer>
 const Sum = z.object({ digest: z.string(), size: z.number() })
 export type Sum = z.infer<typeof Sum>
 const Delivered = z.object({
-  /** Of these, `diverged` is what the controller itself found: there is no sum. */
+  /** `diverged` is determined by the controller, not the hub: no sum could be computed. */
   outcome: z.enum(['accepted', 'nothing', 'late', 'refused', 'settled', 'diverged']),
   detail: z.string(),
-  /** Of the round, when the hub said so. */
+  /** The round's attempt number at the time of the outcome. */
   attempt: z.number(),
 })
 export type Delivered = z.infer<typeof Delivered>
 
-/** Whether nobody will want the sum, or the updates in it, again: a round that was closed may be opened for another attempt. */
+/** Whether the sum and its updates can be deleted. A late or rejected sum may be needed if the round is reopened. */
 export function isOver({ outcome }: Pick<Delivered, 'outcome'>): boolean {
   return outcome !== 'late' && outcome !== 'refused'
 }
@@ -38,7 +38,7 @@ export function isOver({ outcome }: Pick<Delivered, 'outcome'>): boolean {
 export class Outgoing {
   readonly #folder: string
 
-  /** @param folder of this sum alone */
+  /** @param dir used only by this sum */
   constructor(folder: string) {
     this.#folder = folder
   }
@@ -64,23 +64,23 @@ export class Outgoing {
   }
 
   async saveDelivered(delivered: Delivered): Promise<void> {
-    // Whoever goes back to version 0.1.0 has a controller that wants to know from whom it heard this.
+    // Version 0.1.0 requires the `to` field, so it is written to keep a downgrade possible.
     await writeRecord(join(this.#folder, 'delivered.json'), { ...delivered, to: 'hub' })
   }
 
-  /** Holds the bytes of the sum. */
+  /** Opens the blob store that holds the sum. */
   async store(): Promise<BlobStore> {
     const store = new BlobStore(this.#folder)
     await store.open()
     return store
   }
 
-  /** The hub does not want it as it was offered: everything begins with another offer. */
+  /** Deletes all state after the hub rejects the offer, so that delivery restarts with a new one. */
   async withdraw(): Promise<void> {
     await removeTree(this.#folder)
   }
 
-  /** Frees the disk; that it was delivered stays on record. */
+  /** Deletes everything except delivered.json. */
   async dropBytes(): Promise<void> {
     for (const name of await listDirectory(this.#folder)) {
       if (name !== 'delivered.json') await rm(join(this.#folder, name), { recursive: true, force: true })

@@ -1,5 +1,5 @@
-// What an edge controller shows to those below it: a key that never leaves the folder, and its certificate. Made once for the folder,
-// so that after a restart, and for a later epoch on the same node, it is the one that was introduced.
+// The edge controller's self-signed TLS certificate and key. They are created once per state directory, so the
+// certificate that the nodes were given stays valid after a restart and in a later epoch on the same node.
 import { chmod, mkdir } from 'node:fs/promises'
 import { join } from 'node:path'
 
@@ -14,7 +14,7 @@ const CertificateRecord = z.object({ certificate: z.string(), key: z.string() })
 export async function ownCertificate(folder: string, now: number): Promise<SelfSigned> {
   const own = join(folder, 'certificate')
   await mkdir(own, { recursive: true })
-  // Before the key is in it: nobody else on the node may read it.
+  // Restrict the directory before writing the key, so that no other user on the node can read it.
   await chmod(own, 0o700)
   const path = join(own, 'certificate.json')
   const known = await readRecord(path, CertificateRecord)

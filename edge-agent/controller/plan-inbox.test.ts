@@ -17,8 +17,8 @@ afterEach(() => {
   vi.useRealTimers()
 })
 
-describe('the plans of the hub', () => {
-  it('are followed one at a time, the newest of those that came meanwhile', async () => {
+describe('PlanInbox', () => {
+  it('applies one plan at a time and skips to the newest', async () => {
     const first = Promise.withResolvers<undefined>()
     const followed: number[] = []
     const inbox = new PlanInbox({
@@ -40,7 +40,7 @@ describe('the plans of the hub', () => {
     await inbox.stop()
   })
 
-  it('are followed again and again until that succeeds, and then no more', async () => {
+  it('retries a plan until it is applied successfully', async () => {
     const followed: number[] = []
     const problems: unknown[] = []
     let full = true
@@ -63,7 +63,7 @@ describe('the plans of the hub', () => {
     await inbox.stop()
   })
 
-  it('are left alone once the controller stops', async () => {
+  it('does not retry after stop()', async () => {
     const followed: number[] = []
     const inbox = new PlanInbox({
       follow: async ({ settledRound }) => {

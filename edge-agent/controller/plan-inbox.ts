@@ -1,12 +1,12 @@
-// The hub's newest plan until it is followed: one at a time, and again after a pause where that fails, as on a disk that is full. A plan
-// is whole: the newest one replaces all before it.
+// Applies the hub's plans one at a time, and retries after a delay on failure (a full disk, for example). Each plan is
+// a full snapshot, so only the newest one is kept.
 import { SerialQueue } from '#federation/serial-queue.ts'
 import type { TierPlan } from '#federation/wire/generated/tributary.ts'
 
 const RETRY_MS = 5_000
 
 export interface PlanInboxOptions {
-  /** A repeat does no harm. */
+  /** Applies a plan. Must be idempotent. */
   readonly follow: (plan: TierPlan) => Promise<void>
   readonly onProblem: (error: unknown) => void
 }
@@ -27,7 +27,7 @@ export class PlanInbox {
     this.#work()
   }
 
-  /** Nothing is followed once this is fulfilled. */
+  /** No plan is applied after this resolves. */
   async stop(): Promise<void> {
     this.#stopped = true
     clearTimeout(this.#timer)

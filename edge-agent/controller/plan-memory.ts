@@ -1,5 +1,5 @@
-// The newest plan that the hub sent, on the disk before anything follows from it. With it, a controller that starts while the hub
-// cannot be reached goes on, checks tokens, and serves what it has.
+// Persists the hub's newest plan before it is applied. A controller that restarts while the hub is unreachable uses it
+// to resume the campaign, verify tokens and serve cached blobs.
 import { readFile, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 
@@ -31,7 +31,7 @@ export class PlanMemory {
     return this.#plan
   }
 
-  /** Keeps what came last. A plan of an earlier epoch was sent before the one that is known, and is ignored. */
+  /** Persists the plan, unless it is stale: a plan of an earlier epoch than the stored one is ignored. */
   async keep(plan: TierPlan): Promise<void> {
     await this.#writes.run(async () => {
       if (plan.epoch < (this.#plan?.epoch ?? 0)) return
@@ -45,14 +45,15 @@ function decode(bytes: Uint8Array, path: string): TierPlan {
   try {
     return TierPlan.decode(bytes)
   } catch (error) {
-    throw new Error(`${path} is damaged: remove it, and the hub sends it again`, { cause: error })
+    throw new Error(`${path} is corrupt: remove it, and the hub will resend the plan`, { cause: error })
   }
 }
 
 async function readBounded(path: string): Promise<Buffer | undefined> {
   try {
     const { size } = await stat(path)
-    if (size > MAXIMUM_MESSAGE_BYTES) throw new Error(`${path} has ${size} bytes; a plan is smaller`)
+    if (size > MAXIMUM_MESSAGE_BYTES)
+      throw new Error(`${path} has ${size} bytes, which is too large for a plan`)
     return await readFile(path)
   } catch (error) {
     if (isMissing(error)) return undefined

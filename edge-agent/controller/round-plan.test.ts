@@ -65,8 +65,8 @@ function current(changes: Partial<Round> = {}, collecting = true): Known['curren
   }
 }
 
-describe('the round that an edge controller opens', () => {
-  it('is what the hub says, with its own quorum and deadline', () => {
+describe('decideAttempt', () => {
+  it("opens the round of the hub's plan with the zone's quorum and deadline", () => {
     expect(attempt).toEqual({
       ...{
         round: 2,
@@ -80,7 +80,7 @@ describe('the round that an edge controller opens', () => {
     })
   })
 
-  it('may be any later one: a controller may have been away, or be new', () => {
+  it('skips ahead to any later round, as a new or reconnected controller must', () => {
     const far = attemptOf(
       tierPlan({ round: 40 }),
       campaign({ round: { round: 40 }, current: current()! }),
@@ -89,41 +89,44 @@ describe('the round that an edge controller opens', () => {
     expect(far).toMatchObject({ round: 40, openedMs: NOW })
   })
 
-  it('waits for nobody whose update counts already, and asks for as many fewer', () => {
+  it('excludes nodes that are already counted and lowers the quorum accordingly', () => {
     const opened = attemptOf(tierPlan({ counted: ['b'] }), campaign(), NOW)
     expect(opened).toMatchObject({ participants: ['a', 'c'], minimumUpdates: 1 })
     const shrunk = attemptOf(tierPlan({ counted: ['b'] }), campaign({ current: current()! }), NOW + 5)
     expect(shrunk).toEqual({ ...attempt, participants: ['a', 'c'], minimumUpdates: 1 })
   })
 
-  it('lets whose late update counts finish what they train, where that counts in a later round', () => {
+  it('lets a node whose late update counted finish its training if late updates are accepted', () => {
     const known = campaign({ current: current()!, parent: { settledRound: 0, takesLate: true } })
     const shrunk = attemptOf(tierPlan({ counted: ['b'] }), known, NOW + 5)
     expect(shrunk).toMatchObject({ participants: ['a', 'c'], askedBefore: ['b'] })
   })
 
-  it('waits for nobody who told the hub of a failure, and asks for as many all the same', () => {
+  it('excludes nodes that reported a failure to the hub without lowering the quorum', () => {
     const opened = attemptOf(tierPlan({ failed: ['b'] }), campaign(), NOW)
     expect(opened).toMatchObject({ participants: ['a', 'c'], minimumUpdates: 2 })
     const shrunk = attemptOf(tierPlan({ failed: ['b'] }), campaign({ current: current()! }), NOW + 5)
     expect(shrunk).toEqual({ ...attempt, participants: ['a', 'c'] })
   })
 
-  it.each(['counted', 'failed'])('keeps whom it has an update of, though they have %s', (how) => {
-    const updates = new Map([['b', {}]]) as unknown as Round['updates']
-    const known = campaign({ current: current({ updates })! })
-    expect(attemptOf(tierPlan({ [how]: ['b'] }), known, NOW)).toBeUndefined()
-  })
+  it.each(['counted', 'failed'])(
+    'keeps a node whose update it holds even if the hub lists it as %s',
+    (how) => {
+      const updates = new Map([['b', {}]]) as unknown as Round['updates']
+      const known = campaign({ current: current({ updates })! })
+      expect(attemptOf(tierPlan({ [how]: ['b'] }), known, NOW)).toBeUndefined()
+    },
+  )
 
   it.each([
-    ['ended short', {}],
+    ['missed its quorum', {}],
     ['was committed', { commit: {} as never }],
-  ])('is opened again for a further attempt when the one before %s', (_how, changes) => {
+  ])('opens a new attempt after the previous one %s', (_how, changes) => {
     const again = campaign({ round: { attempt: 2 }, current: current(changes, false)! })
     expect(attemptOf(tierPlan(), again, NOW + 7)).toMatchObject({ attempt: 2, openedMs: NOW + 7 })
   })
 
-  it('offers the differences of the parameters that the hub offers', () => {
+  it('passes on the parameter deltas that the hub offers', () => {
     const deltas = ['old', 'older'].map((name, index) => ({
       baseDigest: `sha256:${name}`,
       blob: { digest: `sha256:from-${name}`, size: index },
@@ -133,46 +136,50 @@ describe('the round that an edge controller opens', () => {
 
   const nothing: [string, TierPlan | undefined, Known][] = [
     ['without a plan', undefined, {}],
-    ['when the basis is of another round', tierPlan({ round: 3 }), {}],
-    ['when the campaign is finished', tierPlan(), { finished: true }],
-    ['when it is open already', tierPlan(), { current: current()! }],
-    ['when it ended short and nothing new is asked', tierPlan(), { current: current({}, false)! }],
+    ['if the basis belongs to another round', tierPlan({ round: 3 }), {}],
+    ['if the campaign has finished', tierPlan(), { finished: true }],
+    ['if the attempt is already open', tierPlan(), { current: current()! }],
     [
-      'when it is committed and nothing new is asked',
+      'if the round missed its quorum and no new attempt is planned',
+      tierPlan(),
+      { current: current({}, false)! },
+    ],
+    [
+      'if the round is committed and no new attempt is planned',
       tierPlan({ counted: ['a'] }),
       { current: current({ commit: {} as never }, false)! },
     ],
     [
-      'when it is merged',
+      'if the round is merged',
       tierPlan(),
       { round: { attempt: 2 }, current: current({ result: {} as never }, false)! },
     ],
-    ['when a later one was opened', tierPlan(), { current: current({ number: 3 })! }],
+    ['if a later round is open', tierPlan(), { current: current({ number: 3 })! }],
   ]
-  it.each(nothing)('is none %s', (_when, plan, known) => {
+  it.each(nothing)('opens nothing %s', (_when, plan, known) => {
     expect(attemptOf(plan, campaign(known), NOW)).toBeUndefined()
   })
 })
 
-describe('a round that the hub has left behind', () => {
+describe('decideOvertakenEnd', () => {
   const round = (collecting: boolean, updates: number, commit?: Round['commit']) => {
     const accepted = Array.from({ length: updates }, (_, k) => [`n${k}`, {}] as const)
     const known = new Map(accepted) as unknown as Round['updates']
     return { updates: known, commit, isCollecting: () => collecting }
   }
-  it('hands on what it has, and ends short with nothing', () => {
+  it('commits an open round that has updates, and closes an empty one as below quorum', () => {
     expect(endOfOvertaken(round(true, 1))).toBe('commit')
     expect(endOfOvertaken(round(true, 0))).toBe('short')
   })
-  it('hands on what it has of a round that ended short, once', () => {
+  it('commits the updates of a round that missed its quorum, but only once', () => {
     expect(endOfOvertaken(round(false, 1))).toBe('commit')
     expect(endOfOvertaken(round(false, 1, { closedMs: 0, updates: [] }))).toBeUndefined()
     expect(endOfOvertaken(round(false, 0))).toBeUndefined()
   })
 })
 
-describe('what the hub says', () => {
-  it('is refused with the field that is missing', () => {
+describe("conversion of the hub's plan to records", () => {
+  it('names the missing field of an incomplete plan', () => {
     const start = {
       graphs: undefined,
       parameters: base,
@@ -185,7 +192,7 @@ describe('what the hub says', () => {
     expect(() => startRecordOf(start)).toThrow("the hub's plan has no start.graphs")
   })
 
-  it('becomes the result of the round as it is', () => {
+  it('copies a merged round into the result record', () => {
     const merged = {
       round: 2,
       parameters: base,

@@ -1,4 +1,4 @@
-// What an edge controller makes of the hub's plan: which round it opens and with whom, and what becomes of the rounds before. Pure.
+// Pure functions that derive from the hub's plan which round to open, with which nodes, and how earlier rounds end.
 import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
 import type { Round } from '#federation/coordinator/campaign/round.ts'
 import type {
@@ -18,7 +18,7 @@ import type {
 } from '#federation/wire/generated/tributary.ts'
 import { presentGraphs } from '#federation/wire/graphs.ts'
 
-/** Throws when the hub left out what every campaign has; the error names it. */
+/** Throws an error that names the field if a required one is missing. */
 export function startRecordOf(start: CampaignStart): StartRecord {
   return {
     baseVersion: start.baseVersion,
@@ -47,8 +47,8 @@ function given<T>(value: T | undefined, field: string): T {
 }
 
 /**
- * The round or attempt that the hub wants now, without nodes whose update for it counts already and nodes that told the hub that they
- * cannot train. When there are more such nodes later: the same attempt with fewer participants. Undefined when nothing changes.
+ * Returns the attempt that the hub wants open, or undefined if nothing changes. Nodes that the hub lists as counted
+ * or failed are excluded. If it lists more later, the open attempt is returned with fewer participants.
  */
 export function attemptOf(
   tier: TierPlan | undefined,
@@ -71,15 +71,15 @@ export function attemptOf(
 }
 
 /**
- * The round of this number where there is one; `over` when it is merged, or a later one is there. That its zone's part is committed
- * does not end it: the hub asks again when that was not enough.
+ * Returns the local round with this number, if any, or `over` if it is merged or a later round exists. A local commit
+ * does not end the round: the hub opens another attempt if it needs more updates.
  */
 function knownOf(current: Round | undefined, wanted: number): Round | undefined | 'over' {
   if (!current || current.number < wanted) return undefined
   return current.number > wanted || current.result ? 'over' : current
 }
 
-/** Nodes whose older update counts in this round: what they train meanwhile counts in the next one. */
+/** Records the nodes whose late update counts in this round. Their training in progress counts in the next round. */
 function standingIn(
   { participants, askedBefore = [] }: AttemptRecord,
   { counted }: Pick<RoundBasis, 'counted'>,
@@ -99,7 +99,7 @@ function askedFor(
   const left = participants.filter((node) => !counted.has(node) || known?.updates.has(node))
   return {
     participants: left.filter((node) => !failed.has(node) || known?.updates.has(node)),
-    // Who fails is missing from the quorum, wherever that was said.
+    // Counted nodes lower the quorum. Failed nodes do not, whether they reported to the hub or here.
     minimumUpdates: Math.max(1, minimumUpdates - (participants.length - left.length)),
   }
 }
@@ -123,7 +123,7 @@ function openedAttempt(
   }
 }
 
-/** Stands for a round that this controller did not collect, but whose merged parameters its pods evaluate. */
+/** A placeholder attempt for a round that this controller did not collect but whose result its pods evaluate. */
 export function evaluatedOnly({ round, parameters }: MergedRound, nowMs: number): AttemptRecord | undefined {
   if (!parameters) return undefined
   return {
@@ -153,13 +153,13 @@ export function resultOf(merged: MergedRound, mergedMs: number): ResultRecord | 
   }
 }
 
-/** Those that can be followed from the newest on. */
+/** Deltas form a chain, so all are dropped if any lacks its blob. */
 function deltasOf(deltas: readonly ParameterDelta[]): Deltas {
   const whole = deltas.flatMap(({ baseDigest, blob }) => (blob ? [{ baseDigest, blob }] : []))
   return whole.length === deltas.length ? whole : []
 }
 
-/** What becomes of a round that the hub has closed. Updates that were accepted are still handed on: they may count late. */
+/** How to close a round that the hub has moved past. Accepted updates are committed, because they may count late. */
 export function endOfOvertaken(
   round: Pick<Round, 'updates' | 'commit' | 'isCollecting'>,
 ): 'commit' | 'short' | undefined {

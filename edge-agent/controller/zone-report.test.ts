@@ -26,7 +26,7 @@ afterEach(async () => {
   await rm(folder, { recursive: true, force: true })
 })
 
-/** A tier with rounds up to this one, which collects; those before had too few updates when the next one began. */
+/** Creates a campaign whose round `newest` is open and whose earlier rounds missed their quorum. */
 async function tierAt(name: string, newest = 2): Promise<Campaign> {
   const campaign = await Campaign.create(join(folder, name), checkCampaignPlan(campaignPlan()))
   for (let round = 1; round <= newest; round++) {
@@ -43,7 +43,7 @@ async function tierAt(name: string, newest = 2): Promise<Campaign> {
 
 const again = async (name: string): Promise<Campaign> => (await Campaign.load(join(folder, name)))!
 
-/** All that a tier says on a new stream. */
+/** Replays the messages that a controller sends on a new stream. */
 async function tell(from: Campaign, to: Campaign, nowMs: number): Promise<void> {
   for (const [, { kind }] of saidOfPods(from)) {
     if (kind && kind.$case !== 'hello' && kind.$case !== 'report') await recordPassedOn(to, kind, nowMs)
@@ -56,8 +56,8 @@ const toldBy = (hub: Campaign): Pick<CampaignState, 'conflicts'> & { dropped: un
   return { conflicts, dropped: [current?.late?.dropped, ...rounds] }
 }
 
-describe('what a controller refuses for good', () => {
-  it('is known at the hub once, whoever starts or says it again', async () => {
+describe('updates that a controller rejects permanently', () => {
+  it('records each rejection once at the hub, despite restarts and resends', async () => {
     const [zone, hub] = [await tierAt('zone'), await tierAt('hub')]
     const first = zone.rounds.get(1)!
     await noteDropped(zone, first, 'b')
@@ -74,7 +74,7 @@ describe('what a controller refuses for good', () => {
     expect(toldBy(await again('hub'))).toEqual(wanted)
   })
 
-  it('is not told of an update that came another way', async () => {
+  it('stops reporting an update as dropped once it reaches the hub by another route', async () => {
     const [zone, hub] = [await tierAt('zone'), await tierAt('hub', 1)]
     await noteDropped(zone, zone.rounds.get(1)!, 'b')
     await tell(zone, hub, 5_000)
@@ -85,7 +85,7 @@ describe('what a controller refuses for good', () => {
   })
 })
 
-it('pods that cannot train are told of in the newest round, also after a restart in the tenth', async () => {
+it('reports failures of the two newest rounds, even after a restart in round 10', async () => {
   const zone = await tierAt('zone', 10)
   const failure = { attempt: 1, during: 'training', reason: 'DatasetUnreadable', message: '' } as const
   for (const round of zone.rounds.values()) await round.addFailure({ participant: 'a', ...failure })
@@ -96,16 +96,31 @@ it('pods that cannot train are told of in the newest round, also after a restart
   }
 })
 
-describe('of whom nothing comes in an attempt any more', () => {
+describe('givenUp in the zone report', () => {
   const update = { digest: base.digest, size: 16, samples: 3, steps: 2, loss: 0.5, acceptedMs: 9_000 }
   const short = { attempt: 1, closedMs: 9_000, reason: 'QuorumOutOfReach' }
   const commit = { closedMs: 9_000, updates: [] }
 
   it.each([
-    { name: 'nobody, while the round takes updates', end: {}, takesLate: false, want: [] },
-    { name: 'everybody, once the zone fell short', end: { short }, takesLate: true, want: ['a', 'b'] },
-    { name: 'the others, once the zone has its sum', end: { commit }, takesLate: false, want: ['b'] },
-    { name: 'nobody, where what is late is handed on', end: { commit }, takesLate: true, want: [] },
+    { name: 'is empty while the round is collecting', end: {}, takesLate: false, want: [] },
+    {
+      name: 'lists all nodes once the zone has missed its quorum',
+      end: { short },
+      takesLate: true,
+      want: ['a', 'b'],
+    },
+    {
+      name: 'lists the nodes without an update once the round is committed',
+      end: { commit },
+      takesLate: false,
+      want: ['b'],
+    },
+    {
+      name: 'is empty after a commit if late updates are forwarded',
+      end: { commit },
+      takesLate: true,
+      want: [],
+    },
   ])('$name', async ({ end, takesLate, want }) => {
     const zone = await tierAt('zone')
     zone.followHub({ settledRound: 0, takesLate })
@@ -116,7 +131,7 @@ describe('of whom nothing comes in an attempt any more', () => {
     expect(zoneReport(zone, undefined).givenUp).toEqual(want)
   })
 
-  it('not who was in a sum of an earlier attempt, as that may still be on its way', async () => {
+  it('omits nodes whose update was forwarded in an earlier attempt', async () => {
     const zone = await tierAt('zone')
     const round = zone.current!
     await round.addUpdate({ participant: 'a', ...update })
@@ -127,14 +142,14 @@ describe('of whom nothing comes in an attempt any more', () => {
     expect(zoneReport(await again('zone'), undefined).givenUp).toEqual(['b'])
   })
 
-  it('a zone whose nodes have all been heard by the hub lacks nothing', async () => {
+  it('reports no problem if all nodes have reported directly to the hub', async () => {
     const zone = await tierAt('zone')
     await zone.current!.saveAttempt({ ...zone.current!.attempt, participants: [] })
     await zone.current!.save('short', short)
     expect(zoneReport(zone, undefined)).toMatchObject({ givenUp: [], problemReason: '' })
   })
 
-  it('who failed is told by itself, and why the zone fell short is said', async () => {
+  it('omits failed nodes, and the report explains the missed quorum', async () => {
     const zone = await tierAt('zone')
     const round = zone.current!
     const failure = { attempt: 1, during: 'training', reason: 'DatasetUnreadable', message: '' } as const
@@ -143,12 +158,12 @@ describe('of whom nothing comes in an attempt any more', () => {
     expect(zoneReport(zone, undefined)).toMatchObject({
       givenUp: ['b'],
       problemReason: 'QuorumNotReached',
-      problemMessage: '0 of 2 nodes brought their update; the quorum of the zone is 1',
+      problemMessage: '0 of 2 nodes submitted an update; the quorum of the zone is 1',
     })
   })
 })
 
-it("an evaluation goes on to the hub with the node's columns and device", async () => {
+it("forwards an evaluation to the hub with the node's columns digest and accelerator", async () => {
   const zone = await tierAt('zone')
   const said = {
     samples: 3,

@@ -1,5 +1,5 @@
-// What an edge controller tells the hub: how its round stands, at most once a second; the evaluations and failures of its training pods,
-// and the updates that it refused for good, each once a stream. A repeat changes nothing, so a new stream begins with all of it.
+// Reports to the hub: the round's progress at most once per second, and each evaluation, failure and permanently
+// rejected update once per stream. Reports are idempotent, so everything is resent on a new stream.
 import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
 import { participantStates } from '#federation/coordinator/nodes/states.ts'
 import type { Round } from '#federation/coordinator/campaign/round.ts'
@@ -26,7 +26,7 @@ export function zoneReport(campaign: Campaign, problem: Problem | undefined): Ti
   }
 }
 
-/** Without a sum, until the hub asks again. */
+/** Whether the round missed its quorum. It has no sum until the hub opens another attempt. */
 function hasEndedShort(round: Round): boolean {
   return round.isShort() && !round.commit && !round.result
 }
@@ -34,29 +34,29 @@ function hasEndedShort(round: Round): boolean {
 function belowQuorum(round: Round | undefined): Problem | undefined {
   if (!round || !hasEndedShort(round)) return undefined
   const { participants, minimumUpdates } = round.attempt
-  // All that the zone was asked for came, or failed, at the hub.
+  // Every node of the zone has already submitted or failed directly at the hub.
   if (participants.length === 0) return undefined
-  const brought = `${round.updates.size} of ${participants.length} nodes brought their update`
+  const brought = `${round.updates.size} of ${participants.length} nodes submitted an update`
   return { reason: 'QuorumNotReached', message: `${brought}; the quorum of the zone is ${minimumUpdates}` }
 }
 
-/** Nodes of which nothing more comes. One that misses the zone's deadline still brings its update where the hub takes it. */
+/** Nodes from which no update is expected. Missing the deadline is not final if the hub accepts late updates. */
 function givenUp({ current, hubRules }: Pick<Campaign, 'current' | 'hubRules'>): string[] {
   if (!current || current.isCollecting() || current.result) return []
   const isShort = hasEndedShort(current)
   if (!isShort && hubRules?.takesLate) return []
-  // What was handed on in an earlier attempt may still be on its way.
+  // Updates forwarded in an earlier attempt may still be in flight.
   const handedOn = isShort ? new Set(current.attempt.handedOn) : current.updates
   return current.attempt.participants.filter((node) => !current.failureOf(node) && !handedOn.has(node))
 }
 
-/** What is said before there is a plan to go by. */
+/** A report that carries only a problem, for use before any plan has been applied. */
 export function reportWithoutPlan({ reason, message }: Problem): AggregatorMessage {
   const nothing = { round: 0, attempt: 0, participants: [], givenUp: [] }
   return { kind: { $case: 'report', value: { ...nothing, problemReason: reason, problemMessage: message } } }
 }
 
-/** Why a plan is not followed. @param tier whose plan it is */
+/** Describes why a plan could not be applied. @param tier the controller's name, for the message */
 export function problemOf(error: unknown, tier: string): Problem {
   const { kind, reason, message } = toRequestError(error, tier)
   return kind === 'diskFull' ? { reason, message } : { reason: 'PlanNotFollowed', message: String(error) }
@@ -64,11 +64,11 @@ export function problemOf(error: unknown, tier: string): Problem {
 
 type Said = [key: string, message: AggregatorMessage]
 
-/** All that the hub should know of the pods, each with a key that names it. */
+/** All per-node messages for the hub, each with a deduplication key. */
 export function saidOfPods({ rounds, current }: Pick<Campaign, 'rounds' | 'current'>): Said[] {
   const newest = current?.number ?? 0
   return [...rounds.values()].flatMap((round) => [
-    // Of earlier ones nobody waits for anything.
+    // The hub no longer waits for evaluations or failures of older rounds.
     ...(round.number >= newest - 1 ? saidByPods(round) : []),
     ...refusedOfPods(round),
   ])
@@ -91,7 +91,7 @@ function saidByPods(round: Round): Said[] {
   return [...evaluations, ...failures]
 }
 
-/** Updates that came too late, and other bytes than those that were accepted. */
+/** Messages for dropped late updates and for updates that conflict with an accepted one. */
 function refusedOfPods({ number: round, dropped, conflicts }: Round): Said[] {
   const late = [...dropped.keys()].map((node): Said => {
     return [`${round}/${node}/dropped`, { kind: { $case: 'dropped', value: { node, round } } }]
@@ -119,7 +119,7 @@ export class Reporter {
     this.#stopObserving = campaign.observe(() => this.#look())
   }
 
-  /** From now on everything goes to this stream, which knows nothing yet. */
+  /** Attaches a new stream and resends everything on it. */
   speakThrough(send: (message: AggregatorMessage) => void): void {
     this.#send = send
     this.#said.clear()
