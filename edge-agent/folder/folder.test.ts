@@ -1,4 +1,4 @@
-// A campaign's folder on a node: who may have it, for how long, and what becomes of it.
+// Tests ownership, locking and cleanup of a campaign's directory on a node.
 import { chown, mkdir, mkdtemp, readdir, rm, stat, symlink, utimes, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -35,34 +35,44 @@ async function folderOf(name: string): Promise<string> {
   return folder
 }
 
-describe("a campaign's folder", () => {
+describe('preparing a campaign directory', () => {
   const folder = { isDirectory: () => true }
   it.each([
-    { name: 'made by the kubelet', facts: { ...folder, uid: 0 }, entries: [], want: undefined },
-    { name: 'of the training user', facts: { ...folder, uid: 65_532 }, entries: ['state'], want: undefined },
     {
-      name: 'of root with something in it',
+      name: 'an empty directory created by the kubelet',
+      facts: { ...folder, uid: 0 },
+      entries: [],
+      want: undefined,
+    },
+    {
+      name: 'a directory owned by the training user',
+      facts: { ...folder, uid: 65_532 },
+      entries: ['state'],
+      want: undefined,
+    },
+    {
+      name: 'a non-empty directory owned by root',
       facts: { ...folder, uid: 0 },
       entries: ['etc'],
-      want: 'belongs to root and holds 1 files; expected user 65532, or an empty folder',
+      want: 'belongs to root and holds 1 files; expected user 65532, or an empty directory',
     },
     {
-      name: 'of somebody else',
+      name: 'a directory owned by another user',
       facts: { ...folder, uid: 1000 },
       entries: [],
-      want: 'belongs to user 1000; expected user 65532, or a new folder of root',
+      want: 'belongs to user 1000; expected user 65532, or an empty directory owned by root',
     },
     {
-      name: 'that is none',
+      name: 'a regular file',
       facts: { isDirectory: () => false, uid: 65_532 },
       entries: [],
-      want: 'is not a folder',
+      want: 'is not a directory',
     },
-  ])('$name: $want', ({ facts, entries, want }) => {
+  ])('validates $name (problem: $want)', ({ facts, entries, want }) => {
     expect(problemWith(facts, entries, 65_532)).toBe(want)
   })
 
-  it('is made for the training user alone, and found again with what it holds', async () => {
+  it('creates the directory with mode 0700 and preserves its contents on a second run', async () => {
     const path = await prepare()
     const { uid, mode } = await stat(path)
     expect([uid, mode & 0o777]).toEqual([USER, 0o700])
@@ -71,36 +81,36 @@ describe("a campaign's folder", () => {
     expect(await readdir(path)).toEqual(['state'])
   })
 
-  it.runIf(USER === 0)('that the kubelet made is given to the training user', async () => {
+  it.runIf(USER === 0)('transfers a directory created by the kubelet to the training user', async () => {
     const path = await folderOf(CAMPAIGN)
     await prepare({ owner: 12_345 })
     const { uid, gid, mode } = await stat(path)
     expect([uid, gid, mode & 0o777]).toEqual([12_345, 12_345, 0o700])
   })
 
-  it.runIf(USER === 0)('of somebody else is refused by its name', async () => {
+  it.runIf(USER === 0)('rejects a directory owned by another user and names it in the error', async () => {
     await chown(await folderOf(CAMPAIGN), 12_345, 12_345)
     await expect(prepare({ owner: 65_532 })).rejects.toThrow(
       `${join(campaignsFolder, CAMPAIGN)} belongs to user 12345; expected user 65532`,
     )
   })
 
-  it('alone is prepared where there is no campaign: others stay as they are', async () => {
+  it('leaves sibling directories untouched when preparing a directory without a campaign', async () => {
     const long = new Date(0)
     await utimes(await folderOf('old'), long, long)
     expect(await giveFolder(join(campaignsFolder, 'city_gateway'), USER)).toMatch(/city_gateway$/)
     expect((await readdir(campaignsFolder)).sort()).toEqual(['city_gateway', 'old'])
   })
 
-  it('that is a link is refused, wherever that leads', async () => {
+  it('rejects a symbolic link, even to a directory', async () => {
     const elsewhere = await mkdtemp(join(tmpdir(), 'elsewhere-'))
     await symlink(elsewhere, join(campaignsFolder, CAMPAIGN))
-    await expect(prepare()).rejects.toThrow('is not a folder')
+    await expect(prepare()).rejects.toThrow('is not a directory')
     await rm(elsewhere, { recursive: true })
   })
 })
 
-describe('folders of other campaigns', () => {
+describe("cleanup of other campaigns' directories", () => {
   const long = new Date(Date.now() - 31 * DAY_MS)
 
   async function left(name: string, used: Date, withLock = true): Promise<string> {
@@ -115,7 +125,7 @@ describe('folders of other campaigns', () => {
     return folder
   }
 
-  it('go when they were not used for so many days', async () => {
+  it('removes directories that were unused for keepDays', async () => {
     await left('old', long)
     await left('old-without-lock', long, false)
     await left('used', new Date(Date.now() - 29 * DAY_MS))
@@ -123,7 +133,7 @@ describe('folders of other campaigns', () => {
     expect((await readdir(campaignsFolder)).sort()).toEqual([CAMPAIGN, 'used'].sort())
   })
 
-  it('go when their campaign was deleted, those of edge controllers too', async () => {
+  it("removes directories of deleted campaigns, including edge controllers'", async () => {
     const now = new Date()
     await mkdir(join(campaignsFolder, '.controllers', 'north'), { recursive: true })
     for (const name of ['deleted', 'unknown', '.controllers/north/deleted', '.controllers/north/unknown'])
@@ -134,14 +144,14 @@ describe('folders of other campaigns', () => {
     expect(await readdir(join(campaignsFolder, '.controllers', 'north'))).toEqual(['unknown'])
   })
 
-  it('stay while somebody uses them, although their campaign was deleted', async () => {
+  it('keeps the directory of a deleted campaign while it is locked', async () => {
     const lock = FolderLock.tryTake(await folderOf('deleted'), Date.now)
     await prepare({ deleted: ['deleted'] })
     expect(await readdir(campaignsFolder)).toContain('deleted')
     lock?.release()
   })
 
-  it('stay as long as somebody uses them', async () => {
+  it('keeps an expired directory until its lock is released', async () => {
     const folder = await left('old', long)
     const lock = FolderLock.tryTake(folder, Date.now)
     await utimes(join(folder, 'lock'), long, long)
@@ -153,7 +163,7 @@ describe('folders of other campaigns', () => {
     expect(await readdir(campaignsFolder)).not.toContain('old')
   })
 
-  it('are told from files, links and names that no campaign has', async () => {
+  it('ignores files, symbolic links and names that are not campaign UIDs', async () => {
     await writeFile(join(campaignsFolder, 'file'), '')
     await symlink('/nowhere', join(campaignsFolder, 'link'))
     await utimes(await folderOf('lost+found'), long, long)
@@ -162,10 +172,10 @@ describe('folders of other campaigns', () => {
   })
 })
 
-describe('work in a folder', () => {
+describe('withExclusiveDir', () => {
   const options = { log, signal: new AbortController().signal, now: Date.now, waitMs: 0 }
 
-  it('is alone there', async () => {
+  it('rejects a second user of the directory', async () => {
     await inOwnFolder(campaignsFolder, options, async () => {
       await expect(inOwnFolder(campaignsFolder, options, async () => 'second')).rejects.toThrow(
         `${campaignsFolder} is in use by another pod on this node`,
@@ -174,14 +184,14 @@ describe('work in a folder', () => {
     expect(await inOwnFolder(campaignsFolder, options, async () => 'third')).toBe('third')
   })
 
-  it('begins once the other one has ended', async () => {
+  it('starts once the previous holder releases the lock', async () => {
     const first = FolderLock.tryTake(campaignsFolder, Date.now)
     const waiting = inOwnFolder(campaignsFolder, { ...options, waitMs: 60_000 }, async () => 'second')
     first?.release()
     expect(await waiting).toBe('second')
   })
 
-  it('ends waiting with the reason that it is given', async () => {
+  it("stops waiting on abort and rejects with the signal's reason", async () => {
     const first = FolderLock.tryTake(campaignsFolder, Date.now)
     const controller = new AbortController()
     const waiting = inOwnFolder(
@@ -194,7 +204,7 @@ describe('work in a folder', () => {
     first?.release()
   })
 
-  it('that is done leaves nothing, and work that failed leaves everything', async () => {
+  it('empties the directory after success and preserves it after a failure', async () => {
     const path = join(campaignsFolder, 'outbox')
     const failing = inOwnFolder(campaignsFolder, options, async () => {
       await mkdir(path)

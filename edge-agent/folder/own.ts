@@ -1,5 +1,5 @@
-// A training pod has its campaign's folder on the node for itself, and a collector that of its DeviceProfile. Another one that still ends
-// (a node that came back, a pod that was deleted by force) is waited for a while; then the pod ends with a sentence about it, and starts again.
+// Gives a pod exclusive use of its state directory. If another pod still holds the lock (after a node reconnects or a
+// forced deletion), this one waits until a timeout, then exits with an error and is restarted.
 import { readdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 
@@ -20,7 +20,7 @@ export interface OwnOptions {
 const WAIT_MS = 60_000
 const LOOK_MS = 500
 
-/** Works in the folder, which exists. What is in there stays when the work fails, and goes when it is done. */
+/** Runs `work` with the existing directory locked. Empties the directory on success and preserves it on failure. */
 export async function inOwnFolder<Outcome>(
   folder: string,
   options: OwnOptions,
@@ -40,7 +40,7 @@ async function take(folder: string, { log, signal, now, waitMs = WAIT_MS }: OwnO
   for (let waited = 0; ; waited += LOOK_MS) {
     const lock = FolderLock.tryTake(folder, now)
     if (lock) return lock
-    if (waited === 0) log.warn({ folder, waitMs }, 'the folder is in use by another pod: waiting')
+    if (waited === 0) log.warn({ folder, waitMs }, 'directory is in use by another pod; waiting')
     if (waited >= waitMs) {
       throw new Error(`${folder} is in use by another pod on this node, for more than ${waitMs / 1000} s`)
     }

@@ -1,6 +1,6 @@
-// Makes a campaign's folder on the node before its training pod starts: the kubelet makes folders for root only. A folder that is
-// not what it should be is refused. Folders of other campaigns that were deleted, or that nobody used for long, are removed, unless somebody
-// uses them now.
+// Prepares a campaign's directory on the node before its pod starts, because the kubelet creates directories owned by
+// root. Rejects a path with an unexpected owner or type. Also removes the directories of deleted or long-unused
+// campaigns, unless they are locked.
 import type { Stats } from 'node:fs'
 import { chmod, chown, lstat, mkdir, readdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -10,15 +10,15 @@ import type { Logger } from 'pino'
 import { FolderLock, LOCK_FILE } from './lock.ts'
 
 export interface PrepareOptions {
-  /** Holds a folder for each campaign. */
+  /** Contains one directory per campaign. */
   readonly campaignsFolder: string
-  /** UID of the FederatedRound: the name of its folder. */
+  /** UID of the FederatedRound, used as the directory name. */
   readonly campaign: string
-  /** The user, and group, that training runs as. */
+  /** The UID and GID that training runs as. */
   readonly owner: number
-  /** Campaigns that are known to be deleted: their folders are removed. */
+  /** UIDs of deleted campaigns, whose directories are removed. */
   readonly deleted: readonly string[]
-  /** Folders that were not used for so long are removed. */
+  /** Directories unused for this many days are removed. */
   readonly keepDays: number
   /** Unix milliseconds. */
   readonly now: number
@@ -31,21 +31,21 @@ export class FolderRefused extends Error {
 
 const MODE = 0o700
 const DAY_MS = 86_400_000
-/** None of a campaign's names. */
+/** The leading dot keeps this name distinct from any campaign UID. */
 const CONTROLLERS = '.controllers'
 const CAMPAIGN = /^[A-Za-z0-9-]{1,64}$/
 
-/** Resolves with the folder's path. */
+/** Returns the path of the campaign's directory. */
 export async function prepareFolder(options: PrepareOptions): Promise<string> {
   const folder = await giveFolder(join(options.campaignsFolder, options.campaign), options.owner)
   await sweep(options.campaignsFolder, options)
-  // What an edge controller has not used for long may be updates that it still owes the hub.
+  // Edge controller directories never expire: they may hold updates that have not reached the hub yet.
   for (const zone of await zonesIn(options.campaignsFolder))
     await sweep(zone, { ...options, keepDays: Infinity })
   return folder
 }
 
-/** Makes the folder if it is not there, and gives a new one to the user. Resolves with its path. */
+/** Creates the directory if needed and transfers a new one to `owner`. Returns its path. */
 export async function giveFolder(folder: string, owner: number): Promise<string> {
   await mkdir(folder, { recursive: true, mode: MODE })
   const facts = await lstat(folder)
@@ -58,27 +58,28 @@ export async function giveFolder(folder: string, owner: number): Promise<string>
   return folder
 }
 
-/** Where edge controllers have a folder for each campaign; none in what such a controller's own first container sees. */
+/** Lists the edge controllers' per-zone directories. A controller's own init container sees none. */
 async function zonesIn(campaignsFolder: string): Promise<string[]> {
   const controllers = join(campaignsFolder, CONTROLLERS)
   const entries = await readdir(controllers, { withFileTypes: true }).catch(() => [])
   return entries.filter((entry) => entry.isDirectory()).map(({ name }) => join(controllers, name))
 }
 
-/** What keeps a folder from being the campaign's; undefined when nothing does. */
+/** Returns the reason that the directory cannot be used, or undefined if it can. */
 export function problemWith(
   facts: Pick<Stats, 'uid' | 'isDirectory'>,
   entries: readonly string[],
   owner: number,
 ): string | undefined {
-  if (!facts.isDirectory()) return 'is not a folder'
+  if (!facts.isDirectory()) return 'is not a directory'
   if (facts.uid === owner) return undefined
-  if (facts.uid !== 0) return `belongs to user ${facts.uid}; expected user ${owner}, or a new folder of root`
+  if (facts.uid !== 0)
+    return `belongs to user ${facts.uid}; expected user ${owner}, or an empty directory owned by root`
   if (entries.length === 0) return undefined
-  return `belongs to root and holds ${entries.length} files; expected user ${owner}, or an empty folder`
+  return `belongs to root and holds ${entries.length} files; expected user ${owner}, or an empty directory`
 }
 
-/** What goes wrong here is told and stops nothing: the pod can train. */
+/** Removes stale campaign directories. A failed removal is only logged, because it does not prevent training. */
 async function sweep(shelf: string, options: PrepareOptions): Promise<void> {
   const { campaign, log } = options
   for (const name of await readdir(shelf)) {
@@ -87,12 +88,9 @@ async function sweep(shelf: string, options: PrepareOptions): Promise<void> {
     try {
       const isOver = options.deleted.includes(name) || (await isForgotten(folder, options))
       if (isOver && (await removeIfUnused(folder, options)))
-        log.info(
-          { folder },
-          'removed the folder of a campaign that was deleted, or that nobody used for long',
-        )
+        log.info({ folder }, 'removed directory of deleted or expired campaign')
     } catch (error) {
-      log.warn({ folder, error: String(error) }, 'the folder of another campaign could not be removed')
+      log.warn({ folder, error: String(error) }, 'failed to remove stale campaign directory')
     }
   }
 }

@@ -4,14 +4,14 @@ import { Gate } from './gate.ts'
 
 const patient = new AbortController().signal
 
-/** Whether it has passed by now. */
+/** Whether the promise has resolved by the next turn of the event loop. */
 async function passes(passing: Promise<unknown>): Promise<boolean> {
   const later = new Promise<boolean>((resolve) => setImmediate(resolve, false))
   return await Promise.race([passing.then(() => true), later])
 }
 
-describe('a gate', () => {
-  it('is closed at first, and lets all pass who waited once it opens', async () => {
+describe('Latch', () => {
+  it('starts closed and releases all waiters when opened', async () => {
     const gate = new Gate()
     const waiting = [gate.passed(patient), gate.passed(patient)]
     expect(await passes(Promise.race(waiting))).toBe(false)
@@ -20,7 +20,7 @@ describe('a gate', () => {
     expect(await passes(gate.passed(patient))).toBe(true)
   })
 
-  it('closes again, and keeps who waited while it was open for a moment only', async () => {
+  it('keeps waiters blocked if it is closed again before they resume', async () => {
     const gate = new Gate()
     const waiting = gate.passed(patient)
     gate.open()
@@ -31,7 +31,7 @@ describe('a gate', () => {
     await waiting
   })
 
-  it('is waited for no longer than the signal wants', async () => {
+  it("rejects with the signal's reason on abort", async () => {
     const gate = new Gate()
     const stop = new AbortController()
     const waiting = gate.passed(stop.signal)

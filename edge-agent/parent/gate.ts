@@ -1,4 +1,4 @@
-// Holds whoever wants to pass until it is opened. It may close and open again at any time.
+// An async latch: callers wait until it is open. It can be closed and reopened at any time.
 import { once } from 'node:events'
 
 export class Gate {
@@ -16,7 +16,7 @@ export class Gate {
     this.#opening = Promise.withResolvers<undefined>()
   }
 
-  /** Resolves once it is open; rejects with the signal's reason. */
+  /** Resolves once the latch is open. Rejects with the signal's reason on abort. */
   async passed(signal: AbortSignal): Promise<void> {
     while (!this.#isOpen) {
       signal.throwIfAborted()

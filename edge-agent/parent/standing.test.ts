@@ -30,7 +30,7 @@ const lost: Event = { kind: 'lost' }
 const dismissed: Event = { kind: 'dismissed' }
 const timePassed: Event = { kind: 'timePassed' }
 
-/** What was seen, each at a second. */
+/** Events, each with its time in seconds. */
 type Story = readonly (readonly [second: number, event: Event])[]
 
 function follow(story: Story, start = standingAtStart(undefined, 0), random = 0.999): Standing {
@@ -53,21 +53,25 @@ const LEFT: Story = [
   [40, timePassed],
 ]
 
-describe('where a training pod belongs', () => {
+describe('parent selection', () => {
   const cases: { name: string; start?: Standing; story: Story; want: string | number }[] = [
-    { name: 'is the hub at first', story: [], want: 'hub' },
-    { name: 'is the hub while that gives it work', story: [[1, answered]], want: 'hub' },
+    { name: 'starts at the hub', story: [], want: 'hub' },
+    { name: 'stays at the hub while the hub assigns work', story: [[1, answered]], want: 'hub' },
     {
-      name: 'is the hub, also while that cannot be reached and nobody else is known',
+      name: 'stays at an unreachable hub if no controller is known',
       story: [
         [1, lost],
         [99, timePassed],
       ],
       want: 'hub',
     },
-    { name: 'is an introduced controller at once', story: [[1, introduced(controller(1))]], want: 1 },
     {
-      name: 'stays the controller while it answers',
+      name: 'switches to an introduced controller immediately',
+      story: [[1, introduced(controller(1))]],
+      want: 1,
+    },
+    {
+      name: 'stays at a controller while it responds',
       story: [
         [1, introduced(controller(1))],
         [2, answered],
@@ -76,7 +80,7 @@ describe('where a training pod belongs', () => {
       want: 1,
     },
     {
-      name: 'stays the controller through a silence of less than 30 s',
+      name: 'stays at a controller that is unresponsive for less than 30 s',
       story: [
         [1, introduced(controller(1))],
         [2, answered],
@@ -86,7 +90,7 @@ describe('where a training pod belongs', () => {
       want: 1,
     },
     {
-      name: 'stays the controller when it answers again in time',
+      name: 'stays at a controller that responds again before the timeout',
       story: [
         [1, introduced(controller(1))],
         [2, answered],
@@ -97,7 +101,7 @@ describe('where a training pod belongs', () => {
       want: 1,
     },
     {
-      name: 'counts a silence from its beginning, however often it is tried',
+      name: 'measures the timeout from the first disconnect, not the latest retry',
       story: [
         [1, introduced(controller(1))],
         [2, answered],
@@ -108,9 +112,9 @@ describe('where a training pod belongs', () => {
       ],
       want: 'hub',
     },
-    { name: 'is the hub after a silence of 30 s', story: LEFT, want: 'hub' },
+    { name: 'falls back to the hub after 30 s without a response', story: LEFT, want: 'hub' },
     {
-      name: 'is the hub when a controller never answered at all',
+      name: 'falls back to the hub if the controller never responds',
       story: [
         [1, introduced(controller(1))],
         [31, timePassed],
@@ -118,7 +122,7 @@ describe('where a training pod belongs', () => {
       want: 'hub',
     },
     {
-      name: 'is the hub at once when the controller says that it was replaced',
+      name: 'falls back to the hub immediately if the controller reports that it was replaced',
       story: [
         [1, introduced(controller(1))],
         [2, answered],
@@ -127,37 +131,37 @@ describe('where a training pod belongs', () => {
       want: 'hub',
     },
     {
-      name: 'is the next controller of the tier at once',
+      name: "switches to the zone's next controller without backoff",
       story: [...LEFT, [41, introduced(controller(2))]],
       want: 2,
     },
     {
-      name: 'is the same controller at once when it comes back under another address',
+      name: 'returns to a failed controller without backoff if its address has changed',
       story: [...LEFT, [41, introduced(controller(1, { address: '192.0.2.9:7443' }))]],
       want: 1,
     },
     {
-      name: 'is the same controller at once when it comes back with another certificate',
+      name: 'returns to a failed controller without backoff if its certificate has changed',
       story: [...LEFT, [41, introduced(controller(1, { certificate: 'new' }))]],
       want: 1,
     },
     {
-      name: 'is not at once the controller that was left, though the hub names it again',
+      name: 'does not return to a failed controller during the backoff, even if it is introduced again',
       story: [...LEFT, [41, introduced(controller(1))], [69, timePassed]],
       want: 'hub',
     },
     {
-      name: 'is the controller that was left after a pause, when the hub names it again',
+      name: 'returns to a failed controller after the backoff if it is introduced again',
       story: [...LEFT, [41, introduced(controller(1))], [70, timePassed]],
       want: 1,
     },
     {
-      name: 'is not the controller that was left once the hub gives work itself',
+      name: 'does not return to a failed controller once the hub assigns work directly',
       story: [...LEFT, [41, answered], [600, timePassed]],
       want: 'hub',
     },
     {
-      name: 'is never a controller of an earlier epoch',
+      name: 'ignores a controller of an earlier epoch',
       story: [
         [1, introduced(controller(2))],
         [2, answered],
@@ -166,7 +170,7 @@ describe('where a training pod belongs', () => {
       want: 2,
     },
     {
-      name: 'is never a controller of an earlier epoch, also not after the later one was left',
+      name: 'ignores a controller of an earlier epoch even after the newer one has failed',
       story: [
         [1, introduced(controller(2))],
         [31, timePassed],
@@ -176,7 +180,7 @@ describe('where a training pod belongs', () => {
       want: 2,
     },
     {
-      name: 'may be a controller of a low epoch in another tier',
+      name: 'accepts a controller with a lower epoch from another zone',
       story: [
         [1, introduced(controller(2))],
         [31, timePassed],
@@ -185,7 +189,7 @@ describe('where a training pod belongs', () => {
       want: 1,
     },
     {
-      name: 'is what the controller introduces in its place',
+      name: 'switches to a successor that the current controller introduces',
       story: [
         [1, introduced(controller(1))],
         [2, introduced(controller(2))],
@@ -193,13 +197,13 @@ describe('where a training pod belongs', () => {
       want: 2,
     },
     {
-      name: 'is the hub after a restart, whatever is remembered',
+      name: 'starts at the hub after a restart even if a controller is persisted',
       start: remembering,
       story: [],
       want: 'hub',
     },
     {
-      name: 'is the remembered controller when the hub does not answer for 30 s',
+      name: 'switches to the persisted controller if the hub does not respond for 30 s',
       start: remembering,
       story: [
         [29, lost],
@@ -208,7 +212,7 @@ describe('where a training pod belongs', () => {
       want: 3,
     },
     {
-      name: 'is not the remembered controller while the hub answers',
+      name: 'ignores the persisted controller while the hub responds',
       start: remembering,
       story: [
         [1, answered],
@@ -217,13 +221,13 @@ describe('where a training pod belongs', () => {
       want: 'hub',
     },
     {
-      name: 'is no controller of an earlier epoch than the remembered one',
+      name: 'ignores a controller of an earlier epoch than the persisted one',
       start: remembering,
       story: [[1, introduced(controller(2))]],
       want: 'hub',
     },
     {
-      name: 'goes between the two while neither answers',
+      name: 'alternates between hub and controller while neither responds',
       story: [...LEFT, [41, lost], [70, timePassed], [100, timePassed]],
       want: 'hub',
     },
@@ -233,8 +237,8 @@ describe('where a training pod belongs', () => {
   })
 })
 
-describe('the pause before a controller is tried again', () => {
-  /** It is introduced again at once, tried after each pause, and does not answer. */
+describe('backoff before retrying a controller', () => {
+  /** Returns successive backoffs, in seconds, for a controller that is reintroduced at once and keeps failing. */
   function pauses(count: number, random: number, whenTried: Event[] = []): number[] {
     let standing = follow([[0, introduced(controller(1))]], undefined, random)
     let nowMs = 0
@@ -256,15 +260,15 @@ describe('the pause before a controller is tried again', () => {
     expect(pauses(6, 0.99999999)).toEqual([30, 60, 120, 240, 300, 300])
   })
 
-  it('is up to a half shorter by chance, so that a zone does not come back in step', () => {
+  it('is jittered by up to half, so that the nodes of a zone do not retry in lockstep', () => {
     expect(pauses(3, 0)).toEqual([15, 30, 60])
   })
 
-  it('grows also when the controller says a word each time', () => {
+  it('keeps growing if the controller responds only briefly on each retry', () => {
     expect(pauses(3, 0, [answered, lost])).toEqual([15, 30, 60])
   })
 
-  it('is the shortest again after the controller answered for a minute', () => {
+  it('resets after the controller has responded for a minute', () => {
     const bad = follow([...LEFT, [41, introduced(controller(1))], [70, timePassed], [71, answered]])
     const left = (seconds: number) => {
       const standing = follow(
@@ -282,9 +286,9 @@ describe('the pause before a controller is tried again', () => {
 
 describe('nextChangeMs', () => {
   it.each<{ name: string; story: Story; want: number | undefined }>([
-    { name: 'nothing changes while the hub alone is known', story: [[1, lost]], want: undefined },
+    { name: 'returns undefined while only the hub is known', story: [[1, lost]], want: undefined },
     {
-      name: 'nothing changes while the controller answers',
+      name: 'returns undefined while the controller responds',
       story: [
         [1, introduced(controller(1))],
         [2, answered],
@@ -292,7 +296,7 @@ describe('nextChangeMs', () => {
       want: undefined,
     },
     {
-      name: 'a silent controller is left after 30 s',
+      name: 'returns the time 30 s after the controller disconnected',
       story: [
         [1, introduced(controller(1))],
         [2, answered],
@@ -305,39 +309,43 @@ describe('nextChangeMs', () => {
   })
 })
 
-describe('the controller that was left for its silence', () => {
+describe('getFailedController', () => {
   it.each<{ name: string; story: Story; start?: Standing; want: number | undefined }>([
-    { name: 'is the one that did not answer', story: LEFT, want: 1 },
+    { name: 'returns the controller that timed out', story: LEFT, want: 1 },
     {
-      name: 'is none while one is tried',
+      name: 'returns undefined while connecting to a controller',
       story: [...LEFT, [41, introduced(controller(2))]],
       want: undefined,
     },
-    { name: 'is none once the hub has said what to do', story: [...LEFT, [41, answered]], want: undefined },
-    { name: 'is none after a restart', story: [], start: remembering, want: undefined },
+    {
+      name: 'returns undefined once the hub has sent an assignment',
+      story: [...LEFT, [41, answered]],
+      want: undefined,
+    },
+    { name: 'returns undefined after a restart', story: [], start: remembering, want: undefined },
   ])('$name', ({ story, start, want }) => {
     expect(leftOf(follow(story, start))?.epoch).toBe(want)
   })
 })
 
-describe('isSamePlace', () => {
+describe('isSameParent', () => {
   const one = follow([[1, introduced(controller(1))]])
   it.each([
-    { name: 'the hub and the hub', other: follow(LEFT), of: follow([]), want: true },
+    { name: 'two states at the hub', other: follow(LEFT), of: follow([]), want: true },
     { name: 'the hub and a controller', other: one, of: follow([]), want: false },
     {
-      name: 'a controller that has answered since',
+      name: 'a controller before and after it responds',
       other: follow([[9, answered]], one),
       of: one,
       want: true,
     },
     {
-      name: 'a controller and the next',
+      name: 'a controller and its successor',
       other: follow([[9, introduced(controller(2))]], one),
       of: one,
       want: false,
     },
-  ])('$name', ({ other, of, want }) => {
+  ])('returns $want for $name', ({ other, of, want }) => {
     expect(isSamePlace(of, other)).toBe(want)
   })
 })

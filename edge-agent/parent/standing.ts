@@ -1,52 +1,52 @@
-// Which parent a training pod or an edge controller belongs to at the moment: the hub, or a controller that was introduced to it.
-// Pure: what was seen and when goes in, where to go comes out. An introduced controller is followed at once and kept for as long as it
-// answers; after a silence it goes back to whom it came from, and does not return to the one that failed before a pause
-// that grows. A controller that a later one of its tier has replaced is never followed.
+// A pure state machine that selects a training pod's parent: the hub or an edge controller. The pod switches at once to
+// a controller that its parent introduces and stays while it responds. After a timeout it falls back to the hub, and
+// retries that controller with exponential backoff. It never follows a controller whose epoch is older than the newest
+// one seen for that zone.
 import { backoffMs } from '#federation/wire/backoff.ts'
 import type { Parent } from '#federation/wire/generated/tributary.ts'
 
-/** A parent that has not answered for this long is left. */
+/** The pod fails over after its parent has been unresponsive for this long. */
 export const SILENCE_MS = 30_000
-/** How long one that was left is not tried again: at first, and at most. */
+/** Backoff before retrying a controller that failed. */
 const PAUSE = { initialMs: 30_000, maximumMs: 300_000 }
-/** One that answered for this long was a good one: its next failure is its first. */
+/** A controller that responds for this long is considered stable, and its failure count is reset. */
 const GOOD_MS = 60_000
 
 export interface Standing {
   readonly at: 'hub' | 'controller'
-  /** The controller that was introduced last; absent once the hub itself has said what to do. */
+  /** The most recently introduced controller. Cleared when the hub sends an assignment of its own. */
   readonly parent?: Parent
-  /** The highest epoch seen, by tier. */
+  /** The highest epoch seen per zone. */
   readonly epochs: Readonly<Record<string, number>>
-  /** Since when the present parent has not answered; absent while it does. */
+  /** When the current parent stopped responding. Absent while it responds. */
   readonly silentSinceMs?: number
-  /** Since when it answers. */
+  /** When the current parent started responding. */
   readonly answersSinceMs?: number
-  /** How often in a row the introduced controller was left for its silence. */
+  /** Consecutive failovers away from the introduced controller. */
   readonly failures: number
-  /** Before this time it is not tried again. */
+  /** The controller is not retried before this time. */
   readonly retryAtMs: number
 }
 
 export type Event =
-  /** The present parent introduced an edge controller. */
+  /** The current parent introduced an edge controller. */
   | { readonly kind: 'introduced'; readonly parent: Parent }
-  /** It said anything else. */
+  /** The current parent sent any other message. */
   | { readonly kind: 'answered' }
-  /** The stream to it broke, or could not be opened. */
+  /** The stream to the current parent broke or could not be opened. */
   | { readonly kind: 'lost' }
-  /** It said itself that it is the parent no more. */
+  /** The current parent reported that it has been replaced. */
   | { readonly kind: 'dismissed' }
   | { readonly kind: 'timePassed' }
 
 export interface Moment {
-  /** Of a clock that does not jump. */
+  /** Monotonic time. */
   readonly nowMs: number
   /** Uniform in [0, 1). */
   readonly random: number
 }
 
-/** Of a pod that starts: with the hub, whatever it remembers. */
+/** A pod always starts at the hub, even if it has persisted a controller. */
 export function standingAtStart(
   remembered: Pick<Standing, 'parent' | 'epochs'> | undefined,
   nowMs: number,
@@ -69,19 +69,19 @@ export function advance(standing: Standing, event: Event, moment: Moment): Stand
   }
 }
 
-/** The controller that was left for its silence, until the hub has said what to do instead. */
+/** The controller that the pod failed over from, until the hub sends new instructions. */
 export function leftOf({ at, parent, failures }: Standing): Parent | undefined {
   return at === 'hub' && failures > 0 ? parent : undefined
 }
 
-/** When time alone may change something; absent when it never does. */
+/** The next time at which a `timePassed` event may change the state, or undefined if there is none. */
 export function nextChangeMs({ at, parent, silentSinceMs, retryAtMs }: Standing): number | undefined {
   if (at === 'controller') return silentSinceMs === undefined ? undefined : silentSinceMs + SILENCE_MS
   if (!parent) return undefined
   return silentSinceMs === undefined ? retryAtMs : Math.max(retryAtMs, silentSinceMs + SILENCE_MS)
 }
 
-/** Whether two standings mean the same connection. */
+/** Whether both states select the same parent, so that the connection can be kept. */
 export function isSamePlace(one: Standing, other: Standing): boolean {
   if (one.at !== other.at) return false
   return one.at === 'hub' || isSameController(one.parent, other.parent)
@@ -100,7 +100,7 @@ function answered({ silentSinceMs: _silence, ...standing }: Standing, { nowMs }:
   return { ...standing, answersSinceMs: standing.answersSinceMs ?? nowMs }
 }
 
-/** The hub's own word takes the place of any introduction before it. */
+/** A direct assignment from the hub supersedes any earlier introduction. */
 function heard(standing: Standing): Standing {
   if (standing.at === 'controller') return standing
   const { parent: _parent, ...without } = standing

@@ -1,5 +1,5 @@
-// A training pod's connections to its parent, which is the hub or an edge controller (standing.ts decides): one stream, and requests for
-// bytes. Training goes on through a change of parents. Transfers stop, and begin again once the new parent has given work.
+// A training pod's gRPC stream and HTTP client to its parent, the hub or an edge controller (see failover.ts). Training
+// continues when the parent changes. Transfers are aborted and resume once the new parent assigns work.
 import type { Logger } from 'pino'
 
 import type { BackoffOptions } from '#federation/wire/backoff.ts'
@@ -37,24 +37,24 @@ export interface UplinkOptions {
   readonly log: Logger
   /** Uniform in [0, 1). */
   readonly random: () => number
-  /** Milliseconds of a clock that does not jump. */
+  /** Monotonic time in milliseconds. */
   readonly now: () => number
-  /** Between attempts to open a stream; as everywhere unless given. */
+  /** Overrides the default backoff between attempts to open a stream. */
   readonly backoff?: BackoffOptions
 }
 
-/** How often the clock is looked at while time decides: a machine may sleep, and its timers with it. */
+/** The clock is polled while a timeout is pending, because timers stop when the machine is suspended. */
 const LOOK_MS = 1_000
 
-/** Whoever acts on what the parents say. */
+/** Handles messages from the current parent. */
 export interface Listener {
   readonly hello: () => ParticipantHello
-  /** From now on messages go to this stream, which was opened anew. */
+  /** Called with the send function of each newly opened stream. */
   readonly speakThrough: (send: (message: ParticipantMessage) => void) => void
   readonly receive: (assignment: Assignment) => void
-  /** Updates trained from rounds up to this one are settled. */
+  /** The hub has settled all rounds up to and including this one. */
   readonly settled: (round: number) => void
-  /** The hub wants kept updates of these rounds: an edge controller was lost with them. */
+  /** The hub requests these rounds' updates again, because the edge controller that held them was lost. */
   readonly wanted: (rounds: readonly number[]) => void
 }
 
@@ -67,7 +67,7 @@ interface Place {
 
 export class Uplink implements Sender {
   readonly #options: UplinkOptions
-  /** Open while the present parent wants work done: what is asked of others is not known to it. */
+  /** Open once the current parent has assigned work. Before that, it may not know the round or its blobs. */
   readonly #gate = new Gate()
   #standing: Standing
   #place: Place
@@ -83,25 +83,25 @@ export class Uplink implements Sender {
     this.#place = this.#connect()
   }
 
-  /** Whether an edge controller was ever introduced: then what one has accepted may still be asked for by another. */
+  /** Whether a controller was ever introduced. If so, another parent may request an already accepted update. */
   get hasMetControllers(): boolean {
     return Object.keys(this.#standing.epochs).length > 0
   }
 
-  /** The edge controller that is the parent of the moment, if one is. */
+  /** The current parent, if it is an edge controller. */
   get controller(): ControllerReference | undefined {
     const { at, parent } = this.#standing
     return at === 'controller' && parent ? { tier: parent.tier, epoch: parent.epoch } : undefined
   }
 
-  /** A request to the parent of the moment, once that one has given work. */
+  /** Sends a request to the current parent, after waiting until it has assigned work. */
   async send(request: HubRequest): ReturnType<HubHttp['send']> {
     await this.#gate.passed(request.signal)
     const { http, over } = this.#place
     return await http.send({ ...request, signal: AbortSignal.any([request.signal, over.signal]) })
   }
 
-  /** Rejects with the signal's reason, and never otherwise. */
+  /** Keeps a stream open to the current parent. Rejects only on abort, with the signal's reason. */
   async follow(listener: Listener, signal: AbortSignal): Promise<never> {
     this.#wakeLater()
     try {
@@ -164,13 +164,10 @@ export class Uplink implements Sender {
     try {
       controllerEndpoint(parent, hub.readToken)
     } catch (error) {
-      log.error(
-        { tier: parent.tier, error: String(error) },
-        'an edge controller was introduced that cannot be one',
-      )
+      log.error({ tier: parent.tier, error: String(error) }, 'ignoring invalid edge controller endpoint')
       return
     }
-    // The hub wants no work of this pod itself.
+    // An introduction means that the hub has no direct work for this pod.
     if (this.#standing.at === 'hub') this.#gate.close()
     this.#note({ kind: 'introduced', parent })
   }

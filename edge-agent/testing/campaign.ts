@@ -1,5 +1,5 @@
-// A scripted campaign for tests of the training pod: a small compiled model as blobs of a test hub, rows that fit it, and
-// a stream on which the test says what the hub says.
+// A scripted campaign for training pod tests: a small compiled model served by a test hub, matching CSV rows, and a
+// stream on which the test sends the hub's assignments.
 import { readFileSync } from 'node:fs'
 
 import type { ServerDuplexStream, ServiceError } from '@grpc/grpc-js'
@@ -39,7 +39,7 @@ export class ScriptedCampaign {
   readonly compiled: CompiledModel
   readonly train: TrainAssignment
   streams = 0
-  /** Ends every stream that is opened with this error, when set. */
+  /** If set, every new stream fails with this error. */
   refusal: Partial<ServiceError> | undefined
   #stream: Stream | undefined
   #assignment: Assignment = { kind: { $case: 'idle', value: { reason: 'WaitingForRound' } } }
@@ -65,9 +65,9 @@ export class ScriptedCampaign {
   }
 
   /**
-   * `personalization` is for parameters that stay on the node: no graphs of Ditto's are sent.
-   * @param threads of the training pod; several divide each batch
-   * @param tls of an edge controller, which takes the hub's place for those to whom it is introduced
+   * `personalization` supports only LocalParameters: Ditto's graphs are not sent.
+   * @param threads training threads of the pod; with several, each batch is split among them
+   * @param tls certificate with which this server acts as an edge controller
    */
   static async start(
     objective: Objective = { type: 'Plain' },
@@ -95,13 +95,13 @@ export class ScriptedCampaign {
     return late.campaign
   }
 
-  /** Says this now, and first on every stream from now on. */
+  /** Sends the assignment now, and as the first message on every later stream. */
   assign(assignment: Assignment): void {
     this.#assignment = assignment
     this.#stream?.write(assignment)
   }
 
-  /** Sends pods on to another campaign's server, as to an edge controller. */
+  /** Introduces another ScriptedCampaign to the pods as their edge controller. */
   introduce(controller: ScriptedCampaign, epoch = 1): void {
     this.assign({ kind: { $case: 'parent', value: controller.hub.parent('north', epoch) } })
   }
@@ -138,7 +138,7 @@ export class ScriptedCampaign {
   }
 }
 
-/** Rows for the model of the campaign: four features, the labels `target` and `other`. */
+/** CSV rows that fit the campaign's model: four features and the labels `target` and `other`. */
 export function rowsAsCsv(rows: number): string {
   const lines = ['a,b,target,c,d,other']
   for (let row = 0; row < rows; row++) {

@@ -1,4 +1,4 @@
-// A collector as a process of its own, between a real broker, with a device that counts, and a hub that takes reports.
+// Test fixture: a collector process, a real MQTT broker, a device that publishes a counter, and a test hub.
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -39,7 +39,7 @@ export class CollectorStage {
     ;[this.#hub, this.#reports] = hub
   }
 
-  /** @param settings of the broker. By itself it drops what a client does not take at once, and tells nobody. */
+  /** @param settings Mosquitto options. The default lifts the queue limit, beyond which it silently drops messages. */
   static async set(settings: readonly string[] = ['max_queued_messages 0']): Promise<CollectorStage> {
     const folder = await mkdtemp(join(tmpdir(), 'collector-'))
     const broker = await Mosquitto.start({ settings })
@@ -59,12 +59,12 @@ export class CollectorStage {
     return new CollectorStage(folder, broker, device, [hub, reports])
   }
 
-  /** The newest one that the hub has. */
+  /** The latest report that the hub has received. */
   get report(): CollectorReport | undefined {
     return this.#reports.at(-1)
   }
 
-  /** @param more sensors, as the operator writes them, beside the one that hears the device */
+  /** @param more additional sensors besides the counter, in the format that the operator generates */
   async startCollector(...more: object[]): Promise<EdgeProcess> {
     const mqtt = { address: `mqtt://127.0.0.1:${this.broker.port}`, topic: 'plant/{device}/count' }
     const sensors = [{ ...COUNTER, mqtt }, ...more]
@@ -76,13 +76,13 @@ export class CollectorStage {
     await this.device.publishAsync('plant/press/count', payload)
   }
 
-  /** Messages that the collector has dealt with, as the hub knows it. */
+  /** The number of messages that the collector has processed, according to its latest report. */
   get heard(): number {
     const { rows = 0, refused = 0, late = 0, dropped = 0 } = this.report?.sensors[0] ?? {}
     return rows + refused + late + dropped
   }
 
-  /** What is on the disk. */
+  /** The counter values stored on disk. */
   counts(): number[] {
     return readingsOf(this.folder, COUNTER.name).map(({ count }) => Number(count))
   }

@@ -1,4 +1,4 @@
-// A collector as a process of its own, and what it has kept.
+// Runs a collector in a child process and reads the rows that it has stored.
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
@@ -11,18 +11,18 @@ export const PROFILE = 'f0000000-0000-4000-8000-00000000000b'
 
 export interface CollectorSettings {
   readonly hub: HubEndpoint
-  /** As the operator writes them. */
+  /** In the format that the operator generates. */
   readonly sensors: readonly object[]
   readonly actuators?: readonly object[]
-  /** Where the node's agent answers. */
+  /** Inference port of the node's agent. */
   readonly agentPort?: number
-  /** How its port is protected, as the operator writes it. */
+  /** Security settings of the agent's port, in the format that the operator generates. */
   readonly agent?: object | undefined
-  /** The edge program's file. */
+  /** Path of the edge program's entry file. */
   readonly program?: string
 }
 
-/** @param folder for its databases, in readings, and its Secrets, in secrets */
+/** @param dir holds the databases (readings/), Secrets (secrets/) and certificates (certificates/) */
 export async function startCollector(
   folder: string,
   { hub, sensors, actuators = [], agent, agentPort = 8000, program = PROGRAM }: CollectorSettings,
@@ -31,7 +31,7 @@ export async function startCollector(
     ...[`--${name}-folder`, join(folder, name)],
   ])
   const environment = {
-    // As the operator sets it.
+    // Same value as the operator sets.
     NODE_OPTIONS: '--max-semi-space-size=1',
     TRIBUTARY_PROFILE: PROFILE,
     TRIBUTARY_NODE_NAME: 'edge-a',
@@ -42,7 +42,7 @@ export async function startCollector(
   return await startEdgeProcess(folder, ['collect', ...flags], { hub, environment, program: [program] })
 }
 
-/** As a training pod reads them, while a collector writes or after it was killed. */
+/** Reads a sensor's rows as a training pod does. Works while the collector is writing and after it was killed. */
 export function readingsOf(folder: string, sensor: string): Record<string, unknown>[] {
   const file = join(folder, 'readings', `${sensor}.sqlite`)
   if (!existsSync(file)) return []

@@ -1,5 +1,5 @@
-// An edge controller as a process of its own, for tests that kill it: what `aggregate` runs, with the addresses, tokens and waiting
-// times that a test wants. Settings as JSON in the only argument; it logs to stdout.
+// Runs an edge controller in its own process, for tests that kill it. Equivalent to the `aggregate` command with test
+// addresses, tokens and backoff. Takes its settings as one JSON argument and logs to stdout.
 import { mkdir } from 'node:fs/promises'
 import { flushCompileCache } from 'node:module'
 
@@ -16,7 +16,7 @@ export interface ControllerProcessSettings {
   readonly token: string
   readonly campaign: string
   readonly zone: string
-  /** What it says of where it is; it listens on 127.0.0.1, whatever it says. */
+  /** The advertised address. The process always listens on 127.0.0.1. */
   readonly nodeAddress: string
   readonly port: number
   readonly stateFolder: string
@@ -28,7 +28,7 @@ const { hub, token, stateFolder, ...own } = settings
 const log = pino()
 const { signal } = new AbortController()
 await mkdir(stateFolder, { recursive: true })
-// Now: a process that is killed keeps nothing of what it compiled.
+// Flush now, because a killed process never writes its compile cache.
 flushCompileCache()
 const outcome = await inOwnFolder(
   stateFolder,

@@ -1,4 +1,4 @@
-// The edge program as a process of its own, for tests that kill it.
+// Runs the edge program in a child process, for tests that kill it.
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { writeFile } from 'node:fs/promises'
@@ -10,28 +10,28 @@ import { type HubEndpoint, formatHubAddress } from '#federation/wire/endpoint.ts
 
 import { SIGNING } from './published.ts'
 
-/** The program, which is also the entry of its own threads. */
+/** The edge program's entry file, which its worker threads also start from. */
 export const ENTRY = startable(new URL('../main.ts', import.meta.url))
 export const PROGRAM = fileURLToPath(ENTRY)
 
 export interface EdgeProcess {
   readonly pid: number | undefined
-  /** What it has logged so far, a JSON object a line. */
+  /** The log output so far, one JSON object per line. */
   readonly log: () => string
   readonly kill: (signal: NodeJS.Signals) => Promise<number | NodeJS.Signals | null>
   readonly exited: Promise<number | NodeJS.Signals | null>
-  /** Fulfilled once it and all that it has started have ended: nobody is left who could write to the log. */
+  /** Resolves once the process and its children have closed their output, so that the log is complete. */
   readonly silent: Promise<unknown>
 }
 
 export interface EdgeProcessSettings {
   readonly hub: HubEndpoint
   readonly environment: Record<string, string>
-  /** What Node.js runs, with the first arguments; the edge program unless given. */
+  /** The script and leading arguments for Node.js. Defaults to the edge program. */
   readonly program?: readonly string[]
 }
 
-/** @param folder for the token  @param args the command and its flags */
+/** @param dir where the token file is written @param args the command and its flags */
 export async function startEdgeProcess(
   folder: string,
   args: readonly string[],
@@ -46,7 +46,7 @@ export async function startEdgeProcess(
   })
 }
 
-/** The agent's serving process, which knows neither hub nor token. */
+/** Starts the agent's model server, which has neither a hub address nor a token. */
 export function startServing(stateFolder: string, port: number): EdgeProcess {
   return start([PROGRAM, 'serve', '--state-folder', stateFolder, '--port', String(port)], SIGNING)
 }

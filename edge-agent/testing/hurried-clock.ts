@@ -1,22 +1,22 @@
-// The clock of training pods in a test: that of the machine, until a parent falls silent. From then on it runs faster, as pods wait for half a
-// minute before they leave a parent; had it always, they would leave those that only take their time.
+// A test clock for training pods that runs in real time until it is accelerated, to shorten the 30 s failover timeout.
+// If it always ran fast, pods would also fail over from parents that are merely slow.
 export class HurriedClock {
   readonly #hurriedSpeed: number
   #speed = 1
-  /** What this clock and that of the machine showed when the speed last changed. */
+  /** This clock's time and the real time at the last speed change. */
   #from = { ownMs: 0, machineMs: 0 }
 
-  /** @param speed how many times as fast as time it runs once it hurries */
+  /** @param speed speed factor after `accelerate()` */
   constructor(speed: number) {
     this.#hurriedSpeed = speed
   }
 
-  /** To be called when a parent has fallen silent. */
+  /** Call this once a parent has stopped responding. */
   hurry(): void {
     this.#run(this.#hurriedSpeed)
   }
 
-  /** Until it hurries no pod leaves a silent parent, however long that takes. */
+  /** Freezes the clock, so that no pod fails over until `accelerate()` is called. */
   stop(): void {
     this.#run(0)
   }

@@ -1,5 +1,5 @@
-// Installs a version and kills its own process at a given step that changes the disk. A program for model-store.test.ts:
-//   node install-and-die.ts <root> <model file> <envelope file> <manifest JSON> <step>
+// Installs a model version and kills itself at the given file system operation. Run by the model store's tests:
+//   node install-and-crash.ts <root> <model file> <envelope file> <manifest JSON> <step>
 import promises from 'node:fs/promises'
 import { syncBuiltinESMExports } from 'node:module'
 

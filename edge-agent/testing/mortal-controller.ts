@@ -1,4 +1,4 @@
-// Starts an edge controller as a child process, kills it without warning, and starts it again on the same folder and port.
+// Runs an edge controller as a child process that a test can kill and restart with the same directory and port.
 import { setTimeout as sleep } from 'node:timers/promises'
 
 import { MortalProcess } from '#federation/coordinator/testing/mortal-process.ts'
@@ -6,7 +6,7 @@ import { MortalProcess } from '#federation/coordinator/testing/mortal-process.ts
 import type { ControllerProcessSettings } from './controller-process.ts'
 
 const SERVING = 'edge controller is serving'
-/** Its port may be lent to a connection of somebody else for a moment. */
+/** Starts are retried because another connection may briefly hold the port as its ephemeral port. */
 const MOST_STARTS = 10
 const BETWEEN_STARTS_MS = 300
 
@@ -18,7 +18,7 @@ export class MortalController extends MortalProcess {
     this.settings = settings
   }
 
-  /** Fulfilled once it serves, or has ended of its own will because another one has taken over. */
+  /** Resolves once the controller is serving, or has exited cleanly because another controller replaced it. */
   async start(): Promise<void> {
     for (let starts = 1; ; starts++) {
       try {

@@ -1,5 +1,5 @@
-// Signed model versions for tests: real ONNX files that multiply their input by a factor, so that an answer shows which
-// version gave it.
+// Signed model versions for tests. Each is a real ONNX model that multiplies its input by a factor, so a prediction
+// identifies the version that produced it.
 import { type KeyObject, generateKeyPairSync } from 'node:crypto'
 
 import { type ModelVersionManifest, signManifest } from '#federation/artefact/manifest.ts'
@@ -12,7 +12,7 @@ import type { WantedModel } from '../agent/installation.ts'
 
 export const KEYS = generateKeyPairSync('ed25519')
 
-/** The environment of a process that trusts them. */
+/** Environment variables that make a process trust KEYS. */
 export const SIGNING = {
   TRIBUTARY_SIGNING_PUBLIC_KEY: KEYS.publicKey.export({ type: 'spki', format: 'pem' }).toString(),
 }
@@ -35,7 +35,7 @@ export function slowModel(size: number): Uint8Array {
   })
 }
 
-/** Its first output is factor · the first input. Nearly all of it are weights that differ little from version to version. */
+/** The first output is factor · the first input. Most of the file is weights that differ slightly between versions. */
 export function largeModel(factor: number): Uint8Array {
   const shape = [3, 1000]
   const changes = someNumbers(3000, factor + 1)
@@ -61,11 +61,11 @@ export interface PublishOptions {
   readonly version?: number
   readonly model?: Uint8Array
   readonly key?: KeyObject
-  /** What is signed, where it differs from what is published. */
+  /** Overrides for the signed manifest, to make it differ from the published version. */
   readonly signed?: Partial<ModelVersionManifest>
 }
 
-/** The factor of a version is its number. */
+/** Builds and signs a model version. By default, the model's factor is its version number. */
 export function publish(options: PublishOptions = {}): Published {
   const { namespace = 'city', name = 'traffic', version = 1, key = KEYS.privateKey } = options
   const model = options.model ?? scalingModel(version)

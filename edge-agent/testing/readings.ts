@@ -1,4 +1,4 @@
-// A database as a collector keeps it: the rows of one sensor, in the order in which they came.
+// Writes a SQLite database in the collector's format: one sensor's rows, in arrival order.
 import { DatabaseSync } from 'node:sqlite'
 
 export interface Reading {
@@ -29,7 +29,7 @@ export class Readings {
     this.#database.exec('COMMIT')
   }
 
-  /** As when they are too old. */
+  /** Simulates retention by deleting the oldest rows. */
   deleteOldest(count: number): void {
     const first = 'SELECT min(rowid) FROM readings'
     this.#database.prepare(`DELETE FROM readings WHERE rowid < (${first}) + ?`).run(count)

@@ -18,9 +18,9 @@ interface Errors {
 
 export interface Restarted {
   readonly sent: number
-  /** Of a sensor with a row for each reading. */
+  /** Errors of a sensor that stores one row per reading. */
   readonly rows: Errors
-  /** Of a sensor that sums the readings of each step. */
+  /** Errors of a sensor that sums the readings of each step. */
   readonly sums: Errors
 }
 
@@ -86,7 +86,7 @@ class Traffic {
     this.#publish(device, { time, id, one: 1 })
   }
 
-  /** With readings of a later step that add nothing. */
+  /** Closes the open steps by sending zero readings in a later step. */
   closeSteps(): void {
     for (let device = 0; device < DEVICES; device++)
       this.#publish(`d${device}`, { time: Date.now() + STEP_MS, one: 0 })
@@ -118,7 +118,7 @@ function connectionsOf(collector: EdgeProcess): number {
   return collector.log().split('"connected"').length - 1
 }
 
-/** Gives up silently: the comparison then shows what is missing. */
+/** Times out silently, because the final comparison shows what is missing. */
 async function waitUntil(isDone: () => boolean): Promise<void> {
   const endMs = performance.now() + LONGEST_WAIT_MS
   while (!isDone() && performance.now() < endMs) await delay(100)

@@ -1,4 +1,4 @@
-// A hub that says what agents should serve, for tests, and keeps what they report.
+// A test hub that sends agents their desired models and records their reports.
 import type { ServerDuplexStream, ServiceError } from '@grpc/grpc-js'
 
 import type {
@@ -13,7 +13,7 @@ import { type PublishOptions, publish } from './published.ts'
 
 export class ScriptedDistribution {
   readonly reports: AgentReport[] = []
-  /** Ends every stream that is opened with this error, when set. */
+  /** If set, every new stream fails with this error. */
   refusal: Partial<ServiceError> | undefined
   #hub: TestHub | undefined
   #desired: DesiredModels = { models: [] }
@@ -43,26 +43,26 @@ export class ScriptedDistribution {
     return this.#hub
   }
 
-  /** Publishes this version of the model and has it served. */
+  /** Publishes a model version and makes it the desired one. */
   want(options: PublishOptions, rules?: SwitchRules): void {
     const { wanted, envelope, model } = publish(options)
     for (const blob of [envelope, model]) this.hub.addBlob(blob)
     this.desire([{ ...wanted, rules }])
   }
 
-  /** Says this now, and first on every stream from now on. */
+  /** Sends the desired models now, and as the first message on every later stream. */
   desire(models: DesiredModel[]): void {
     this.#desired = { models }
     for (const stream of this.#streams) stream.write(this.#desired)
   }
 
-  /** What was reported last of the only model. */
+  /** The first model's status in the latest report. */
   get reported(): AgentReport['models'][number] | undefined {
     return this.reports.at(-1)?.models[0]
   }
 }
 
-/** The version of the published model that answers on this port, shown by its answer. */
+/** Returns the model version served on this port, as shown by a prediction, or undefined if the request fails. */
 export async function versionAnswering(port: number): Promise<number | undefined> {
   const inputs = [{ name: 'x', shape: [1, 3], datatype: 'FP32', data: [1, 1, 1] }]
   const url = `http://127.0.0.1:${port}/v2/models/traffic/infer`
@@ -73,6 +73,6 @@ export async function versionAnswering(port: number): Promise<number | undefined
   const body = (await response.json()) as { model_version: string; outputs: { data: number[] }[] }
   const version = body.outputs[0]?.data[0]
   if (body.model_version !== String(version))
-    throw new Error(`version ${version} says: ${body.model_version}`)
+    throw new Error(`version ${version} made the prediction, but model_version is ${body.model_version}`)
   return version
 }

@@ -1,4 +1,4 @@
-// Models that answer as on a node, without a socket.
+// Serves models through the agent's HTTP handlers in process, without a socket.
 import type { Hono } from 'hono'
 
 import { Catalogue } from '../agent/catalogue.ts'

@@ -1,5 +1,5 @@
-// What a node keeps for itself follows what the hub accepted, and nothing else: not what was late or refused, and all that
-// was accepted, even when the pod was killed before it heard of it. Seen in what the node then evaluates and sends.
+// A node's local state advances with exactly the updates that the hub accepts: never with late or rejected ones, and
+// even if the pod is killed before the response. The tests observe the state through evaluations and updates.
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -61,7 +61,7 @@ async function killPods(): Promise<void> {
   stop = new AbortController()
 }
 
-/** As a node that never took part. */
+/** Resets the node to one that has never participated. */
 async function forget(): Promise<void> {
   await killPods()
   await rm(join(folder, 'work'), { recursive: true, force: true })
@@ -76,7 +76,7 @@ async function accepted(round: number): Promise<Buffer> {
   return upload(round)!.received
 }
 
-/** What the node measures of the first parameters, with its own in their places. */
+/** Has the node evaluate the initial parameters, combined with its local ones, and returns the result. */
 async function evaluated(): Promise<unknown> {
   campaign.messages.length = 0
   campaign.assignEvaluation()
@@ -90,8 +90,8 @@ async function answered(status: number): Promise<void> {
   await expect.poll(asked).toBe(true)
 }
 
-describe('what a node keeps for itself', () => {
-  it('is what it evaluates with when it was killed before it heard that its update was accepted', async () => {
+describe('local parameters and update acceptance', () => {
+  it('evaluates with the new local parameters even if killed before the acceptance response', async () => {
     startPod()
     const ofGlobal = await evaluated()
     campaign.assignTraining()
@@ -100,7 +100,7 @@ describe('what a node keeps for itself', () => {
     expect(ofItsOwn).not.toEqual(ofGlobal)
 
     await forget()
-    // Graphs and parameters arrive; so does the update, whose answer is cut, and nothing is answered after it.
+    // Let the graphs, parameters and update through, cut the response to the update, then fail all requests.
     campaign.hub.faults = [
       ...new Array<object>(4).fill({}),
       { cutBeforeAnswer: true },
@@ -119,7 +119,7 @@ describe('what a node keeps for itself', () => {
   it.each([
     { name: 'late', status: 410, title: 'RoundClosed' },
     { name: 'refused', status: 422, title: 'UpdateRefused' },
-  ])('stays what it was when its update is $name', async ({ status, title }) => {
+  ])('leaves the local parameters unchanged if the update is $name', async ({ status, title }) => {
     startPod()
     const ofGlobal = await evaluated()
     campaign.assignTraining({ round: 2 })

@@ -47,83 +47,83 @@ const answered = (work: Work, message?: ParticipantMessage) => ({
   answered: { key: workKey(work), deadlineUnixMs: work.value.deadlineUnixMs, ...(message && { message }) },
 })
 
-describe('react', () => {
+describe('decideReaction', () => {
   const cases: { name: string; situation: Situation; assignment: Assignment; want: string }[] = [
-    { name: 'the first work starts', situation: {}, assignment: assigned(train()), want: 'start' },
+    { name: 'starts the first assignment', situation: {}, assignment: assigned(train()), want: 'start' },
     {
-      name: 'the same work, repeated, carries on',
+      name: 'continues when the running assignment is repeated',
       situation: { running: workKey(train()) },
       assignment: assigned(train()),
       want: 'carryOn',
     },
     {
-      name: 'the same work with a later deadline carries on',
+      name: 'continues when the running assignment gets a later deadline',
       situation: { running: workKey(train()) },
       assignment: assigned(train({ deadlineUnixMs: 9000 })),
       want: 'carryOn',
     },
     {
-      name: 'a newer round replaces what is running',
+      name: 'replaces the running work with a newer round',
       situation: { running: workKey(train()) },
       assignment: assigned(train({ round: 2 })),
       want: 'start',
     },
     {
-      name: 'an evaluation replaces a training',
+      name: 'replaces a running training with an evaluation',
       situation: { running: workKey(train()) },
       assignment: assigned(evaluate()),
       want: 'start',
     },
     {
-      name: 'an accepted update is not sent again in the same attempt',
+      name: 'does not resend an accepted update in the same attempt',
       situation: answered(train()),
       assignment: assigned(train()),
       want: 'carryOn',
     },
     {
-      name: 'a failure is told again in the same attempt',
+      name: 'repeats a failure report in the same attempt',
       situation: answered(train(), failed),
       assignment: assigned(train()),
       want: 'repeatAnswer',
     },
     {
-      name: 'what failed is tried again in another attempt',
+      name: 'retries failed work in a new attempt',
       situation: answered(train(), failed),
       assignment: assigned(train({ deadlineUnixMs: 9000 })),
       want: 'start',
     },
     {
-      name: 'an evaluation is told again',
+      name: 'repeats the reply to an evaluation',
       situation: answered(evaluate(), failed),
       assignment: assigned(evaluate()),
       want: 'repeatAnswer',
     },
     {
-      name: 'the answer to something else is not told',
+      name: 'does not reuse the reply to a different assignment',
       situation: answered(train(), failed),
       assignment: assigned(train({ round: 2 })),
       want: 'start',
     },
     {
-      name: 'what is running goes before what was answered',
+      name: 'restarts completed work if other work is running',
       situation: { ...answered(train()), running: workKey(train({ round: 2 })) },
       assignment: assigned(train()),
       want: 'start',
     },
     {
-      name: 'idle stops the work',
+      name: 'stops the work on an idle assignment',
       situation: { running: workKey(train()) },
       assignment: { kind: { $case: 'idle', value: { reason: 'RoundDone' } } },
       want: 'stop',
     },
     ...['WaitingForRound', 'CompilingTraining', 'WaitingForController'].map((reason) => ({
-      name: `a parent that has no round yet (${reason}) takes nothing away`,
+      name: `continues while the parent has no round yet (${reason})`,
       situation: { running: workKey(train()) },
       assignment: { kind: { $case: 'idle', value: { reason } } } satisfies Assignment,
       want: 'carryOn',
     })),
     {
-      name: 'another parent is no reason to stop',
+      name: 'continues when a new parent is introduced',
       situation: { running: workKey(train()) },
       assignment: {
         kind: {
@@ -134,13 +134,13 @@ describe('react', () => {
       want: 'carryOn',
     },
     {
-      name: 'finished ends it all',
+      name: 'finishes when the campaign has finished',
       situation: {},
       assignment: { kind: { $case: 'finished', value: { reason: 'Completed' } } },
       want: 'finish',
     },
     {
-      name: 'an unknown kind stops the work',
+      name: 'stops the work on an unknown assignment kind',
       situation: { running: workKey(train()) },
       assignment: { kind: undefined },
       want: 'stop',
@@ -159,7 +159,7 @@ describe('workKey', () => {
     { name: 'learning rate', changes: { training: { ...value().training!, learningRate: 0.2 } } },
     { name: 'seed', changes: { training: { ...value().training!, seed: 8 } } },
     { name: 'split', changes: { training: { ...value().training!, holdoutSplit: HoldoutSplit.RANDOM } } },
-  ])('differs with the $name', ({ changes }) => {
+  ])('changes with the $name', ({ changes }) => {
     expect(workKey(train(changes))).not.toBe(workKey(train()))
   })
 

@@ -1,5 +1,5 @@
-// What an arriving assignment means for a participant, as a pure function. The hub repeats assignments when a stream
-// opens again: the same one must have the same effect, and the newest always wins.
+// A pure function that decides how a participant reacts to an assignment. The hub resends assignments after a
+// reconnect, so handling is idempotent, and the newest assignment always wins.
 import type {
   Assignment,
   EvaluateAssignment,
@@ -11,21 +11,21 @@ import { PATIENT_IDLE_REASONS } from '#federation/wire/names.ts'
 
 export type Work = GraphWork | { readonly kind: 'survey'; readonly value: SurveyAssignment }
 
-/** Done with the campaign's graphs. */
+/** Work that needs the campaign's compiled graphs. */
 export type GraphWork =
   | { readonly kind: 'train'; readonly value: TrainAssignment }
   | { readonly kind: 'evaluate'; readonly value: EvaluateAssignment }
 
-/** How the last piece of work ended. */
+/** The outcome of the last completed work. */
 export interface Answer {
   readonly key: string
   readonly deadlineUnixMs: number
-  /** What was said to the hub on the stream; absent when the hub knows already, from the upload. */
+  /** The reply sent on the stream. Absent after a successful training, where the upload is the reply. */
   readonly message?: ParticipantMessage
 }
 
 export interface Situation {
-  /** Key of the work under way. */
+  /** Key of the work in progress. */
   readonly running?: string
   readonly answered?: Answer
 }
@@ -53,24 +53,24 @@ export function react(situation: Situation, assignment: Assignment): Reaction {
     case 'survey':
       return reactToWork(situation, { kind: 'survey', value: kind.value })
     case 'parent':
-      // Where to go on says nothing of what to do.
+      // A change of parent does not affect the current work.
       return { kind: 'carryOn' }
     case undefined:
-      // A kind that a newer hub knows and this participant doesn't.
-      return { kind: 'stop', reason: 'the assignment has no kind that this version knows' }
+      // An assignment kind that only a newer hub knows.
+      return { kind: 'stop', reason: 'this version does not support the assignment kind' }
   }
 }
 
 function reactToWork({ running, answered }: Situation, work: Work): Reaction {
   const key = workKey(work)
   if (running === key) return { kind: 'carryOn' }
-  // Another deadline is another attempt of the round: what failed may succeed now.
+  // A new deadline means a new attempt at the round, so failed work is retried.
   const sameAttempt = answered?.key === key && answered.deadlineUnixMs === work.value.deadlineUnixMs
   if (running !== undefined || !sameAttempt) return { kind: 'start', key, work }
   return answered.message ? { kind: 'repeatAnswer', message: answered.message } : { kind: 'carryOn' }
 }
 
-/** The same for two assignments exactly if the same work answers both. The deadline is not part of it. */
+/** Identifies the work: two assignments have the same key exactly if one result answers both. Ignores the deadline. */
 export function workKey(work: Work): string {
   if (work.kind === 'survey') return JSON.stringify([work.kind, work.value.round, work.value.minimumSamples])
   const { round, graphs, parameters, training } = work.value

@@ -1,4 +1,4 @@
-// What a campaign trains on and what it holds out, while rows and labels come late, old rows go and the pod restarts.
+// Tests the training and held-out split while rows and labels arrive late, old rows expire and the pod restarts.
 import { copyFile, mkdtemp, readFile, readdir, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
@@ -34,7 +34,7 @@ afterEach(async () => {
   await rm(folder, { recursive: true })
 })
 
-/** A node with a sensor, whose rows have a number each, and one that brings their labels. */
+/** A node with a sensor whose rows carry a unique number, and a second sensor that provides their labels. */
 class Node {
   readonly #work: string
   readonly #configuration: DatasetConfiguration
@@ -99,8 +99,8 @@ class Node {
 const contentOf = ({ training, heldOut, border }: DividedSamples) => ({ training, heldOut, border })
 const numbersIn = ({ x }: Samples): ReadonlySet<number> => new Set(x)
 
-describe('the samples of a campaign', () => {
-  it('are the same for a round however often the pod restarts, and others for the next', async () => {
+describe('CampaignSamples', () => {
+  it('returns the same samples for a round across restarts, and rereads them for the next round', async () => {
     using node = new Node(join(folder, 'node'), '0')
     for (let time = 0; time < 20; time++) node.hear(0, time)
     const first = contentOf(await node.train(1))
@@ -116,7 +116,7 @@ describe('the samples of a campaign', () => {
     expect((await node.train(2)).training.y).toContain(1)
   })
 
-  it('are written down before anybody trains on them, and only where they may change', async () => {
+  it('persists the sample record before training, but only for data that can change', async () => {
     using node = new Node(join(folder, 'node'), '0')
     for (let time = 0; time < 20; time++) node.hear(0, time)
     await node.train(3)
@@ -138,7 +138,7 @@ describe('the samples of a campaign', () => {
     expect(await readdir(folder)).not.toContain('file.json')
   })
 
-  it('have a border of their own when the data set is another one', async () => {
+  it('ignores a persisted split border that belongs to another data set', async () => {
     using node = new Node(join(folder, 'node'), '0')
     using other = new Node(join(folder, 'other'), '0')
     for (let time = 0; time < 20; time++) {
@@ -155,13 +155,13 @@ describe('the samples of a campaign', () => {
   const device = fc.nat(1)
   const happening = fc.oneof(
     { weight: 6, arbitrary: fc.record({ kind: fc.constant('row'), device, late: fc.nat(3) }) },
-    // Those of older samples bring these into the campaign, so that the newest part would reach further back.
+    // Late labels add older samples, which would move the start of a freshly computed tail split backward.
     { weight: 6, arbitrary: fc.record({ kind: fc.constant('label'), device, late: fc.nat(80) }) },
     fc.record({ kind: fc.constant('deletion'), device, late: fc.nat(12) }),
     fc.record({ kind: fc.constant('restart'), device, late: fc.constant(0) }),
   )
 
-  it('hold out none that was trained on before, whatever comes late, goes or restarts', async () => {
+  it('never holds out a sample that was trained on, despite late data, deletions and restarts', async () => {
     const rounds = fc.array(fc.array(happening, { minLength: 5, maxLength: 40 }), {
       minLength: 3,
       maxLength: 6,
@@ -175,7 +175,7 @@ describe('the samples of a campaign', () => {
         while (time < 40) node.hear(time % 2, (time += 1))
         for (const [index, all] of happenings.entries()) {
           for (const one of all) node.happen(one, (time += 1))
-          // Too few samples are refused.
+          // A round with too few samples is rejected.
           const divided = await node.train(index + 1).catch(() => undefined)
           if (!divided) continue
           for (const number of numbersIn(divided.training)) trained.add(number)

@@ -1,5 +1,5 @@
-// A node's samples in a campaign: those that train and those that are held out. They are read once, or anew for each round where the data
-// grow. A round has the same samples however often it begins, and no sample is held out after it was trained on.
+// Loads a node's samples and splits them into training and held-out sets. Static data is read once, growing data once
+// per round. A restarted round sees the same samples, and a sample that was trained on is never held out.
 import { type Summary, summarise } from '#federation/survey/summary.ts'
 import type { DataReport } from '#federation/wire/data-report.ts'
 import { digestOf } from '#federation/wire/digest.ts'
@@ -22,12 +22,12 @@ export interface DividedSamples extends SplitSamples {
 
 interface Held {
   readonly key: string
-  /** Whether data come: each round reads them anew. */
+  /** Whether the data set grows and is therefore reread every round. */
   readonly grows: boolean
   readonly samples: DividedSamples
 }
 
-/** @param device whose data, where there are those of several  @param again see readDataset */
+/** @param device whose data to read, if the thread trains for several devices @param extentToRead see readDataset */
 export type ReadData = (device: string | undefined, again?: Extent) => Promise<Dataset>
 
 export class CampaignSamples {
@@ -37,7 +37,7 @@ export class CampaignSamples {
   #held: Held | undefined
   #surveyed: { readonly device: string | undefined; readonly data: Dataset } | undefined
 
-  /** @param file where what the samples are is written down; absent: nowhere */
+  /** @param file where the sample record is persisted; kept only in memory if absent */
   constructor(readData: ReadData, file?: string, onRead?: (report: DataReport) => void) {
     this.#onRead = onRead
     this.#readData = readData
@@ -45,8 +45,8 @@ export class CampaignSamples {
   }
 
   /**
-   * @param job with a round of training; an evaluation has none, and has the samples of the last
-   * @param manifest of the job's graphs: others may want other labels
+   * @param job a training job has a round; an evaluation has none and uses the last round's samples
+   * @param manifest the job's graph descriptor, which determines the label format
    */
   async of(job: GraphJob & { readonly round?: number }, manifest: TrainingManifest): Promise<DividedSamples> {
     const { device, graphs } = job
@@ -56,7 +56,7 @@ export class CampaignSamples {
     const split = splitOf(job)
     const key = JSON.stringify([graphs.manifest, split, device])
     if (this.#held?.key === key && (isSameRound || !this.#held.grows)) return this.#held.samples
-    // Before others take their place in memory.
+    // Release the old samples before loading new ones, to limit peak memory.
     this.#held = undefined
     const data = fitToModel(await this.#read(device, isSameRound ? record.extent : undefined), manifest)
     const report = reportOf(data)
@@ -75,7 +75,7 @@ export class CampaignSamples {
   async survey(job: SurveyJob): Promise<Summary> {
     const { device, minimumSamples: minimum, columns } = job
     const data = await this.#readData(device)
-    // Training begins with the same table.
+    // Cache the table for the first training round.
     this.#surveyed = { device, data }
     const { features: x, labels: y, rows: count, classes, window, spans, path } = data
     const whole = { x, y, count }
@@ -92,7 +92,7 @@ export class CampaignSamples {
   }
 }
 
-/** Throws a TrainingFailure if the data do not suit the model or the split. */
+/** Throws a TrainingFailure if the data does not fit the model or the split. */
 export function divideSamples(
   data: Dataset,
   manifest: TrainingManifest,
@@ -106,14 +106,14 @@ function splitOf({ holdoutFraction: fraction, holdoutSplit: kind, campaignSeed: 
   return { fraction, kind, seed }
 }
 
-/** Without names there are row numbers, which nobody learns from. */
+/** Unnamed columns hold row numbers and are never features, so they are excluded. */
 export function columnsDigest({ featureColumns }: Table): string {
   return digestOf(Buffer.from(JSON.stringify(featureColumns.filter((name) => name !== ''))))
 }
 
 function trainedBefore({ path }: Table): TrainingFailure {
-  const why = 'it is read anew for each round: rows drawn for evaluation would have been trained on before'
+  const why = 'it is reread every round, so a random split would hold out rows that were already trained on'
   const remedy =
-    "set evaluation.split of the FederatedRound to Tail, or, for files, leave out the data set's reread"
+    "set evaluation.split of the FederatedRound to Tail, or, for files, remove the data set's reread setting"
   return new TrainingFailure('DatasetMismatch', `data set ${path}: ${why}; ${remedy}`)
 }

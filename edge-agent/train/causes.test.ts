@@ -10,7 +10,7 @@ import { COMPILED_OPSET, writeModel } from '#training/model/write.ts'
 
 import { causeInGraph, causeOf, causeWithoutData } from './causes.ts'
 
-/** Of TensorProto.DataType. */
+/** TensorProto.DataType.INT64. */
 const INT64 = 7
 
 async function errorOf(run: () => unknown): Promise<Error> {
@@ -22,15 +22,15 @@ async function errorOf(run: () => unknown): Promise<Error> {
   throw new Error('nothing was thrown')
 }
 
-describe('a cause', () => {
-  it('of the system is its code and what that means, without the path', async () => {
+describe('error redaction', () => {
+  it('reduces a system error to its code and description, without the path', async () => {
     const error = await errorOf(async () => await readFile('/none/secret.csv'))
     expect(error.message).toContain('secret')
     for (const describeCause of [causeOf, causeWithoutData])
       expect(describeCause(error)).toBe('ENOENT: no such file or directory')
   })
 
-  it('of anything else is its kind and place, without its text', async () => {
+  it('reduces any other error to its type and location, without the message', async () => {
     const error = await errorOf(() => JSON.parse('secret\n    at secret') as unknown)
     expect(error.message).toContain('secret')
     expect(causeOf(error)).toMatch(/^SyntaxError at JSON\.parse/)
@@ -38,7 +38,7 @@ describe('a cause', () => {
     expect(causeOf('secret')).toBe('an error without a description')
   })
 
-  it('of an operator that refuses a sample names the operator, and no number of the sample', async () => {
+  it("keeps the operator's name but removes sample values from an ONNX Runtime error", async () => {
     const builder = new GraphBuilder([])
     const tokens = builder.add('Cast', [builder.input('x', [2])], { to: int(INT64) })
     const table = builder.constant({ type: 'float32', shape: [3], data: Float32Array.of(1, 2, 3) })

@@ -27,13 +27,13 @@ async function vector(name: string, text: string): Promise<StateVector> {
   return { name, file, digest }
 }
 
-describe('what a node keeps between rounds', () => {
-  it('is nothing at first', async () => {
+describe('ClientState', () => {
+  it('is empty initially', async () => {
     expect(await state.vectors()).toEqual({})
     expect(await state.follows('update 1')).toBe(false)
   })
 
-  it('is what belongs to the last accepted update, also after a restart', async () => {
+  it('holds the vectors of the last accepted update across restarts', async () => {
     const first = await vector('clientControl', 'after round 1')
     await state.commit('update 1', 1, [first])
     const pending = await vector('clientControl', 'after round 2')
@@ -45,7 +45,7 @@ describe('what a node keeps between rounds', () => {
     expect((await readdir(state.folder)).sort()).toEqual([pending.file, 'state.json'].sort())
   })
 
-  it('does not grow with updates that were never accepted', async () => {
+  it('deletes the vectors of updates that were never accepted', async () => {
     const first = await vector('clientControl', 'after round 1')
     await state.commit('update 1', 1, [first])
     await vector('clientControl', 'after round 2, too late')
@@ -55,13 +55,13 @@ describe('what a node keeps between rounds', () => {
     expect(await state.vectors()).toEqual({ clientControl: join(state.folder, first.file) })
   })
 
-  it('is empty again when not even the first update was accepted', async () => {
+  it('leaves no files if no update was ever accepted', async () => {
     await vector('residual', 'after round 1, too late')
     await state.dropPending()
     expect(await readdir(state.folder)).toEqual([])
   })
 
-  it('stays when the update is accepted again, by another parent, with the next one under way', async () => {
+  it("keeps the next update's pending vectors when a second parent accepts the same update", async () => {
     const first = await vector('clientControl', 'after round 1')
     await state.commit('update 1', 1, [first])
     const second = await vector('clientControl', 'after round 2')
@@ -70,7 +70,7 @@ describe('what a node keeps between rounds', () => {
     expect(await state.vectors()).toEqual({ clientControl: join(state.folder, second.file) })
   })
 
-  it('never goes back to an earlier round', async () => {
+  it('never reverts to an earlier round', async () => {
     const [first, second] = [await vector('clientControl', '1'), await vector('clientControl', '2')]
     await state.commit('update 2', 2, [second])
     await state.commit('update 1', 1, [first])
@@ -78,19 +78,19 @@ describe('what a node keeps between rounds', () => {
     expect(await state.vectors()).toEqual({ clientControl: join(state.folder, second.file) })
   })
 
-  it('is not that of another campaign', async () => {
+  it('ignores the state of another campaign', async () => {
     await state.commit('update 1', 1, [await vector('clientControl', 'x')])
     expect(await new ClientState(state.folder, 'another').vectors()).toEqual({})
   })
 
   it.each([
-    { name: 'a vector was changed', spoil: async (file: string) => await appendFile(file, 'x') },
-    { name: 'a vector is gone', spoil: async (file: string) => await rm(file) },
+    { name: 'a vector is corrupt', spoil: async (file: string) => await appendFile(file, 'x') },
+    { name: 'a vector is missing', spoil: async (file: string) => await rm(file) },
     {
-      name: 'its record broke off',
+      name: 'its record is truncated',
       spoil: async () => await writeFile(join(state.folder, 'state.json'), '{"campaign"'),
     },
-  ])('begins anew when $name', async ({ spoil }) => {
+  ])('resets to empty when $name', async ({ spoil }) => {
     const kept = [await vector('clientControl', 'x'), await vector('residual', 'y')]
     await state.commit('update 1', 1, kept)
     await spoil(join(state.folder, kept[1]!.file))

@@ -1,6 +1,6 @@
-// What a node keeps from one round of a campaign to the next, for strategies with a memory on the nodes: vectors of float32
-// in files. They are replaced together, in one step, by those that belong to an update which the hub has accepted; an
-// update that never counted leaves them as they were, so training after a crash begins from the same state.
+// Persists the float32 vectors that stateful strategies keep on a node between rounds. All vectors are replaced
+// atomically when the update they belong to is accepted. An update that is never accepted leaves them unchanged, so
+// training after a crash starts from the same state.
 import { mkdir, readdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 
@@ -14,7 +14,7 @@ import { readRecord } from './record.ts'
 
 const RECORD = 'state.json'
 
-/** A vector that is written durably in the state's folder. */
+/** A vector that has been written durably to the state directory. */
 export const StateVector = z.strictObject({
   name: z.string().min(1).max(64),
   file: z.string().regex(/^[0-9a-zA-Z.-]+$/),
@@ -26,7 +26,7 @@ const StateRecord = z.strictObject({
   campaign: z.string(),
   /** Digest of the accepted update that the vectors belong to. */
   update: z.string(),
-  /** Round that it was trained in. */
+  /** The round in which that update was trained. */
   round: z.int().min(0).default(0),
   vectors: z.array(StateVector).max(16),
 })
@@ -35,7 +35,7 @@ type StateRecord = z.infer<typeof StateRecord>
 export class ClientState {
   readonly folder: string
   readonly #campaign: string
-  /** Updates of several rounds may be answered at the same time. */
+  /** Serializes changes, because responses for several rounds may arrive concurrently. */
   readonly #changes = new SerialQueue()
 
   constructor(folder: string, campaign: string) {
@@ -47,7 +47,7 @@ export class ClientState {
     await mkdir(this.folder, { recursive: true })
   }
 
-  /** Files of the vectors by their names; none before the first accepted update, or when one of them is damaged. */
+  /** Paths of the vectors by name. Empty before the first accepted update, or if any vector is corrupt. */
   async vectors(): Promise<Record<string, string>> {
     const record = await this.#read()
     const paths: Record<string, string> = {}
@@ -59,15 +59,14 @@ export class ClientState {
     return paths
   }
 
-  /** Whether the vectors are already those that belong to this update. */
+  /** Whether this update's vectors are the committed state. */
   async follows(update: string): Promise<boolean> {
     return (await this.#read())?.update === update
   }
 
   /**
-   * Called once a parent has accepted the update; from here on its vectors are the state. An update may be accepted more than
-   * once, by one parent after another, also after the state has moved on: then it stays where it is, as it does when the vectors
-   * were given up meanwhile.
+   * Makes an accepted update's vectors the current state. Several parents may accept the same update, so this does
+   * nothing if the state is already at this update or a later round, or if the vectors have been deleted.
    */
   async commit(update: string, round: number, vectors: readonly StateVector[]): Promise<void> {
     await this.#changes.run(async () => this.#commit(update, round, vectors))
@@ -87,8 +86,8 @@ export class ClientState {
   }
 
   /**
-   * Removes the vectors of updates that were not accepted. Called when none is on its way any more: a node whose updates
-   * are always late would else fill its disk.
+   * Deletes the vectors of updates that were not accepted, so that a node that is always late does not fill its disk.
+   * Call it only when no update is in flight.
    */
   async dropPending(): Promise<void> {
     await this.#changes.run(async () => this.#keepOnly((await this.#read())?.vectors ?? []))

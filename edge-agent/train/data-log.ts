@@ -1,9 +1,9 @@
-// What a training pod logs after it has read its data set. `tributary run` prints these lines.
+// The log lines that a training pod writes after reading its data set. `tributary run` parses and prints them.
 import type { Logger } from 'pino'
 
 import { type DataReport, describeData } from '#federation/wire/data-report.ts'
 
-/** The message of the log line whose field `data` is a DataReport. */
+/** Message of the log line whose `data` field is a DataReport. */
 export const DATA_READ = 'the data set has been read'
 
 export function logDataRead(log: Logger, data: DataReport): void {

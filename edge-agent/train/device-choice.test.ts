@@ -7,7 +7,7 @@ import { chooseDevice, deviceFor, type Trial } from './device-choice.ts'
 const cpu: Trial = { losses: [2, 1.9, 1.8], evaluated: 2, stepMs: 10, operatorsOnCpu: [] }
 const wish = (device: 'GPU' | 'Auto') => ({ gpu: { device }, shards: 1, uniforms: [] })
 
-describe('the choice of a device', () => {
+describe('choice between CPU and GPU', () => {
   it.each<['GPU' | 'Auto', Partial<Trial>, string]>([
     ['Auto', { stepMs: 2 }, 'GPU Faster'],
     ['Auto', { stepMs: 20 }, 'CPU Faster'],
@@ -15,32 +15,35 @@ describe('the choice of a device', () => {
     ['Auto', { stepMs: 2, losses: [2, 1.9001, 1.8002] }, 'GPU Faster'],
     ['Auto', { stepMs: 2, losses: [2, 2, 2] }, 'CPU GpuFailed'],
     ['Auto', { stepMs: 2, evaluated: NaN }, 'CPU GpuFailed'],
-  ])('with %s and a GPU of %j is %s', (wanted, gpu, expected) => {
+  ])('for device %s and GPU trial %j, chooses %s', (wanted, gpu, expected) => {
     const { device, reason } = chooseDevice(wish(wanted), { cpu, gpu: { ...cpu, ...gpu } })
     expect(`${device} ${reason}`).toBe(expected)
   })
 
-  it('tells both times and the operators that the GPU lacks', () => {
+  it('reports both step times and the operators that the GPU lacks', () => {
     const gpu = { ...cpu, stepMs: 2, operatorsOnCpu: ['LRN', 'OneHot'] }
     expect(chooseDevice(wish('Auto'), { cpu, gpu }).message).toBe(
-      'a step takes 2.0 ms on the GPU and 10.0 ms on the CPU; the GPU leaves to the CPU: LRN, OneHot',
+      'a step takes 2.0 ms on the GPU and 10.0 ms on the CPU; operators that fall back to the CPU: LRN, OneHot',
     )
   })
 
-  it('fails the node if its GPU is wanted and computes wrongly', () => {
+  it('fails if the GPU is required and computes wrong losses', () => {
     expect(() => chooseDevice(wish('GPU'), { cpu, gpu: { ...cpu, losses: [3, 3, 3] } })).toThrow(
       expect.objectContaining({ reason: 'GpuUnusable' }),
     )
   })
 
-  it.skipIf(LACKS_GPU_PROVIDER)("takes the numbers out of a GPU's error, as they may be cells", async () => {
-    const use = await deviceFor(wish('Auto'), undefined, async (device) =>
-      device === 'CPU' ? cpu : Promise.reject(new Error('index 4711 is out of range')),
-    )
-    expect(use).toEqual({
-      device: 'CPU',
-      reason: 'GpuFailed',
-      message: 'the GPU fails with this model: index … is out of range',
-    })
-  })
+  it.skipIf(LACKS_GPU_PROVIDER)(
+    'redacts numbers in a GPU error, because they may be sample values',
+    async () => {
+      const use = await deviceFor(wish('Auto'), undefined, async (device) =>
+        device === 'CPU' ? cpu : Promise.reject(new Error('index 4711 is out of range')),
+      )
+      expect(use).toEqual({
+        device: 'CPU',
+        reason: 'GpuFailed',
+        message: 'the GPU fails with this model: index … is out of range',
+      })
+    },
+  )
 })

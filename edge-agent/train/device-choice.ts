@@ -1,5 +1,5 @@
-// Chooses between CPU and GPU by a few steps of both on the node's first batch. A GPU whose losses are not the CPU's is
-// not used: drivers and their kernels have faults. What leaves the node are times and names of operators.
+// Chooses between CPU and GPU by running a few steps on each with the node's first batch. A GPU whose losses differ
+// from the CPU's is not used, because drivers have bugs. Only timings and operator names leave the node.
 import type { DeviceUse } from '#federation/wire/devices.ts'
 import {
   type LocalTrainer,
@@ -16,15 +16,15 @@ export type TrialStart = Pick<TrainRequest, 'parameters' | 'samples' | 'learning
 
 export interface Trial {
   readonly losses: readonly number[]
-  /** The loss by the evaluation graph, which has operators of its own. */
+  /** The loss from the evaluation graph, which uses different operators than the training step. */
   readonly evaluated: number
   readonly stepMs: number
   readonly operatorsOnCpu: readonly string[]
 }
 
-/** The first one compiles the GPU's shaders, and is not timed. */
+/** The first step compiles the GPU's shaders and is not timed. */
 const STEPS = 4
-/** Of the first loss, and of how far the steps moved it. */
+/** Tolerances relative to the initial loss and to the change in loss over the steps. */
 const TOLERANCE = { ofLoss: 1e-3, ofChange: 0.05 }
 
 export async function tryOut(trainer: LocalTrainer, start: TrialStart): Promise<Trial> {
@@ -71,20 +71,26 @@ export async function deviceFor(
 
 export function chooseDevice(wish: Wish, { cpu, gpu }: Record<'cpu' | 'gpu', Trial>): DeviceUse {
   if (!computeAlike(wish, cpu, gpu))
-    return withoutGpu(wish, 'GpuFailed', 'the GPU computes other losses than the CPU: try another driver')
+    return withoutGpu(
+      wish,
+      'GpuFailed',
+      'the losses on the GPU differ from those on the CPU: try another driver',
+    )
   const left =
-    gpu.operatorsOnCpu.length > 0 ? `; the GPU leaves to the CPU: ${gpu.operatorsOnCpu.join(', ')}` : ''
+    gpu.operatorsOnCpu.length > 0
+      ? `; operators that fall back to the CPU: ${gpu.operatorsOnCpu.join(', ')}`
+      : ''
   const message = `a step takes ${gpu.stepMs.toFixed(1)} ms on the GPU and ${cpu.stepMs.toFixed(1)} ms on the CPU${left}`
   if (wish.gpu?.device === 'GPU') return { device: 'GPU', reason: 'Requested', message }
   return { device: gpu.stepMs < cpu.stepMs ? 'GPU' : 'CPU', reason: 'Faster', message }
 }
 
-/** With Auto the CPU takes over. With GPU the node fails. */
+/** Falls back to the CPU if `training.device` is Auto, and throws if it is GPU. */
 export function withoutGpu({ gpu }: Wish, reason: 'NoGpu' | 'GpuFailed', message: string): DeviceUse {
   if (gpu?.device === 'Auto') return { device: 'CPU', reason, message }
   throw new TrainingFailure(
     'GpuUnusable',
-    `training.device is GPU, but ${message}; with Auto the CPU takes over`,
+    `training.device is GPU, but ${message}; set it to Auto to fall back to the CPU`,
   )
 }
 
@@ -93,7 +99,7 @@ function gpuFailure(error: unknown): string {
   return `the GPU fails with this model: ${cause.slice(0, 300)}`
 }
 
-/** Random numbers may differ: evaluations draw their own, and threads that divide a batch draw in another order. */
+/** Skips comparisons in which random numbers differ: evaluations draw their own, and shards draw in another order. */
 function computeAlike({ shards, uniforms }: Wish, cpu: Trial, gpu: Trial): boolean {
   if (uniforms.length > 0) return shards > 1 || agree(cpu.losses, gpu.losses)
   return agree(cpu.losses, gpu.losses) && agree([cpu.evaluated], [gpu.evaluated])

@@ -1,5 +1,5 @@
-// From the values of an update to the bytes that travel, as the campaign's codec wants them, and what the encoding left out,
-// which the node keeps for its next update. Same values, same seed, same bytes.
+// Encodes an update with the campaign's codec. With error feedback, the residual is kept for the node's next update.
+// Deterministic: the same values and seed give the same bytes.
 import { encodeUpdate, encodeWithFeedback } from '#federation/tensors/codec.ts'
 import { readTransferConfiguration } from '#federation/tensors/configuration.ts'
 import { updateLayout } from '#federation/tensors/layout.ts'
@@ -11,13 +11,13 @@ import type { LocalResult } from './local-training.ts'
 export interface EncodingSettings {
   /** JSON of a TransferConfiguration. */
   readonly transfer: string
-  /** 32 random bits, new for each round and node. */
+  /** A 32-bit seed that differs per round and node. */
   readonly seed: number
 }
 
 export interface Encoded {
   readonly bytes: Uint8Array
-  /** The node's next state, with what is left over. */
+  /** The node's next state, including the residual. */
   readonly state: LocalResult['state']
 }
 

@@ -1,5 +1,5 @@
-// A training pod between the hub and edge controllers, over real TLS: it follows, it comes back, what it has begun goes on, and
-// what one parent accepted is given to another as the very same bytes. The pod's clock runs faster while a parent is silent.
+// Tests a training pod's failover between the hub and edge controllers over real TLS. Training must continue, and an
+// update that one parent accepted must reach the next byte for byte. The pod's clock is accelerated in outages.
 import { mkdtemp, readdir, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -95,7 +95,7 @@ const arrived = async (at: ScriptedCampaign, streams = 1) =>
   await expect.poll(() => at.said('hello').length).toBe(streams)
 
 describe('a training pod with an edge controller', () => {
-  it('does everything there, once it was introduced', async () => {
+  it('trains, uploads and evaluates only through the controller once it is introduced', async () => {
     hub.introduce(controller)
     controller.assignTraining()
     startPod()
@@ -111,7 +111,7 @@ describe('a training pod with an edge controller', () => {
     ])
   })
 
-  it('goes on with a training when its parents change, and asks nobody to wait for what is begun anew', async () => {
+  it('continues a training in progress when its parent changes', async () => {
     const training = { ...LOCAL, epochs: 12_000, learningRate: 1e-6 }
     hub.assignTraining({ training })
     startPod()
@@ -126,7 +126,7 @@ describe('a training pod with an edge controller', () => {
     expect(steps).toEqual([...new Set(steps)].sort((a, b) => a - b))
   })
 
-  it('sends nothing to a controller that does not know the round yet, and takes no verdict from it', async () => {
+  it('does not upload to a controller that has not assigned the round yet', async () => {
     controller.hub.verdict = { status: 404, title: 'UnknownRound', detail: 'no plan yet' }
     hub.assignTraining({ training: { ...LOCAL, epochs: 6_000, learningRate: 1e-6 } })
     startPod()
@@ -134,7 +134,7 @@ describe('a training pod with an edge controller', () => {
     hub.introduce(controller)
     const outbox = async () => await readdir(join(folder, 'work', 'outbox'))
     await expect.poll(outbox).toContain('update.json')
-    // Whatever would be sent was sent when the pod has come back.
+    // By the time the pod has reconnected, any premature request would have been sent.
     controller.hub.cutConnections()
     await arrived(controller, 2)
     controller.hub.verdict = undefined
@@ -144,7 +144,7 @@ describe('a training pod with an edge controller', () => {
     expect(said('failure')).toEqual([])
   })
 
-  it('comes back to the hub when the controller is silent, and gives it the very bytes that were accepted', async () => {
+  it('falls back to the hub when the controller stops responding, and resends the same update', async () => {
     hub.introduce(controller)
     controller.assignTraining()
     startPod()
@@ -158,7 +158,7 @@ describe('a training pod with an edge controller', () => {
     expect(first?.method).toBe('HEAD')
   })
 
-  it('asks again, and sends no byte, when what the lost controller accepted counts already', async () => {
+  it("uploads nothing if the hub has already counted the lost controller's update", async () => {
     hub.introduce(controller)
     controller.assignTraining()
     startPod()
@@ -174,7 +174,7 @@ describe('a training pod with an edge controller', () => {
     expect(said('failure')).toEqual([])
   })
 
-  it('gives the bytes to the next controller, also when the pod was killed in between', async () => {
+  it('resends the update to the next controller, even after a pod restart', async () => {
     hub.introduce(controller)
     controller.assignTraining()
     startPod()
@@ -191,7 +191,7 @@ describe('a training pod with an edge controller', () => {
     next.hub.close()
   })
 
-  it('goes to the hub at once when the controller says that it was replaced', async () => {
+  it('falls back to the hub immediately when the controller reports that it was replaced', async () => {
     hub.introduce(controller)
     const metadata = new Metadata()
     metadata.set(REASON_TRAILER, EPOCH_FENCED)
@@ -203,7 +203,7 @@ describe('a training pod with an edge controller', () => {
     expect(controller.streams).toBe(1)
   })
 
-  it('finds the controller again after a restart while the hub cannot be reached', async () => {
+  it('reconnects to the controller after a restart while the hub is unreachable', async () => {
     hub.introduce(controller)
     startPod()
     await arrived(controller)
@@ -216,8 +216,8 @@ describe('a training pod with an edge controller', () => {
   })
 })
 
-describe('an accepted update', () => {
-  /** Two rounds at the controller; the first is not settled when the second is trained. */
+describe('an update accepted by an edge controller', () => {
+  /** Runs two rounds at the controller without settling the first. */
   async function twoRounds(): Promise<[Buffer, Buffer]> {
     hub.introduce(controller)
     controller.assignTraining()
@@ -227,7 +227,7 @@ describe('an accepted update', () => {
     return [first, await accepted(controller, 2)]
   }
 
-  it('is kept while its round is not settled, and sent again though another was trained since', async () => {
+  it('is kept until its round is settled, and can be resent after a later round was trained', async () => {
     const [first, second] = await twoRounds()
     expect(await unsettled()).toEqual(['1.json', '1.update'])
     hub.assignTraining()
@@ -241,7 +241,7 @@ describe('an accepted update', () => {
     expect(hub.said('progress')).toEqual([])
   })
 
-  it('is told to the hub with who accepted it, also by a pod that was started anew', async () => {
+  it('is reported to the hub with the accepting controller, even after a pod restart', async () => {
     await twoRounds()
     await killPods()
     startPod()
@@ -250,7 +250,7 @@ describe('an accepted update', () => {
     await expect.poll(() => hub.said('hello').at(-1)).toMatchObject({ round: 2, kept: { updates } })
   })
 
-  it('is brought to the hub itself when that wants it, while the node goes on at the next controller', async () => {
+  it('is resent to the hub on request while the node trains at the next controller', async () => {
     const [first, second] = await twoRounds()
     const next = await startController()
     next.assignTraining({ round: 3 })
@@ -264,14 +264,14 @@ describe('an accepted update', () => {
     next.hub.close()
   })
 
-  it('goes once its round is settled', async () => {
+  it('is deleted once its round is settled', async () => {
     await twoRounds()
     expect(await unsettled()).toHaveLength(2)
     controller.assign({ kind: { $case: 'idle', value: { reason: 'RoundDone' } }, settledRound: 1 })
     await expect.poll(unsettled).toEqual([])
   })
 
-  it("moves the node's state once, whoever accepts it again", async () => {
+  it("advances the node's state only once, even if another parent accepts it again", async () => {
     hub.hub.close()
     controller.hub.close()
     await begin({ type: 'FedDyn', alpha: 0.5 })

@@ -1,29 +1,30 @@
-// The reasons with which a training pod reports that it could not do what it was asked, and what each means. The list
-// is complete: docs/api.md shows it, and nothing else goes up as a reason.
+// The complete list of failure reasons that a training pod reports, with their meanings. docs/api.md shows the same
+// list.
 import { isDiskUnusable } from '#federation/disk-errors.ts'
 
 export const FAILURE_REASONS = {
   DatasetUnreadable:
-    'The data set cannot be read on the node: the file is missing, of no known format, too large, or a cell is not a finite number; or a sensor has no readings yet.',
+    'The data set cannot be read on the node: the file is missing, too large or in an unknown format, a cell is not a finite number, or a sensor has no readings yet.',
   DatasetMismatch:
-    "The data set does not fit the model: another number of feature or label columns, labels outside the loss's range, or too few rows for a held-out part.",
-  TrainingDiverged: 'The loss or a parameter became infinite or not a number during training.',
+    "The data set does not fit the model: the number of feature or label columns differs, labels are outside the loss's range, or there are too few rows to hold some out.",
+  TrainingDiverged: 'The loss or a parameter became infinite or NaN during training.',
   GraphsUnusable:
-    'The compiled graphs or the parameters could not be loaded: the manifest does not fit them, or ONNX Runtime refuses them.',
+    'The compiled graphs or the parameters could not be loaded: they do not match the graph descriptor, or ONNX Runtime rejects them.',
   GpuUnusable:
-    '`training.device` is GPU, and the pod finds none, or its GPU fails with this model. The message says what to change.',
-  BlobRefused: 'The hub does not have, or does not give out, a blob that the assignment names.',
-  DiskUnusable: "The pod's work folder cannot be written: it is full, read-only or not permitted.",
-  UpdateRefused: 'The hub refused the finished update; the message holds its reason.',
-  TrainerCrashed: 'The thread that trains ended without an answer, most often for want of memory.',
+    '`training.device` is GPU, but the pod finds no GPU, or the GPU fails with this model. The message says what to change.',
+  BlobRefused: 'A blob that the assignment references is missing at the hub, or the hub denies access to it.',
+  DiskUnusable:
+    "The pod's work directory is not writable: the disk is full or read-only, or permission is denied.",
+  UpdateRefused: 'The hub rejected the finished update. The message contains its reason.',
+  TrainerCrashed: 'The training thread exited without a result, usually because it ran out of memory.',
   TrainerKilled:
-    'Training, or evaluating, has ended the whole pod twice, most often for want of memory, and is not tried again by this pod. The message says what to change.',
-  InternalError: 'Something that should not happen; the message has what is known.',
+    'Training or evaluation crashed the pod twice, usually because it ran out of memory, and this pod will not retry it. The message says what to change.',
+  InternalError: 'An unexpected error. The message contains the known details.',
 } as const
 
 export type FailureReason = keyof typeof FAILURE_REASONS
 
-/** A failure that is reported upward. The message leaves the node: it never quotes what a data set holds. */
+/** A failure that is reported to the parent. Its message leaves the node, so it must never quote the data set. */
 export class TrainingFailure extends Error {
   override readonly name = 'TrainingFailure'
   readonly reason: FailureReason
@@ -34,13 +35,13 @@ export class TrainingFailure extends Error {
   }
 }
 
-/** @param describe one of causes.ts: what of an unforeseen error may leave the node depends on where it was caught */
+/** @param describe a function from redact-errors.ts; how much may be revealed depends on where the error was caught */
 export function asTrainingFailure(error: unknown, describe: (error: unknown) => string): TrainingFailure {
   if (error instanceof TrainingFailure) return error
   return new TrainingFailure(isDiskUnusable(error) ? 'DiskUnusable' : 'InternalError', describe(error))
 }
 
-/** A field that every assignment of its kind has. */
+/** Returns a mandatory assignment field, or throws if it is missing. */
 export function required<Value>(value: Value | undefined, field: string): Value {
   if (value !== undefined) return value
   throw new TrainingFailure('InternalError', `the hub's assignment has no ${field}`)

@@ -1,4 +1,4 @@
-// Where the files of a compiled model lie on a node.
+// Maps the blobs of a compiled model to their paths on the node.
 import type { Blob, CompiledGraphs } from '#federation/wire/generated/tributary.ts'
 
 import { required } from './failures.ts'

@@ -1,5 +1,5 @@
-// What of an assignment decides what comes of a node's work: with the same parameters, samples and state, the same settings give the
-// same bits.
+// Extracts the assignment settings that determine a job's result. With the same parameters, samples and state, the same
+// settings give bit-identical results.
 import type { LocalTraining, TrainAssignment } from '#federation/wire/generated/tributary.ts'
 
 import type { EvaluateJob, TrainJob } from './jobs.ts'

@@ -1,5 +1,5 @@
-// What is asked of the thread that trains and what it answers. Files are named by path: they were verified when they
-// were downloaded, and a message between threads stays small.
+// The messages between the main thread and the training thread. Files are passed by path to keep messages small; their
+// digests were verified on download.
 import type { Summary } from '#federation/survey/summary.ts'
 import type { HoldoutSplit } from '#federation/wire/generated/tributary.ts'
 import type { DataReport } from '#federation/wire/data-report.ts'
@@ -16,63 +16,62 @@ export interface StepFiles {
 
 export interface GraphFiles extends StepFiles {
   readonly evaluation: string
-  /** With adapters: the weights that do not learn. */
+  /** The frozen base weights, when adapters are used. */
   readonly base?: string | undefined
-  /** The model that the node trains for itself, with Ditto. */
+  /** The graphs of the node's personal model, with Ditto. */
   readonly personal?: StepFiles | undefined
 }
 
 export interface DataJob {
-  /** Whose samples, where one thread trains for several devices. */
+  /** The device whose samples to use, if one thread trains for several. */
   readonly device?: string
   readonly holdoutFraction: number
   readonly holdoutSplit: HoldoutSplit
-  /** The campaign's seed: it draws the held-out rows, the same in every round. */
+  /** The campaign's seed. It selects the same held-out rows in every round. */
   readonly campaignSeed: number
 }
 
 export interface GraphJob extends DataJob {
   readonly graphs: GraphFiles
-  /** Why the GPU is not tried again. */
+  /** If set, the reason that the GPU must not be used again. */
   readonly gpuFailure?: string | undefined
-  /** Flat float32 vector, little-endian. */
+  /** Path of a flat little-endian float32 vector. */
   readonly parameters: string
-  /** Vectors that the node kept from earlier rounds, by name. */
+  /** Paths of the state vectors from earlier rounds, by name. */
   readonly state: Readonly<Record<string, string>>
 }
 
 export interface TrainJob extends GraphJob {
   readonly kind: 'train'
-  /** Of the campaign: data that grow are read anew for each. */
+  /** The campaign's round number. Growing data sets are reread for each round. */
   readonly round: number
   readonly epochs: number
   readonly learningRate: number
-  /** Drives the order of the samples and Dropout in this round on this node. */
+  /** Seeds sample order and Dropout for this round and node. */
   readonly seed: number
-  /** SCAFFOLD's control variate of the hub, if it has one already. */
+  /** Path of SCAFFOLD's server control variate, if the hub has one yet. */
   readonly serverControl: string | undefined
   readonly measureInitialLoss: boolean
-  /** How the update is encoded. */
   readonly encoding: EncodingSettings
-  /** Where the vectors go that the node keeps once the update is accepted. */
+  /** Directory for the state vectors, which are committed once the update is accepted. */
   readonly stateFolder: string
-  /** Where the update goes. */
+  /** Directory for the update file. */
   readonly outputFolder: string
   readonly outputName: string
 }
 
 export interface EvaluateJob extends GraphJob {
   readonly kind: 'evaluate'
-  /** For the steps that choose the device, if a pod begins with this job. */
+  /** Used for the CPU/GPU trial steps if this is the pod's first job. */
   readonly learningRate?: number
 }
 
-/** What the samples look like. */
+/** Computes summary statistics of the samples. */
 export interface SurveyJob extends DataJob {
   readonly kind: 'survey'
-  /** Of fewer samples nothing is said. */
+  /** No statistics are reported for fewer samples than this. */
   readonly minimumSamples: number
-  /** Of the model's input; 0: only classes are counted. */
+  /** Number of model input columns. If 0, only classes are counted. */
   readonly columns: number
 }
 
@@ -80,15 +79,15 @@ export type Job = TrainJob | EvaluateJob | SurveyJob
 
 export interface TrainAnswer {
   readonly samples: number
-  /** Optimiser steps. */
+  /** Optimizer steps. */
   readonly steps: number
   /** Mean over the samples of the last epoch. */
   readonly loss: number
-  /** Loss of the given parameters on the training samples, if it was asked for. */
+  /** Loss of the initial parameters on the training samples, if requested. */
   readonly initialLoss?: number
-  /** What the node keeps once the update is accepted. */
+  /** The state vectors to commit once the update is accepted. */
   readonly state: StateVector[]
-  /** Of the update's file. */
+  /** Digest of the update file. */
   readonly digest: string
   readonly size: number
 }
@@ -98,7 +97,7 @@ export interface EvaluateAnswer {
   readonly metrics: Record<string, number>
   /** Digest of the names of the feature columns, in their order. */
   readonly columns?: string
-  /** Absent in campaigns on the CPU. */
+  /** Absent in CPU-only campaigns. */
   readonly device?: DeviceUse | undefined
   readonly data?: DataReport
 }
@@ -110,7 +109,7 @@ export interface TrainerProgress {
   readonly loss: number
 }
 
-/** Carries out one job at a time, off the main thread. Failures are TrainingFailures. */
+/** Runs one job at a time, off the main thread. Rejects with a TrainingFailure. */
 export interface Trainer {
   train(
     job: TrainJob,
@@ -140,14 +139,14 @@ export type ThreadReply =
       readonly message: string
     }
 
-/** Given to the thread when it starts. */
+/** The training thread's `workerData`. */
 export interface ThreadSettings {
   readonly role: 'trainer'
   /** The value of TRIBUTARY_DATASET. */
   readonly dataset: string
   readonly dataFolder: string
-  /** Where it is written down what the samples are. */
+  /** Path of the persisted sample record. */
   readonly samplesFile: string
-  /** URL that the threads of a training which is divided among several start from. */
+  /** Entry URL for the shard threads of data-parallel training. */
   readonly shardEntry?: string | undefined
 }

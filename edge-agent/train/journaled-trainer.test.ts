@@ -36,7 +36,7 @@ afterEach(async () => {
   await rm(folder, { recursive: true })
 })
 
-/** As a process that starts. */
+/** Simulates a process start. */
 async function start(
   work: (job: TrainJob | EvaluateJob) => Promise<typeof answer>,
   changes: Partial<Circumstances> = {},
@@ -44,14 +44,14 @@ async function start(
   const trainer: Trainer = {
     train: work,
     evaluate: work,
-    survey: () => Promise.reject(new Error('nobody asks for it')),
+    survey: () => Promise.reject(new Error('unexpected survey')),
     close: async () => Promise.resolve(),
   }
   const journal = await Journal.open(folder, () => 0)
   return new JournaledTrainer(trainer, journal, { ...CIRCUMSTANCES, ...changes })
 }
 
-/** The process is gone once the training has begun. */
+/** Simulates a crash during training by leaving its journal entry open. */
 async function dieInRound(round: number, job = jobOf(round)): Promise<void> {
   const begun = Promise.withResolvers<undefined>()
   const trainer = await start(async () => {
@@ -64,20 +64,20 @@ async function dieInRound(round: number, job = jobOf(round)): Promise<void> {
 
 const works = async () => Promise.resolve(answer)
 
-describe('training that ends the process', () => {
-  it('is refused after two times, whatever the round, and the message says what to change', async () => {
+describe('training that crashes the process', () => {
+  it('rejects training after two crashes in any rounds, and names the remedy', async () => {
     await dieInRound(1)
     await dieInRound(2)
     const trainer = await start(works)
     await expect(trainer.train(jobOf(3), () => undefined, SIGNAL)).rejects.toMatchObject({
       reason: 'TrainerKilled',
       message:
-        "training has ended this pod's process 2 times and is not tried again. It probably needs more than the 512 MiB " +
-        'that the container may use: raise spec.template.resources.limits.memory, then delete the pod',
+        "training crashed this pod's process 2 times and will not be retried. It probably needs more than the container's " +
+        'limit of 512 MiB: raise spec.template.resources.limits.memory, then delete the pod',
     })
   })
 
-  it('leaves evaluation and other training as they are', async () => {
+  it('still runs evaluations and training with other graphs', async () => {
     await dieInRound(1)
     await dieInRound(2)
     const trainer = await start(works)
@@ -91,7 +91,7 @@ describe('training that ends the process', () => {
     { dataset: '{"path":"/data/fewer.csv"}' },
     { softwareVersion: '1.2.4' },
     { pod: 'b' },
-  ])('is tried again with %j', async (changes) => {
+  ])('retries after a change to %j', async (changes) => {
     await dieInRound(1)
     await dieInRound(2)
     const trainer = await start(works, changes)
@@ -99,10 +99,10 @@ describe('training that ends the process', () => {
   })
 })
 
-describe('work that may use a GPU', () => {
+describe('jobs that may use a GPU', () => {
   const job = { ...jobOf(1), graphs: { ...jobOf(1).graphs, gpuStep: '/work/blobs/g' } }
 
-  /** What the trainer is told of the GPU in two rounds. @param failure of each job that may use it */
+  /** Returns the `gpuFailure` of each job over two rounds. @param failure thrown by every job that may use the GPU */
   async function told(failure?: Error): Promise<(string | undefined)[]> {
     const failures: (string | undefined)[] = []
     const trainer = await start(async ({ gpuFailure }) => {
@@ -113,19 +113,19 @@ describe('work that may use a GPU', () => {
     return failures
   }
 
-  it('goes on without it when it fails in a round', async () => {
+  it('falls back to the CPU when the GPU fails in a round', async () => {
     const why = 'the GPU failed in a round: device lost'
     expect(await told(new TrainingFailure('GraphsUnusable', 'device lost'))).toEqual([undefined, why, why])
   })
 
-  it('goes on without it when the process has ended twice', async () => {
+  it('falls back to the CPU after two crashes', async () => {
     await dieInRound(1, job)
     await dieInRound(2, job)
-    const why: unknown = expect.stringContaining("has ended the pod's process twice")
+    const why: unknown = expect.stringContaining("crashed the pod's process twice")
     expect(await told()).toEqual([why, why])
   })
 
-  it('does not blame it for the data', async () => {
+  it('does not treat a data set error as a GPU failure', async () => {
     const failure = new TrainingFailure('DatasetMismatch', 'no rows')
     await expect(told(failure)).rejects.toBe(failure)
   })

@@ -1,6 +1,6 @@
-// The trainer, but for work that ends the whole process, as a training step does that needs more memory than the container may take.
-// What has done so twice is not begun again: the hub hears of it instead, and what to change. Where a GPU may be to blame, the
-// work is begun once more without it.
+// Wraps a Trainer to detect jobs that crash the process, typically by exceeding the container's memory limit. After two
+// crashes the job is not retried, and the remedy is reported to the hub. If the GPU may be the cause, the job is first
+// retried on the CPU.
 import { basename } from 'node:path'
 
 import { type Journal, SetAside } from '#federation/process/journal.ts'
@@ -18,14 +18,14 @@ import type {
   TrainerProgress,
 } from './jobs.ts'
 
-/** When one of them changes, another try makes sense. */
+/** A quarantined job is retried when any of these changes. */
 export interface Circumstances {
-  /** What the container may use. */
+  /** The container's memory limit. */
   readonly memoryBytes: number
   /** The value of TRIBUTARY_DATASET. */
   readonly dataset: string
   readonly softwareVersion: string
-  /** UID, where it is known. */
+  /** The pod's UID, if known. */
   readonly pod?: string | undefined
 }
 
@@ -55,7 +55,7 @@ export class JournaledTrainer implements Trainer {
     return await this.#run(job, async (each) => await this.#trainer.evaluate(each, signal))
   }
 
-  /** Reads the data set alone. */
+  /** Not journaled: a survey only reads the data set. */
   async survey(job: SurveyJob, signal: AbortSignal): Promise<Summary> {
     return await this.#trainer.survey(job, signal)
   }
@@ -87,7 +87,7 @@ export class JournaledTrainer implements Trainer {
     const { kind, graphs, gpuFailure } = job
     const { memoryBytes, dataset, softwareVersion, pod } = this.#circumstances
     const again = gpuFailure === undefined ? [] : ['CPU']
-    // Each round has other parameters and takes the same memory.
+    // The key omits the parameters, which change every round but always need the same memory.
     const key = JSON.stringify([
       kind,
       digestsOf(graphs),
@@ -104,25 +104,25 @@ export class JournaledTrainer implements Trainer {
       const doing = kind === 'train' ? 'training' : 'evaluation'
       throw new TrainingFailure(
         'TrainerKilled',
-        `${doing} has ended this pod's process ${error.deaths} times and is not tried again. It probably needs more than ` +
-          `the ${Math.floor(memoryBytes / MIB)} MiB that the container may use: raise ` +
-          'spec.template.resources.limits.memory, then delete the pod',
+        `${doing} crashed this pod's process ${error.deaths} times and will not be retried. It probably needs more than ` +
+          `the container's limit of ${Math.floor(memoryBytes / MIB)} MiB: raise spec.template.resources.limits.memory, then ` +
+          'delete the pod',
       )
     }
   }
 }
 
-/** Undefined for what a GPU does not cause. */
+/** Describes the error as a GPU failure, or returns undefined if the GPU cannot have caused it. */
 function asGpuFailure(error: unknown): string | undefined {
   if (!(error instanceof TrainingFailure)) return undefined
   if (error.reason === 'TrainerKilled')
-    return "the GPU's driver, or too little memory, has ended the pod's process twice"
+    return "the GPU driver or a lack of memory crashed the pod's process twice"
   return error.reason === 'GraphsUnusable'
     ? `the GPU failed in a round: ${error.message.slice(0, 300)}`
     : undefined
 }
 
-/** Files are named by their digests. */
+/** Blob files are named after their digests. */
 function digestsOf({ personal, ...shared }: GraphFiles): string[] {
   return [...Object.values(shared), ...Object.values({ ...personal })].flatMap((path) =>
     path === undefined ? [] : [basename(path)],

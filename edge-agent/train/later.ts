@@ -1,4 +1,4 @@
-// Reads the labels that come later, from a file beside that of the samples.
+// Reads delayed labels from a file in the same directory as the samples.
 import { dirname, join } from 'node:path'
 
 import { NoReadings } from './formats/readings.ts'
@@ -13,10 +13,10 @@ import { LaterLabels } from './windows/later-labels.ts'
 import type { Report } from './windows/report.ts'
 
 export interface LabelsFrom {
-  /** Its name. */
+  /** File name, without a directory. */
   readonly file: string
   readonly withinSeconds: number
-  /** The label when none came, as it would stand in the file. */
+  /** The default for samples that get no label, written as it would appear in the file. */
   readonly otherwise?: string | undefined
 }
 
@@ -35,7 +35,7 @@ const NO_ROWS: Rows = {
   lastRow: 0,
 }
 
-/** @param path of the samples  @param settings of both files  @param read reads a file */
+/** @param path the samples file @param settings apply to both files @param read the table reader */
 export async function readLater(
   { file, withinSeconds, otherwise }: LabelsFrom,
   path: string,
@@ -45,7 +45,7 @@ export async function readLater(
   const { optionalColumns: _optional, featureCategories: _categories, ...shared } = settings
   const rows = await read(join(dirname(path), file), { ...shared, featureColumns: [] }).catch(
     (error: unknown) => {
-      // Nobody has sent one so far.
+      // No label has been collected yet.
       if (error instanceof NoReadings) return NO_ROWS
       throw error
     },
@@ -54,7 +54,7 @@ export async function readLater(
     withinMs: withinSeconds * SECOND_MS,
     otherwise: otherwise === undefined ? undefined : labelIn(otherwise, settings),
   })
-  const notes = (rows.notes ?? []).map((note) => `labels that come later: ${note}`)
+  const notes = (rows.notes ?? []).map((note) => `delayed labels: ${note}`)
   return { labels, lastRow: rows.lastRow, report: { skipped: rows.skipped, detected: rows.detected, notes } }
 }
 

@@ -1,4 +1,4 @@
-// Loads the files of a compiled model, on the device that the campaign asks for or that proves faster.
+// Loads a compiled model's graphs on the CPU or GPU, whichever the campaign requests or a trial shows to be faster.
 import { readFile } from 'node:fs/promises'
 
 import { openFile } from '#federation/tensors/source.ts'
@@ -13,7 +13,7 @@ import type { GraphFiles, GraphJob, StepFiles, ThreadSettings } from './jobs.ts'
 import type { Trainers } from './local-training.ts'
 
 export interface LoadSettings extends Pick<ThreadSettings, 'shardEntry'> {
-  /** Takes files for a moment. Absent: the CPU trains, as in simulations, whose threads cannot share a GPU. */
+  /** Directory for temporary GPU files. Absent in simulations, whose threads cannot share a GPU and use the CPU. */
   readonly gpuFolder?: string
 }
 
@@ -34,7 +34,7 @@ export async function loadTrainers(
     if (gpuFailure !== undefined) return withoutGpu(manifest, 'GpuFailed', gpuFailure)
     return await deviceFor(manifest, start.signal, async (where) => {
       const trainer = await (where === 'GPU' ? gpu : onCpu)(graphs)
-      // One at a time, so that the pod never needs the memory of both.
+      // Close each trial's trainer before loading the next, so that both are never in memory at once.
       return await tryOut(trainer, start).finally(async () => await trainer.close())
     })
   }
@@ -70,7 +70,7 @@ async function loadersOf(
   }
 }
 
-/** Into memory that all threads see, so that the node holds one copy. */
+/** Reads into a SharedArrayBuffer, so that all threads use one copy. */
 async function readShared(path: string): Promise<Uint8Array> {
   const file = await openFile(path)
   try {
@@ -90,7 +90,7 @@ export async function readManifestFile(path: string): Promise<TrainingManifest> 
   }
 }
 
-/** While graphs are loaded there are no samples in play: the error speaks of what the hub gave. */
+/** Loading graphs involves no samples, so the error's message is safe to report. */
 function refuseGraphs(error: unknown): never {
   throw new TrainingFailure('GraphsUnusable', causeWithoutData(error))
 }

@@ -1,5 +1,5 @@
-// One round of training on a node as the campaign's strategy wants it: the vectors that the local objective needs, the
-// training itself, and what comes of it: the update that travels and the state that stays. Same input, same bits.
+// Runs one round of local training for the campaign's strategy: builds the objective's constant vectors, trains, and
+// derives the update to upload and the state to keep. The same input gives bit-identical output.
 import { nextClientControl, nextDynamicGradient } from '#training/runtime/client-state.ts'
 import type { Constants, LocalTrainer, TrainRequest, TrainResult, TrainingManifest } from '#training/index.ts'
 import { clearRanges, localRanges } from '#training/compiler/personalization.ts'
@@ -8,23 +8,23 @@ import { TrainingFailure } from './failures.ts'
 import { type ClientVectors, localParametersOf, trainPersonally, withLocalParameters } from './personal.ts'
 
 export interface Trainers {
-  /** Of what nodes train together. */
+  /** Trains the shared model. */
   readonly shared: LocalTrainer
-  /** Of the node's own model, with Ditto. */
+  /** Trains the node's personal model, with Ditto. */
   readonly personal?: LocalTrainer | undefined
 }
 
 export interface LocalRound extends Omit<TrainRequest, 'constants'> {
-  /** SCAFFOLD's control variate of the hub; zeros when absent. */
+  /** SCAFFOLD's server control variate. Zeros if absent. */
   readonly serverControl?: Float32Array | undefined
-  /** What the node kept; a vector that is absent is zeros. */
+  /** The node's state from earlier rounds. A missing vector is treated as zeros. */
   readonly state: ClientVectors
 }
 
 export interface LocalResult extends Omit<TrainResult, 'parameters' | 'epochLosses'> {
-  /** What training changed of all parameters, then the sections that the strategy adds. */
+  /** The change in all parameters, followed by any sections that the strategy adds. */
   readonly update: Float32Array<ArrayBuffer>
-  /** What the node keeps once the update is accepted. */
+  /** The state to commit once the update is accepted. */
   readonly state: ClientVectors
 }
 
@@ -52,7 +52,7 @@ export async function trainLocally(trainers: Trainers, round: LocalRound): Promi
   }
 }
 
-/** The vectors that the graph's objective asks for. */
+/** Builds the constant vectors that the graph's objective requires. */
 function constantsOf(
   { constants, trainableCount }: TrainingManifest,
   { parameters, serverControl, state }: LocalRound,
@@ -75,8 +75,8 @@ interface Trained {
 }
 
 /**
- * The sections of the update, and the next state, of the objective that the graph was compiled for. Parameters that stay here
- * have no part in either: nothing corrects them, and a section would say how they moved.
+ * Computes the objective's extra update sections and next state. Local parameters are zeroed in both: they need no
+ * correction, and a section would reveal how they changed.
  */
 function outcomeOf(
   manifest: TrainingManifest,
@@ -102,10 +102,10 @@ function outcomeOf(
   return { sections: [], state: {} }
 }
 
-/** What `after` has more than `before`; it takes the place of `after`. */
+/** Computes `after - before` in place in `after`. Throws if a result is not finite. */
 function difference(after: Float32Array<ArrayBuffer>, before: Float32Array): Float32Array<ArrayBuffer> {
   const values = after
-  // Zero for as long as all is finite: one look at the end, not one for each value.
+  // Stays 0 unless a value is NaN or infinite, which avoids a branch per element.
   let doubt = 0
   for (let i = 0; i < values.length; i++) {
     const value = Math.fround((after[i] as number) - (before[i] as number))
@@ -116,7 +116,7 @@ function difference(after: Float32Array<ArrayBuffer>, before: Float32Array): Flo
   const wrong = values.findIndex((value) => !Number.isFinite(value))
   throw new TrainingFailure(
     'TrainingDiverged',
-    `the change of value ${wrong} is ${values[wrong]}, beyond float32`,
+    `the change of value ${wrong} is ${values[wrong]}, which is outside the float32 range`,
   )
 }
 

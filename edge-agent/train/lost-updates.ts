@@ -1,5 +1,6 @@
-// Finished updates that an edge controller may be lost with. The pod says which it keeps and who accepted them, and brings those that the hub
-// wants there itself. That goes on beside whatever else the node does, over a connection of its own: its parent is another by then, most often.
+// Recovers updates that were lost with an edge controller. The pod reports which updates it keeps and who accepted
+// them, and resends those that the hub requests. It does so in the background over a separate connection, because its
+// parent is usually another controller by then.
 import { SerialQueue } from '#federation/serial-queue.ts'
 import type { ControllerReference, KeptUpdates } from '#federation/wire/generated/tributary.ts'
 import type { HubHttp } from '#federation/wire/http.ts'
@@ -15,15 +16,15 @@ export interface LostUpdatesContext extends Omit<SendContext, 'http' | 'onAccept
   readonly outbox: Outbox
   readonly unsettled: UnsettledUpdates
   readonly memory: Memory<RememberedAcceptances>
-  /** Ends what is under way. */
+  /** Aborts the upload in progress. */
   readonly signal: AbortSignal
 }
 
 export class LostUpdates {
   readonly #context: LostUpdatesContext
-  /** By round. */
+  /** The controller that accepted each round's update. */
   readonly #acceptedBy: Map<number, ControllerReference>
-  /** The hub repeats what it wants until it has it. */
+  /** Rounds already queued. The hub repeats its request until it has the update. */
   readonly #asked = new Set<number>()
   #underWay: { readonly round: number; readonly over: AbortController } | undefined
   readonly #queue = new SerialQueue()
@@ -37,7 +38,7 @@ export class LostUpdates {
     this.#acceptedBy = new Map(acceptances)
   }
 
-  /** What is kept, whatever became of it. */
+  /** Lists all stored updates, accepted or not. */
   kept(): KeptUpdates {
     const { outbox, unsettled } = this.#context
     const rounds = new Set([
@@ -47,19 +48,19 @@ export class LostUpdates {
     return { updates: [...rounds].map((round) => ({ round, acceptedBy: this.#acceptedBy.get(round) })) }
   }
 
-  /** @param by absent: the hub */
+  /** @param by the accepting controller, or undefined for the hub */
   accepted(round: number, by: ControllerReference | undefined): void {
     if (by) this.#acceptedBy.set(round, by)
     else this.#acceptedBy.delete(round)
     this.#remember()
   }
 
-  /** Nobody wants updates trained from rounds up to this one any more. */
+  /** Forgets rounds up to and including this one, and aborts any upload for them. */
   settled(settledRound: number): void {
     for (const round of this.#acceptedBy.keys()) if (round <= settledRound) this.#acceptedBy.delete(round)
     this.#remember()
     if (this.#underWay && this.#underWay.round <= settledRound)
-      this.#underWay.over.abort(new Error('its round is settled'))
+      this.#underWay.over.abort(new Error('the round is settled'))
   }
 
   bring(rounds: readonly number[]): void {
@@ -70,7 +71,7 @@ export class LostUpdates {
     }
   }
 
-  /** Once nothing is under way any more. */
+  /** Resolves once no upload is queued or in progress. */
   async ended(): Promise<void> {
     await this.#queue.idle()
   }
@@ -79,7 +80,7 @@ export class LostUpdates {
     this.#context.memory.keep([...this.#acceptedBy])
   }
 
-  /** Never rejects: nobody waits for it. */
+  /** Never rejects, because nothing awaits it. */
   async #bring(round: number): Promise<void> {
     const { connect, log } = this.#context
     const over = new AbortController()
@@ -90,23 +91,22 @@ export class LostUpdates {
       const stored = await this.#find(round)
       const onAccepted = () => this.accepted(round, undefined)
       if (stored) await send({ ...this.#context, http, onAccepted }, { ...stored, neverSent: false }, signal)
-      else log.warn({ round }, 'the hub wants an update that is not here any more')
+      else log.warn({ round }, 'update requested by the hub is no longer stored')
     } catch (error) {
-      if (!signal.aborted)
-        log.warn({ round, error: String(error) }, 'an update that the hub wants cannot be brought')
+      if (!signal.aborted) log.warn({ round, error: String(error) }, 'failed to resend update to the hub')
     } finally {
       this.#underWay = undefined
       http.destroy()
     }
   }
 
-  /** The one that was finished last lies in the outbox, where the next may take its place at any moment: it is kept then. */
+  /** The newest update may be replaced in the outbox at any time, so it is first linked into `unsettled`. */
   async #find(round: number): Promise<StoredUpdate | undefined> {
     const { outbox, unsettled, log } = this.#context
     const newest = await outbox.newest()
     if (newest?.round === round) {
       await unsettled.keep({ update: newest, path: outbox.path(newest) }).catch((error: unknown) => {
-        log.info({ round, error: String(error) }, 'an update that the hub wants left the outbox')
+        log.info({ round, error: String(error) }, 'failed to retain requested update from the outbox')
       })
     }
     return await unsettled.find(round)

@@ -20,12 +20,12 @@ afterEach(async () => {
 
 const memoryOf = (place = folder) => new Memory(place, 'parent.json', RememberedParent, log)
 
-describe('what a pod remembers of its parents', () => {
-  it('is nothing at first', async () => {
+describe('the persisted parent record', () => {
+  it('reads as undefined before the first save', async () => {
     expect(await memoryOf().read()).toBeUndefined()
   })
 
-  it('is what was kept last', async () => {
+  it('reads back the last saved value', async () => {
     const memory = memoryOf()
     memory.keep({ parent, epochs: { north: 2 } })
     memory.keep({ epochs: { north: 3 } })
@@ -39,20 +39,20 @@ describe('what a pod remembers of its parents', () => {
     '{}',
     JSON.stringify({ epochs: {}, parent: { tier: 'north' } }),
     ' '.repeat(300 * 1024),
-  ])('is nothing when the file is damaged (%#)', async (text) => {
+  ])('reads as undefined if the file is corrupt (%#)', async (text) => {
     await writeFile(join(folder, 'parent.json'), text)
     expect(await memoryOf().read()).toBeUndefined()
   })
 
-  it('does no harm when it cannot be written', async () => {
+  it('does not throw if the file cannot be written', async () => {
     const memory = memoryOf(join(folder, 'missing'))
     memory.keep({ epochs: { north: 1 } })
     await expect(memory.written()).resolves.toBeUndefined()
   })
 })
 
-describe('what a pod remembers of who accepted its updates', () => {
-  it('is there after a restart, by round', async () => {
+describe('the persisted acceptances record', () => {
+  it('restores the accepting controller of each round after a restart', async () => {
     const memory = () => new Memory(folder, 'acceptances.json', RememberedAcceptances, log)
     const acceptances: RememberedAcceptances = [
       [3, { tier: 'north', epoch: 2 }],

@@ -1,4 +1,4 @@
-// Small things that a training pod remembers over a restart. What is forgotten costs a question more, never an update: others know it too.
+// Best-effort persistence of small JSON values. Losing a file costs only an extra request, never an update.
 import { join } from 'node:path'
 
 import type { Logger } from 'pino'
@@ -12,8 +12,8 @@ import { readRecord } from './record.ts'
 const Epoch = z.int().min(0)
 
 /**
- * The edge controller that was introduced last, so that it is found while the hub cannot be reached, and the highest epochs, so that one that was
- * replaced is not followed again.
+ * The last introduced edge controller, for reconnecting while the hub is unreachable, and the highest epoch per zone,
+ * so that a replaced controller is never followed again.
  */
 export const RememberedParent = z.strictObject({
   parent: z
@@ -23,13 +23,13 @@ export const RememberedParent = z.strictObject({
 })
 export type RememberedParent = z.infer<typeof RememberedParent>
 
-/** Rounds whose update an edge controller has accepted, with that controller: while it is there, the hub need not ask for them. */
+/** The edge controller that accepted each round's update. The hub requests an update only if its controller is lost. */
 export const RememberedAcceptances = z.array(
   z.tuple([z.int().min(0), z.strictObject({ tier: z.string(), epoch: Epoch })]),
 )
 export type RememberedAcceptances = z.infer<typeof RememberedAcceptances>
 
-/** One value in a file, which is replaced whole. */
+/** One JSON value in a file that is replaced atomically. */
 export class Memory<T> {
   readonly #folder: string
   readonly #name: string
@@ -45,14 +45,14 @@ export class Memory<T> {
     this.#log = log
   }
 
-  /** Nothing also when the file is damaged. */
+  /** Returns undefined if the file is missing or corrupt. */
   async read(): Promise<T | undefined> {
     const value = await readRecord(join(this.#folder, this.#name), this.#schema)
     if (value !== undefined) this.#kept = JSON.stringify(value)
     return value
   }
 
-  /** Writes down what changed, in the order of the calls. A failure is logged. */
+  /** Writes the value in the background if it has changed. Writes keep their order, and a failure is only logged. */
   keep(value: T): void {
     const text = JSON.stringify(value)
     if (text === this.#kept) return
@@ -60,12 +60,12 @@ export class Memory<T> {
     this.#writes.add(async () => {
       await writeDurably(join(this.#folder, this.#name), text).catch((error: unknown) => {
         const details = { file: this.#name, error: String(error) }
-        this.#log.warn(details, 'what is to be remembered cannot be written down')
+        this.#log.warn(details, 'failed to persist state file')
       })
     })
   }
 
-  /** Resolves once everything is written down. */
+  /** Resolves once all pending writes have finished. */
   async written(): Promise<void> {
     await this.#writes.idle()
   }

@@ -34,8 +34,8 @@ async function finished(round: number): Promise<FinishedUpdate> {
   return { ...update, digest: digestOf(bytes), size: bytes.length }
 }
 
-describe('the outbox', () => {
-  it('finds a finished update after a restart, for its own assignment only', async () => {
+describe('Outbox', () => {
+  it('finds a finished update after a restart, but only for its own assignment', async () => {
     const update = await finished(1)
     await outbox.put(update)
     const restarted = new Outbox(outbox.folder)
@@ -43,7 +43,7 @@ describe('the outbox', () => {
     expect(await restarted.find('round 2')).toBeUndefined()
   })
 
-  it('knows the round of the newest, also after a restart', async () => {
+  it("reports the newest update's round, even after a restart", async () => {
     expect(outbox.newestRound).toBeUndefined()
     await outbox.put(await finished(3))
     expect(outbox.newestRound).toBe(3)
@@ -52,7 +52,7 @@ describe('the outbox', () => {
     expect(restarted.newestRound).toBe(3)
   })
 
-  it('keeps the newest alone', async () => {
+  it('keeps only the newest update', async () => {
     await outbox.put(await finished(1))
     const second = await finished(2)
     await outbox.put(second)
@@ -63,22 +63,22 @@ describe('the outbox', () => {
 
   it.each([
     {
-      name: 'its bytes were changed',
+      name: 'its file is corrupt',
       spoil: async () => await appendFile(join(outbox.folder, '1.update'), 'x'),
     },
-    { name: 'its bytes are gone', spoil: async () => await rm(join(outbox.folder, '1.update')) },
+    { name: 'its file is missing', spoil: async () => await rm(join(outbox.folder, '1.update')) },
     {
-      name: 'its record broke off',
+      name: 'its record is truncated',
       spoil: async () => await writeFile(join(outbox.folder, 'update.json'), '{"key"'),
     },
-    { name: 'its record names another folder', spoil: async () => await renamed('../1.update') },
+    { name: 'its record points outside the outbox', spoil: async () => await renamed('../1.update') },
   ])('does not find an update when $name', async ({ spoil }) => {
     await outbox.put(await finished(1))
     await spoil()
     expect(await outbox.find('round 1')).toBeUndefined()
   })
 
-  it('finds nothing of an update whose record was never written', async () => {
+  it('does not find an update whose record was never written', async () => {
     await finished(1)
     expect(await outbox.find('round 1')).toBeUndefined()
   })

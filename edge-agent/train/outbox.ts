@@ -1,6 +1,5 @@
-// Finished updates that the hub has not answered yet. An update is found again after a restart with the same work
-// folder, so that it is sent and not trained again. Only the newest is kept: when a node
-// has trained again, the hub has given the training before it up.
+// Persists the most recently finished update, so that a restarted pod uploads it instead of training again. Only the
+// newest is kept, because a new training means that the hub has abandoned the previous one.
 import { mkdir, readdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 
@@ -16,11 +15,11 @@ const RECORD = 'update.json'
 
 export const FinishedUpdate = z.strictObject({
   round: z.int().min(1),
-  /** Digest of the parameters that it was trained from. */
+  /** Digest of the parameters that the update was trained from. */
   parameters: z.string(),
-  /** The campaign and the assignment that it answers. */
+  /** Identifies the campaign and assignment that the update belongs to. */
   key: z.string(),
-  /** File name of the update in the outbox's folder. */
+  /** The update's file name in the outbox directory. */
   file: z.string().regex(/^[0-9a-z.-]+$/),
   digest: z.string(),
   size: z.int().min(0),
@@ -28,7 +27,7 @@ export const FinishedUpdate = z.strictObject({
   steps: z.int().min(1),
   loss: z.number(),
   initialLoss: z.number().optional(),
-  /** What the node keeps once the update is accepted. */
+  /** The state vectors to commit once the update is accepted. */
   state: z.array(StateVector).max(16),
 })
 export type FinishedUpdate = z.infer<typeof FinishedUpdate>
@@ -46,12 +45,12 @@ export class Outbox {
     this.#newestRound = (await this.newest())?.round
   }
 
-  /** The round of the update that was finished last. */
+  /** The round of the newest update. */
   get newestRound(): number | undefined {
     return this.#newestRound
   }
 
-  /** The finished update for this key, if there is one and its bytes are whole. */
+  /** Returns the finished update for this key, if it exists and matches its digest. */
   async find(key: string): Promise<FinishedUpdate | undefined> {
     const record = await this.newest()
     if (record?.key !== key) return undefined
@@ -59,7 +58,7 @@ export class Outbox {
     return digest === record.digest ? record : undefined
   }
 
-  /** Called once the update's file is written durably; from here on it will be found. */
+  /** Records the update and deletes older ones. The update's file must already be written durably. */
   async put(update: FinishedUpdate): Promise<void> {
     await writeDurably(join(this.folder, RECORD), JSON.stringify(update))
     this.#newestRound = update.round
@@ -70,7 +69,7 @@ export class Outbox {
     return join(this.folder, update.file)
   }
 
-  /** The update that was finished last, whatever it answers and whatever became of its bytes. */
+  /** Returns the newest update's record without checking its key or verifying its file. */
   async newest(): Promise<FinishedUpdate | undefined> {
     return await readRecord(join(this.folder, RECORD), FinishedUpdate)
   }

@@ -20,8 +20,8 @@ async function write(name: string, values: readonly number[]): Promise<string> {
   return path
 }
 
-describe('a file of parameters', () => {
-  it('is read as it is, also when others were read before', async () => {
+describe('ParameterFile', () => {
+  it("returns each file's values when reads alternate between files", async () => {
     const [a, b] = [await write('a', [1, 2]), await write('b', [3, 4])]
     expect([...(await file.read(a, 2))]).toEqual([1, 2])
     expect([...(await file.read(a, 2))]).toEqual([1, 2])
@@ -29,19 +29,19 @@ describe('a file of parameters', () => {
     expect([...(await file.read(a, 2))]).toEqual([1, 2])
   })
 
-  it('is read again when it was written again', async () => {
+  it('rereads a file that was overwritten', async () => {
     const path = await write('a', [1, 2])
     await file.read(path, 2)
     await write('a', [5, 6])
     expect([...(await file.read(path, 2))]).toEqual([5, 6])
   })
 
-  it('uses the same memory for every file of the same length', async () => {
+  it('reuses its buffer for files of the same length', async () => {
     const first = await file.read(await write('a', [1, 2]), 2)
     expect(await file.read(await write('b', [3, 4]), 2)).toBe(first)
   })
 
-  it('is refused when it has another length, and so is the same file again', async () => {
+  it('rejects a file of the wrong length on every read', async () => {
     const path = await write('a', [1, 2])
     const refused = { reason: 'GraphsUnusable', message: 'a has 8 bytes, the graphs need 12' }
     await expect(file.read(path, 3)).rejects.toMatchObject(refused)

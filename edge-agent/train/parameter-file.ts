@@ -1,5 +1,5 @@
-// The parameters that the training thread read last. A round is trained from the parameters that the one before was evaluated
-// on, so most are read once and not twice, and always into the same memory.
+// Caches the parameters that the training thread read last, in a reused buffer. A round usually trains from the
+// parameters that were just evaluated, so most files are read only once.
 import { type FileHandle, open } from 'node:fs/promises'
 import { basename } from 'node:path'
 
@@ -12,7 +12,7 @@ export class ParameterFile {
   #values = new Float32Array(0)
   #untouched = new VerifiedFiles()
 
-  /** The file's float32 values; valid until the next call. Fails when there are not `length` of them. */
+  /** Returns the file's float32 values, valid until the next call. Throws unless there are exactly `length`. */
   async read(path: string, length: number): Promise<Float32Array> {
     if (path === this.#path && this.#values.length === length && (await this.#untouched.has(path))) {
       return this.#values
@@ -37,7 +37,7 @@ async function fill(file: FileHandle, values: Float32Array, name: string): Promi
   let filled = 0
   while (filled < bytes.length) {
     const { bytesRead } = await file.read(bytes, filled, bytes.length - filled, filled)
-    if (bytesRead === 0) throw new Error(`${name} ends at byte ${filled}`)
+    if (bytesRead === 0) throw new Error(`unexpected end of ${name} at byte ${filled}`)
     filled += bytesRead
   }
 }

@@ -1,5 +1,5 @@
-// The global parameters on the node's disk: made from those that the node has and the differences that the hub offers, or fetched
-// as a whole. Either way the file holds the very bytes whose digest the hub announced.
+// Reconstructs the global parameters from older ones on disk and the hub's deltas, to avoid a full download. The result
+// is verified against the digest that the hub announced.
 import { readFile } from 'node:fs/promises'
 
 import { applyDelta } from '#federation/tensors/apply-delta.ts'
@@ -18,14 +18,14 @@ import { TrainingFailure } from './failures.ts'
 export interface DeltaPlace {
   readonly blobFolder: string
   readonly verified: VerifiedFiles
-  /** File of the training manifest. */
+  /** Path of the graph descriptor. */
   readonly manifest: string
   readonly fetch: (blob: Blob) => Promise<string>
 }
 
 /**
- * The file of the parameters; undefined when they cannot be made here and must be fetched as a whole.
- * @param deltas the first leads to the parameters, each next one to the base of the one before
+ * Returns the parameter file's path, or undefined if the parameters must be downloaded in full.
+ * @param deltas newest first: the first produces `parameters`, and each later one the base of the previous
  */
 export async function parametersFromDeltas(
   parameters: Blob,
@@ -56,7 +56,7 @@ export async function parametersFromDeltas(
   }
 }
 
-/** A difference that is damaged, or that the hub does not have any more, is an offer that nobody has to take. */
+/** Deltas are optional, so one that is corrupt or no longer available just causes a full download. */
 function isOfNoUse(error: unknown): boolean {
   if (error instanceof TrainingFailure) return error.reason === 'BlobRefused'
   return error instanceof EncodingError || error instanceof RangeError
@@ -64,11 +64,11 @@ function isOfNoUse(error: unknown): boolean {
 
 interface Way {
   readonly base: Buffer
-  /** In the order in which they are applied. */
+  /** The deltas, in the order in which they are applied. */
   readonly blobs: readonly Blob[]
 }
 
-/** The shortest, from parameters that are here. */
+/** Finds the shortest delta chain that starts from parameters on disk. */
 async function wayFrom(
   { size }: Blob,
   deltas: readonly ParameterDelta[],

@@ -67,7 +67,7 @@ const result: ParticipantMessage = {
   kind: { $case: 'evaluation', value: { round: 1, parametersDigest: 'd', samples: 2, metrics: {} } },
 }
 
-/** Lets what was started come to its next wait. */
+/** Flushes pending microtasks. */
 async function settle(): Promise<void> {
   for (let i = 0; i < 20; i++) await Promise.resolve()
 }
@@ -77,14 +77,14 @@ async function give(...assignments: Assignment[]): Promise<void> {
   await settle()
 }
 
-describe('a participant', () => {
-  it('starts repeated work once', async () => {
+describe('Participant', () => {
+  it('starts a repeated assignment only once', async () => {
     await give(train(1), train(1))
     await give(train(1))
     expect(jobs).toHaveLength(1)
   })
 
-  it('knows which round it trains', async () => {
+  it('reports the round that it is training', async () => {
     expect(participant.trainingRound).toBeUndefined()
     await give(train(3))
     expect(participant.trainingRound).toBe(3)
@@ -96,19 +96,19 @@ describe('a participant', () => {
     expect(participant.trainingRound).toBeUndefined()
   })
 
-  it('gives up a round that a newer one replaces, and never says how it ended', async () => {
+  it('cancels a superseded round without sending a reply', async () => {
     await give(train(1))
     await give(train(2))
     expect(jobs.map(({ signal }) => signal.aborted)).toEqual([true, false])
     expect(said).toEqual([])
   })
 
-  it('never carries out a round that is replaced before it began', async () => {
+  it('never starts a round that is superseded while queued', async () => {
     await give(train(1), train(2), train(3))
     expect(jobs.map(({ work }) => work.value.round)).toEqual([3])
   })
 
-  it('begins nothing before what it gave up has ended', async () => {
+  it('waits for canceled work to stop before starting the next', async () => {
     const order: string[] = []
     const { promise, resolve } = Promise.withResolvers<undefined>()
     const slow = new Participant(
@@ -130,13 +130,13 @@ describe('a participant', () => {
     expect(order).toEqual(['begin 1', 'end 1', 'begin 2', 'end 2'])
   })
 
-  it('stops when there is nothing to do', async () => {
+  it('cancels the work on an idle assignment', async () => {
     await give(train(1))
     await give(idle)
     expect(jobs[0]?.signal.aborted).toBe(true)
   })
 
-  it('says an evaluation, and again on a stream that asks for it again', async () => {
+  it('resends a cached evaluation when a new stream repeats the assignment', async () => {
     await give(evaluate(1))
     jobs[0]?.end(result)
     await settle()
@@ -148,7 +148,7 @@ describe('a participant', () => {
     expect(jobs).toHaveLength(1)
   })
 
-  it('says why it failed, and tries again in another attempt', async () => {
+  it('reports a failure and retries in a new attempt', async () => {
     await give(train(1, 1000))
     jobs[0]?.fail(new TrainingFailure('DatasetMismatch', 'two columns too few'))
     await settle()
@@ -164,15 +164,15 @@ describe('a participant', () => {
       error: Object.assign(new Error('no space'), { code: 'ENOSPC' }),
       want: 'DiskUnusable',
     },
-    { name: 'anything else', error: new Error('unforeseen'), want: 'InternalError' },
-  ])('names $name', async ({ error, want }) => {
+    { name: 'an unexpected error', error: new Error('unforeseen'), want: 'InternalError' },
+  ])('reports $name as $want', async ({ error, want }) => {
     await give(train(1))
     jobs[0]?.fail(error)
     await settle()
     expect(said).toMatchObject([{ kind: { value: { reason: want, message: error.message } } }])
   })
 
-  it('finishes with the reason of the hub', async () => {
+  it("finishes with the hub's reason", async () => {
     await give(train(1))
     await give({ kind: { $case: 'finished', value: { reason: 'Completed' } } })
     expect(await participant.finished).toBe('Completed')

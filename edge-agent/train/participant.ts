@@ -1,5 +1,5 @@
-// One node's part in a campaign: carries out the newest assignment, gives up what it replaces, and answers each exactly
-// as often as the hub asks. A finished update survives a restart; only the hub's word ends the wait for the network.
+// Runs a node's assignments: starts the newest, cancels the work that it supersedes, and repeats a reply whenever the
+// parent repeats the assignment. Only a new assignment stops work that is waiting for the network.
 import type { Logger } from 'pino'
 
 import { SerialQueue } from '#federation/serial-queue.ts'
@@ -9,7 +9,7 @@ import { type Answer, type Work, react } from './assignments.ts'
 import { causeWithoutData } from './causes.ts'
 import { asTrainingFailure } from './failures.ts'
 
-/** Carries out one piece of work; the answer for the stream, if there is one. */
+/** Executes the work and returns the reply to send on the stream, if any. */
 export type CarryOut = (
   work: Work,
   key: string,
@@ -23,7 +23,7 @@ interface Running {
 }
 
 export class Participant {
-  /** Resolves with the hub's reason once the campaign is over. */
+  /** Resolves with the hub's reason once the campaign has finished. */
   readonly finished: Promise<string>
   readonly #finish: (reason: string) => void
   readonly #carryOut: CarryOut
@@ -31,7 +31,7 @@ export class Participant {
   #send: (message: ParticipantMessage) => void = () => {}
   #running: Running | undefined
   #answered: Answer | undefined
-  /** Work that was given up may take a moment to end: the next waits for it. */
+  /** Canceled work may take a moment to stop, so the next work is queued behind it. */
   readonly #queue = new SerialQueue()
 
   constructor(carryOut: CarryOut, log: Logger) {
@@ -42,22 +42,22 @@ export class Participant {
     this.#finish = resolve
   }
 
-  /** The round of the training under way. */
+  /** The round that is being trained, if any. */
   get trainingRound(): number | undefined {
     const work = this.#running?.work
     return work?.kind === 'train' ? work.value.round : undefined
   }
 
   /**
-   * From now on answers go to this stream, which was opened anew. That an update was accepted was heard from whoever held the
-   * one before, and is not known to everybody: it is asked again if the assignment is.
+   * Attaches a new stream. Its peer may not know that the previous one accepted the update, so the cached outcome is
+   * dropped: a repeated assignment offers the update again.
    */
   speakThrough(send: (message: ParticipantMessage) => void): void {
     this.#send = send
     if (this.#answered && !this.#answered.message) this.#answered = undefined
   }
 
-  /** Sends what may be lost, such as progress. */
+  /** Sends a best-effort message, such as progress. */
   say(message: ParticipantMessage): void {
     this.#send(message)
   }
@@ -80,7 +80,7 @@ export class Participant {
         return
       case 'stop':
         this.stop(reaction.reason)
-        this.#log.info({ reason: reaction.reason }, 'nothing to do')
+        this.#log.info({ reason: reaction.reason }, 'idle; waiting for an assignment')
         return
       case 'finish':
         this.stop(reaction.reason)
@@ -90,12 +90,12 @@ export class Participant {
 
   stop(reason: string): void {
     if (!this.#running) return
-    this.#log.info({ reason }, 'work given up')
+    this.#log.info({ reason }, 'work canceled')
     this.#running.controller.abort(new Error(reason))
     this.#running = undefined
   }
 
-  /** Once nothing is written any more of work that was given up. */
+  /** Resolves once canceled work has stopped and can no longer write to disk. */
   async ended(): Promise<void> {
     await this.#queue.idle()
   }
@@ -117,7 +117,7 @@ export class Participant {
     })
   }
 
-  /** Never rejects: a failure is an answer too. */
+  /** Never rejects: an error becomes a failure reply. */
   async #finishing(work: Work, key: string, signal: AbortSignal): Promise<ParticipantMessage | undefined> {
     const { round } = work.value
     try {
@@ -127,7 +127,7 @@ export class Participant {
       return message
     } catch (error) {
       if (signal.aborted) return undefined
-      // The thread that trains alone sees the data set, and describes its errors itself.
+      // Only the training thread sees the data set, and it redacts its own errors.
       const { reason, message } = asTrainingFailure(error, causeWithoutData)
       this.#log.error({ round, kind: work.kind, reason, detail: message }, 'work failed')
       return { kind: { $case: 'failure', value: { round, reason, message: message.slice(0, 1024) } } }

@@ -1,4 +1,4 @@
-// What a node keeps for itself and what it sends: nothing of the first is in the second, under any local objective and any codec.
+// Checks that personalized parameters never appear in an update, for every objective and codec.
 import { readFileSync } from 'node:fs'
 
 import { afterAll, describe, expect, it } from 'vitest'
@@ -24,7 +24,7 @@ import { personalParameters, withLocalParameters } from './personal.ts'
 const file = new URL('../../training/testdata/regression.onnx', import.meta.url)
 const model = readModel(readFileSync(file))
 const LOCAL: Personalization = { type: 'LocalParameters', names: ['2.*'] }
-/** First of the two tensors of layer 2; the parameters are 72. */
+/** Offset of layer 2's first tensor among the model's 72 parameters. */
 const FIRST_LOCAL = 50
 const COUNT = 72
 const OBJECTIVES: Objective[] = [
@@ -73,21 +73,24 @@ async function twoRounds(trainers: Trainers, initial: Float32Array): Promise<Loc
   return [first, await trainLocally(trainers, { ...request, parameters, state: first.state })]
 }
 
-describe('parameters that stay on the node', () => {
-  it.each(OBJECTIVES)('send nothing, and the others something, with objective $type', async (objective) => {
-    const { trainers, initial } = await trainersFor(LOCAL, objective)
-    for (const { update, state } of await twoRounds(trainers, initial)) {
-      expect([...local(update)]).toEqual(new Array(COUNT - FIRST_LOCAL).fill(0))
-      expect(update.subarray(0, FIRST_LOCAL).every((value) => value !== 0)).toBe(true)
-      const vectors = [update.subarray(COUNT), state['clientControl'], state['dynamicGradient']]
-      for (const vector of vectors.filter((values) => values?.length)) {
-        expect(local(vector!).every((value) => value === 0)).toBe(true)
-        expect(vector!.some((value) => value !== 0)).toBe(true)
+describe('local parameters', () => {
+  it.each(OBJECTIVES)(
+    'zeroes only the local parameters in the update and state, with objective $type',
+    async (objective) => {
+      const { trainers, initial } = await trainersFor(LOCAL, objective)
+      for (const { update, state } of await twoRounds(trainers, initial)) {
+        expect([...local(update)]).toEqual(new Array(COUNT - FIRST_LOCAL).fill(0))
+        expect(update.subarray(0, FIRST_LOCAL).every((value) => value !== 0)).toBe(true)
+        const vectors = [update.subarray(COUNT), state['clientControl'], state['dynamicGradient']]
+        for (const vector of vectors.filter((values) => values?.length)) {
+          expect(local(vector!).every((value) => value === 0)).toBe(true)
+          expect(vector!.some((value) => value !== 0)).toBe(true)
+        }
       }
-    }
-  })
+    },
+  )
 
-  it('go on from where they were in the round before', async () => {
+  it('continues training local parameters from their values in the previous round', async () => {
     const { trainers, initial } = await trainersFor(LOCAL)
     const [first, second] = await twoRounds(trainers, initial)
     const { trainers: plain } = await trainersFor()
@@ -100,7 +103,7 @@ describe('parameters that stay on the node', () => {
     expect(second?.loss).toBe(again.loss)
   })
 
-  it('are what the node evaluates with, beside the global ones', async () => {
+  it('evaluates with local and global parameters combined', async () => {
     const { trainers, initial } = await trainersFor(LOCAL)
     const { manifest } = trainers.shared
     const [first] = await twoRounds(trainers, initial)
@@ -112,37 +115,40 @@ describe('parameters that stay on the node', () => {
     expect(personalParameters(manifest, global, {})).toEqual(global)
   })
 
-  it('are refused when the node kept another number of them', async () => {
+  it('rejects stored local parameters of the wrong length', async () => {
     const { trainers, initial } = await trainersFor(LOCAL)
     const state = { localParameters: new Float32Array(3) }
     expect(() => withLocalParameters(trainers.shared.manifest, initial, state)).toThrow(
-      '3 values of its own; the graphs have 22',
+      '3 local parameter values; the graphs have 22',
     )
   })
 
-  it.each(typesIn(CODECS))('are exactly zero when the update has travelled as %s', async (type) => {
-    const fraction = type === 'TopK' || type === 'SparseTernary' ? { fraction: 0.5 } : {}
-    const codec = UploadCodec.parse({ type, ...fraction })
-    // Fewer values than the fraction are not zero.
-    const most: Personalization = { type: 'LocalParameters', names: ['0.*'] }
-    const { trainers, initial } = await trainersFor(most, { type: 'Scaffold' })
-    const { manifest } = trainers.shared
-    const layout = updateLayout(manifest.parameters, [manifest.trainableCount])
-    for (const { update } of await twoRounds(trainers, initial)) {
-      const bytes = encodeUpdate(update, layout, codec, 12_345)
-      const decoded = await decodeAll(await openUpdate(bytesSource(bytes), layout, codec))
-      for (const part of [decoded, decoded.subarray(COUNT)]) {
-        expect(part.subarray(0, FIRST_LOCAL).every((value) => value === 0)).toBe(true)
-        expect(local(part).some((value) => value !== 0)).toBe(true)
+  it.each(typesIn(CODECS))(
+    'keeps local parameters exactly zero after encoding and decoding with %s',
+    async (type) => {
+      const fraction = type === 'TopK' || type === 'SparseTernary' ? { fraction: 0.5 } : {}
+      const codec = UploadCodec.parse({ type, ...fraction })
+      // Make most parameters local, so that fewer values are non-zero than a sparse codec keeps.
+      const most: Personalization = { type: 'LocalParameters', names: ['0.*'] }
+      const { trainers, initial } = await trainersFor(most, { type: 'Scaffold' })
+      const { manifest } = trainers.shared
+      const layout = updateLayout(manifest.parameters, [manifest.trainableCount])
+      for (const { update } of await twoRounds(trainers, initial)) {
+        const bytes = encodeUpdate(update, layout, codec, 12_345)
+        const decoded = await decodeAll(await openUpdate(bytesSource(bytes), layout, codec))
+        for (const part of [decoded, decoded.subarray(COUNT)]) {
+          expect(part.subarray(0, FIRST_LOCAL).every((value) => value === 0)).toBe(true)
+          expect(local(part).some((value) => value !== 0)).toBe(true)
+        }
       }
-    }
-  })
+    },
+  )
 })
 
-describe("Ditto's model", () => {
+describe("Ditto's personal model", () => {
   const ditto: Personalization = { type: 'Ditto', lambda: 0.5 }
 
-  it.each(OBJECTIVES)('leaves the update with objective $type as it is without', async (objective) => {
+  it.each(OBJECTIVES)('does not affect the shared update, with objective $type', async (objective) => {
     const { trainers, initial } = await trainersFor(ditto, objective)
     const { trainers: without } = await trainersFor(undefined, objective)
     const [got, wanted] = [await twoRounds(trainers, initial), await twoRounds(without, initial)]
@@ -150,7 +156,7 @@ describe("Ditto's model", () => {
     expect(got.map(({ loss }) => loss)).toEqual(wanted.map(({ loss }) => loss))
   })
 
-  it('begins as the global one and is drawn to the one that each round begins with', async () => {
+  it("starts from the global model and is regularized toward each round's global parameters", async () => {
     const { trainers, initial } = await trainersFor(ditto)
     const [first, second] = await twoRounds(trainers, initial)
     const { trainers: byHand } = await trainersFor(undefined, { type: 'Proximal', mu: 0.5 })
@@ -168,7 +174,7 @@ describe("Ditto's model", () => {
     expect(second?.state['personalModel']).toEqual(twice.parameters)
   })
 
-  it('is what the node evaluates', async () => {
+  it('is used for evaluation', async () => {
     const { trainers, initial } = await trainersFor(ditto)
     const [first] = await twoRounds(trainers, initial)
     const own = personalParameters(trainers.shared.manifest, initial, first!.state)

@@ -1,17 +1,17 @@
-// What belongs to the node alone: parameters that stay here (LocalParameters) or a whole model of its own (Ditto). Both begin as
-// the global model and are kept as state, so they advance exactly with the updates that the hub accepts.
+// Personalization: parameters that stay on the node (LocalParameters) or a whole personal model (Ditto). Both start
+// from the global model and are part of the client state, so they advance only with accepted updates.
 import type { LocalTrainer, TrainRequest, TrainingManifest } from '#training/index.ts'
 import { localRanges } from '#training/compiler/personalization.ts'
 
 /** Vectors that a node keeps between rounds, by name. */
 export type ClientVectors = Readonly<Record<string, Float32Array>>
 
-/** The values of the parameters that stay here, one after another. */
+/** State key of the local parameters' values, concatenated. */
 const LOCAL_PARAMETERS = 'localParameters'
-/** All parameters of the node's own model. */
+/** State key of the personal model's parameters. */
 const PERSONAL_MODEL = 'personalModel'
 
-/** What the node trains from: the global parameters, with its own values in their places. */
+/** Returns the global parameters with the node's local values substituted. */
 export function withLocalParameters(
   manifest: TrainingManifest,
   global: Float32Array,
@@ -22,7 +22,7 @@ export function withLocalParameters(
   const ranges = localRanges(manifest)
   const length = ranges.reduce((sum, { start, end }) => sum + end - start, 0)
   if (own.length !== length) {
-    throw new RangeError(`the node kept ${own.length} values of its own; the graphs have ${length}`)
+    throw new RangeError(`the node stored ${own.length} local parameter values; the graphs have ${length}`)
   }
   const parameters = global.slice()
   let taken = 0
@@ -32,7 +32,7 @@ export function withLocalParameters(
   return parameters
 }
 
-/** What the node keeps of the parameters it has trained. */
+/** Extracts the local parameters from the trained ones, as client state. */
 export function localParametersOf(manifest: TrainingManifest, trained: Float32Array): ClientVectors {
   const parts = localRanges(manifest).map(({ start, end }) => trained.subarray(start, end))
   if (parts.length === 0) return {}
@@ -45,7 +45,7 @@ export function localParametersOf(manifest: TrainingManifest, trained: Float32Ar
   return { [LOCAL_PARAMETERS]: own }
 }
 
-/** What the node evaluates: its own model if it has one, or else the global one with its own values. */
+/** The parameters to evaluate: the personal model if there is one, otherwise the global model with local values. */
 export function personalParameters(
   manifest: TrainingManifest,
   global: Float32Array,
@@ -54,7 +54,7 @@ export function personalParameters(
   return state[PERSONAL_MODEL] ?? withLocalParameters(manifest, global, state)
 }
 
-/** One round of Ditto: the node's own model goes on training, drawn to the global parameters that the round began with. */
+/** One round of Ditto: continues training the personal model, regularized toward the round's global parameters. */
 export async function trainPersonally(
   trainer: LocalTrainer,
   round: Omit<TrainRequest, 'constants' | 'onProgress' | 'measureInitialLoss'>,

@@ -1,5 +1,5 @@
-// Nothing that a data set holds leaves the node but in updates. Whatever is wrong with the file, messages to the hub, headers of
-// requests and the pod's log hold none of its cells, column names or paths.
+// Checks that data leaves the node only through updates. However malformed the file is, no cell, column name or path
+// appears in messages to the hub, request headers or the pod's log.
 import { mkdtemp, rm, symlink, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -13,7 +13,7 @@ import { LOCAL, ScriptedCampaign, rowsAsCsv } from '../testing/campaign.ts'
 import { ENTRY } from '../testing/edge-process.ts'
 import { runTraining } from './train.ts'
 
-/** In every cell. As float32 it keeps its digits. */
+/** Appears in every cell. It is exactly representable as float32. */
 const MARKER = '7319046'
 
 const cell = fc.constantFrom(
@@ -90,12 +90,12 @@ describe.each(['rows.csv', 'rows.csv.gz'])('a training pod whose data set is %s'
   })
 
   let round = 0
-  /** Everything that left the node while it trained, or said why it could not. */
+  /** Runs a round and returns everything that the pod sent or logged. */
   async function train(): Promise<string> {
     round += 1
     campaign.messages.length = 0
     log.length = 0
-    // Another seed splits the samples anew, so the file is read again.
+    // A new seed changes the split, which forces the file to be reread.
     campaign.assignTraining({ round, training: { ...LOCAL, seed: round } })
     const isOver = () => log.some((line) => /"msg":"work (done|failed)"/.test(line))
     await vi.waitUntil(
@@ -110,7 +110,7 @@ describe.each(['rows.csv', 'rows.csv.gz'])('a training pod whose data set is %s'
     return JSON.stringify([campaign.messages, campaign.hub.requests, headers, log])
   }
 
-  it('says nothing of what is in it, whatever is wrong', async () => {
+  it('never reveals the contents of a malformed file', async () => {
     await fc.assert(
       fc.asyncProperty(file, async (content) => {
         await writeFile(path, content)
@@ -120,7 +120,7 @@ describe.each(['rows.csv', 'rows.csv.gz'])('a training pod whose data set is %s'
     )
   })
 
-  it('says nothing of where a link leads', async () => {
+  it('never reveals the target of a broken symbolic link', async () => {
     await rm(path)
     await symlink(join('/', MARKER, 'none.csv'), path)
     const left = await train()
@@ -128,7 +128,7 @@ describe.each(['rows.csv', 'rows.csv.gz'])('a training pod whose data set is %s'
     expect(left).not.toContain(MARKER)
   })
 
-  it('trains once the file is right', async () => {
+  it('trains once the file is valid', async () => {
     await rm(path)
     await writeFile(path, name.endsWith('.gz') ? gzipSync(rowsAsCsv(40)) : rowsAsCsv(40))
     await train()

@@ -1,4 +1,4 @@
-// Small JSON files that a training pod keeps on its node. One that is damaged counts as absent: the pod goes on without it.
+// Reads a small JSON file and validates it. A missing, oversized or corrupt file reads as undefined.
 import { readFile, stat } from 'node:fs/promises'
 
 import type { z } from 'zod'

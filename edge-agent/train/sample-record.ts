@@ -1,5 +1,5 @@
-// What a node writes down of its samples before a round trains on them. How far the data went: a pod that restarts trains the round on the
-// same samples. Where the held-out part begins: nothing is held out after it was trained on.
+// Persists two facts before a round trains: how much data was read, so that a restarted pod trains on the same samples,
+// and where the held-out set begins, so that no sample is held out after it was trained on.
 import { z } from 'zod'
 
 import { writeDurably } from '#federation/durable.ts'
@@ -11,25 +11,25 @@ import { readRecord } from './record.ts'
 const Row = z.int().min(0)
 
 export const Extent = z.strictObject({
-  /** What tells data sets apart: what is said of one says nothing of another. */
+  /** Identifies the data set. A record does not apply to any other source. */
   source: z.string(),
-  /** Numbers of the last rows, where the data grow. */
+  /** The last row numbers read, for growing data sets. */
   ends: z.strictObject({ rows: Row, labels: Row.optional() }).optional(),
 })
 export type Extent = z.infer<typeof Extent>
 
 const SampleRecord = z.strictObject({
   extent: Extent.optional(),
-  /** That data were read for which grow. */
+  /** The round for which a growing data set was read. */
   round: z.int().min(0).optional(),
-  /** Unix time, or whatever the data set counts from. */
+  /** Where the held-out set begins, in Unix time or the data set's own time base. */
   border: z.number().optional(),
 })
 export type SampleRecord = z.infer<typeof SampleRecord>
 
 const Marked = z.looseObject({ formatVersion: z.int().min(1).optional() })
 
-/** A damaged record counts as absent. One of a newer release does not: samples that were trained on would be held out. */
+/** A corrupt record is treated as absent. A newer format is an error: ignoring it could hold out trained samples. */
 async function readSampleRecord(file: string): Promise<SampleRecord> {
   const { formatVersion = 1, ...record } = (await readRecord(file, Marked)) ?? {}
   if (formatVersion > 1)
@@ -41,7 +41,7 @@ export class SampleRecords {
   readonly #file: string | undefined
   readonly #known = new Map<string | undefined, SampleRecord>()
 
-  /** @param file absent: nothing outlives the process, which may then have data of several devices */
+  /** @param file if absent, records are kept only in memory, and may then cover several devices */
   constructor(file?: string) {
     this.#file = file
   }
@@ -52,7 +52,7 @@ export class SampleRecords {
     return await readSampleRecord(this.#file)
   }
 
-  /** On the disk when it resolves, if it says anything. */
+  /** Stores the record. It is persisted before this resolves, unless it has neither a border nor row numbers. */
   async keep(device: string | undefined, record: SampleRecord): Promise<void> {
     const isNews = JSON.stringify(record) !== JSON.stringify(await this.of(device))
     const saysAnything = record.border !== undefined || record.extent?.ends !== undefined

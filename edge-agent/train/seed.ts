@@ -1,12 +1,12 @@
-// Seeds of a node and round from the campaign's, so that nodes shuffle and round differently and a repeated round repeats exactly.
+// Derives per-node, per-round seeds from the campaign's seed, so that nodes differ and rounds are reproducible.
 import { createHash } from 'node:crypto'
 
-/** 48 bits: the order of the samples, and Dropout. */
+/** A 48-bit seed for sample order and Dropout. */
 export function roundSeed(campaignSeed: number, round: number, node: string): number {
   return digestOf([campaignSeed, round, node]).readUIntBE(0, 6)
 }
 
-/** 32 bits: how the update's values are rounded. */
+/** A 32-bit seed for stochastic rounding of the update. */
 export function roundingSeed(campaignSeed: number, round: number, node: string): number {
   return digestOf([campaignSeed, round, node, 'rounding']).readUInt32BE(0)
 }

@@ -1,6 +1,6 @@
-// From a finished update to the parent's verdict, and from the verdict to what the node keeps: the state that belongs to an
-// update becomes the node's state, once, if a parent accepted the update. A pod that ended between the two asks before it trains
-// again. The bytes stay, for another parent, until the hub has settled their round (unsettled.ts).
+// Uploads a finished update and commits its client state, exactly once, if the parent accepts it. A pod that crashed
+// between the two steps queries the parent before it trains again. The update's bytes are kept for other parents until
+// the hub has settled the round (unsettled.ts).
 import type { Logger } from 'pino'
 
 import type { Sender } from '#federation/wire/http.ts'
@@ -17,14 +17,14 @@ export interface SendContext {
   readonly http: Sender
   readonly outbox: Outbox
   readonly state: ClientState
-  /** Called when the parent of the moment has accepted the update to this round. */
+  /** Called when the current parent has accepted this round's update. */
   readonly onAccepted: (round: number) => void
   readonly log: Logger
   /** Uniform in [0, 1). */
   readonly random: () => number
 }
 
-/** An update to send, and what is known of it in this process. */
+/** An update to upload. `neverSent` is true only if this process has just trained it. */
 export interface Outgoing extends StoredUpdate {
   readonly neverSent: boolean
 }
@@ -51,24 +51,24 @@ export async function send(
       parameters,
       neverSent,
     },
-    { http, signal, random, onRetry: retryLogger(log, 'sending the update') },
+    { http, signal, random, onRetry: retryLogger(log, 'update upload') },
   )
   if (outcome.kind === 'refused') {
     throw new TrainingFailure('UpdateRefused', `${outcome.reason}: ${outcome.detail}`)
   }
-  log.info({ round, ...outcome }, 'update answered')
+  log.info({ round, ...outcome }, 'update upload finished')
   if (outcome.kind === 'accepted') await keep(context, update)
 }
 
-/** Finds out what became of the last update if this node ended before it could act on the answer. */
+/** Commits the last update's state if it was accepted but the pod stopped before handling the response. */
 export async function settle(context: SendContext, signal: AbortSignal): Promise<void> {
   const { campaign, node, http, random, outbox, state, log } = context
   const last = await outbox.newest()
   if (!last || last.state.length === 0 || (await state.follows(last.digest))) return
   const { round, digest } = last
-  const options = { http, signal, random, onRetry: retryLogger(log, 'asking about the last update') }
+  const options = { http, signal, random, onRetry: retryLogger(log, 'update status query') }
   const accepted = await isAccepted({ campaign, round, participant: node, digest }, options)
-  log.info({ round, accepted }, 'the last update is settled')
+  log.info({ round, accepted }, 'resolved status of last update')
   if (accepted) await keep(context, last)
 }
 
@@ -79,6 +79,6 @@ async function keep({ state, onAccepted }: SendContext, update: FinishedUpdate):
 
 export function retryLogger(log: Logger, what: string): (error: Error, waitMs: number) => void {
   return (error, waitMs) => {
-    log.warn({ error: error.message, waitMs }, `${what}: trying again`)
+    log.warn({ error: error.message, waitMs }, `${what} failed; retrying`)
   }
 }

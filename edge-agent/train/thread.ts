@@ -1,5 +1,5 @@
-// The training thread's side of the conversation: one job at a time, progress at most once a second, an answer to every
-// job. Importing this file does nothing but in a thread that was started with the settings of a trainer.
+// The training thread: runs one job at a time, replies to every job, and reports progress at most once per second.
+// Importing this module has no effect except in a worker thread whose role is `trainer`.
 import { dirname } from 'node:path'
 import { type MessagePort, parentPort, workerData } from 'node:worker_threads'
 
@@ -26,7 +26,7 @@ export function serveJobs(port: MessagePort, workbench: Workbench): void {
     }
     const controller = new AbortController()
     running.set(request.id, controller)
-    // Jobs that are cancelled end at the next step of the optimiser, so the one before may still be at work.
+    // A canceled job stops only at its next optimizer step, so the previous job may still be running.
     queue.add(async () => {
       await carryOut(request.id, request.job, controller.signal)
       running.delete(request.id)

@@ -1,4 +1,4 @@
-// A training pod against a scripted hub: what it says and sends, over a link that breaks.
+// Tests a training pod against a scripted hub, including connection failures.
 import { mkdtemp, readdir, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -78,7 +78,7 @@ function upload(round = 1) {
 }
 
 describe('a training pod', () => {
-  it('says hello, trains, sends, evaluates and goes', async () => {
+  it('sends a hello, trains, uploads, evaluates and exits', async () => {
     campaign.assignTraining()
     const pod = startPod()
     await expect.poll(() => upload()?.accepted).toBe(true)
@@ -102,7 +102,7 @@ describe('a training pod', () => {
     expect(campaign.said('failure')).toEqual([])
   })
 
-  it('trains on what has come since the last round, where the data set says so', async () => {
+  it('includes new rows in the next round if reread is EachRound', async () => {
     const dataset = JSON.stringify({ ...(JSON.parse(datasetOf('rows.csv')) as object), reread: 'EachRound' })
     campaign.assignTraining()
     startPod({ dataset }).catch(() => undefined)
@@ -121,7 +121,7 @@ describe('a training pod', () => {
     })
   })
 
-  it('trains on the same samples again when it was killed in the round, whatever came meanwhile', async () => {
+  it('trains on the same samples after being killed mid-round, even if new rows have arrived', async () => {
     const dataset = JSON.stringify({ ...(JSON.parse(datasetOf('rows.csv')) as object), reread: 'EachRound' })
     campaign.assignTraining({ training: { ...LOCAL, epochs: 1_000_000 } })
     const first = startPod({ dataset })
@@ -137,7 +137,7 @@ describe('a training pod', () => {
     expect(upload()?.headers['update-samples']).toBe('30')
   })
 
-  it('says that a sensor has no readings yet, and trains once there are some', async () => {
+  it('reports that a sensor has no readings yet, and trains once it has some', async () => {
     const dataset = JSON.stringify({
       ...(JSON.parse(datasetOf('presses.sqlite')) as object),
       ...{ sqlite: { table: 'readings' }, time: { column: 'time', format: 'Milliseconds' } },
@@ -160,7 +160,7 @@ describe('a training pod', () => {
     expect(upload(2)?.headers['update-samples']).toBe('30')
   })
 
-  it('keeps its transfers to the share of the link that it is told', async () => {
+  it('limits its transfers to the configured bandwidth', async () => {
     const waitMs = vi.spyOn(Pacer.prototype, 'waitMs')
     campaign.assignTraining()
     startPod({ bytesPerSecond: 1_000_000 }).catch(() => undefined)
@@ -171,7 +171,7 @@ describe('a training pod', () => {
     waitMs.mockRestore()
   })
 
-  it('makes parameters from older ones, over all that came between', async () => {
+  it('reconstructs parameters from a chain of deltas', async () => {
     campaign.assignTraining()
     const pod = startPod()
     await expect.poll(() => upload()?.accepted).toBe(true)
@@ -198,13 +198,17 @@ describe('a training pod', () => {
   })
 
   it.each([
-    { name: 'makes parameters from those it has and a delta', spoil: (bytes: Uint8Array) => bytes, full: 0 },
     {
-      name: 'fetches all parameters when the delta is damaged',
+      name: 'reconstructs parameters from cached ones and a delta',
+      spoil: (bytes: Uint8Array) => bytes,
+      full: 0,
+    },
+    {
+      name: 'downloads the full parameters if the delta is corrupt',
       spoil: (bytes: Uint8Array) => bytes.subarray(0, 40),
       full: 1,
     },
-    { name: 'fetches all parameters when the delta is gone', spoil: undefined, full: 1 },
+    { name: 'downloads the full parameters if the delta is missing', spoil: undefined, full: 1 },
   ])('$name', async ({ spoil, full }) => {
     campaign.assignTraining()
     const pod = startPod()
@@ -226,7 +230,7 @@ describe('a training pod', () => {
     await pod
   })
 
-  it('keeps the first parameters where the hub says so, for the difference to the last ones', async () => {
+  it('keeps the parameters that the hub names as the base of a later delta', async () => {
     campaign.assignTraining()
     const pod = startPod()
     await expect.poll(() => upload()?.accepted).toBe(true)
@@ -247,7 +251,7 @@ describe('a training pod', () => {
     await pod
   })
 
-  it('comes back after every cut of its stream, and answers an assignment that is said again', async () => {
+  it('reconnects after every disconnect and replies to the repeated assignment', async () => {
     campaign.assignEvaluation()
     const pod = startPod()
     await expect.poll(() => campaign.said('evaluation').length).toBe(1)
@@ -263,7 +267,7 @@ describe('a training pod', () => {
     expect(await pod).toBe('Completed')
   })
 
-  it('gets its blobs and its update through a link that breaks', async () => {
+  it('completes downloads and uploads over an unreliable connection', async () => {
     campaign.hub.faults = [100, 0, 2000, 50, 1].map((cut) => ({
       cutResponseAfter: cut,
       cutRequestAfter: cut,
@@ -275,7 +279,7 @@ describe('a training pod', () => {
     await pod
   })
 
-  it('trains the same bits again, in another pod with another work folder', async () => {
+  it('produces a bit-identical update in a new pod with an empty work directory', async () => {
     campaign.assignTraining()
     const first = startPod()
     await expect.poll(() => upload()?.accepted).toBe(true)
@@ -292,7 +296,7 @@ describe('a training pod', () => {
     await second
   })
 
-  it('says that it has a finished update after a restart, sends it and does not train it again', async () => {
+  it('reports and uploads a finished update after a restart without retraining', async () => {
     campaign.assignTraining()
     campaign.hub.faults = Array.from({ length: 10_000 }, () => ({})).map((fault, index) =>
       index < 4 ? fault : { status: 503 },
@@ -313,7 +317,7 @@ describe('a training pod', () => {
     await second
   })
 
-  it('goes on from the state of an update that was accepted without its hearing of it', async () => {
+  it('continues from the state of an accepted update whose response was lost', async () => {
     campaign.hub.close()
     campaign = await ScriptedCampaign.start({ type: 'FedDyn', alpha: 0.5 })
     const runTwoRounds = async (disturb: () => Promise<void>): Promise<Buffer> => {
@@ -331,7 +335,7 @@ describe('a training pod', () => {
 
     await rm(join(folder, 'work'), { recursive: true })
     campaign.hub.uploads.clear()
-    // Everything after the update's bytes is cut: the hub has accepted, and nobody hears of it.
+    // Cut every response after the upload, so that the hub accepts the update but the pod never finds out.
     campaign.hub.faults = [
       ...new Array<object>(4).fill({}),
       ...new Array<object>(9).fill({ cutBeforeAnswer: true }),
@@ -350,7 +354,7 @@ describe('a training pod', () => {
     campaign.finish()
   })
 
-  it('gives up a round for a newer one', async () => {
+  it('abandons a round when a newer one is assigned', async () => {
     campaign.assignTraining({ training: { ...LOCAL, epochs: 1_000_000 } })
     const pod = startPod()
     await expect.poll(() => campaign.said('progress').length).toBeGreaterThan(0)
@@ -363,17 +367,17 @@ describe('a training pod', () => {
 
   it.each([
     {
-      name: 'a data set that is not there',
+      name: 'a missing data set',
       dataset: () => datasetOf('none.csv'),
       want: { reason: 'DatasetUnreadable', message: expect.stringContaining('none.csv') as string },
     },
     {
-      name: 'a data set of another width',
+      name: 'a data set with the wrong number of columns',
       dataset: () => datasetOf('rows.csv', ['target']),
       want: { reason: 'DatasetMismatch', message: expect.stringContaining('needs 4') as string },
     },
     {
-      name: 'a data set outside of the data folder',
+      name: 'a data set outside the data directory',
       dataset: () => JSON.stringify({ path: '/etc/passwd.csv', labelColumns: ['y'] }),
       want: { reason: 'DatasetUnreadable', message: expect.stringContaining('is not in') as string },
     },
@@ -385,7 +389,7 @@ describe('a training pod', () => {
         message: expect.stringContaining('expected a JSON object') as string,
       },
     },
-  ])('tells the hub of $name', async ({ dataset, want }) => {
+  ])('reports $name to the hub', async ({ dataset, want }) => {
     campaign.assignTraining()
     const pod = startPod({ dataset: dataset() })
     await expect.poll(() => campaign.said('failure')).toEqual([{ round: 1, ...want }])
@@ -400,23 +404,23 @@ describe('a training pod', () => {
       reason: 'TrainingDiverged',
     },
     {
-      name: 'parameters of another length',
+      name: 'parameters of the wrong length',
       change: () => ({ parameters: campaign.hub.addBlob(Buffer.alloc(8)) }),
       reason: 'GraphsUnusable',
     },
     {
-      name: 'a graph that is none',
+      name: 'an invalid graph',
       change: () => ({
         graphs: { ...campaign.train.graphs!, trainingStep: campaign.hub.addBlob(Buffer.from('no graph')) },
       }),
       reason: 'GraphsUnusable',
     },
     {
-      name: 'a blob that the hub does not have',
+      name: 'a missing blob',
       change: () => ({ parameters: { digest: `sha256:${'0'.repeat(64)}`, size: 4 } }),
       reason: 'BlobRefused',
     },
-  ])('tells the hub of $name', async ({ change, reason }) => {
+  ])('reports $name to the hub', async ({ change, reason }) => {
     campaign.assignTraining(change())
     const pod = startPod()
     await expect.poll(() => campaign.said('failure')).toMatchObject([{ round: 1, reason }])
@@ -424,7 +428,7 @@ describe('a training pod', () => {
     await pod
   })
 
-  it('tells the hub of a refused update, once', async () => {
+  it('reports a rejected update to the hub once', async () => {
     campaign.hub.verdict = { status: 422, title: 'UpdateRefused', detail: 'element 3 is not finite' }
     campaign.assignTraining()
     const pod = startPod()
@@ -434,7 +438,7 @@ describe('a training pod', () => {
     await pod
   })
 
-  it('says nothing of an update that comes late', async () => {
+  it('does not report a late update as a failure', async () => {
     campaign.hub.verdict = { status: 410, title: 'RoundClosed', detail: 'round 1 is over' }
     campaign.assignTraining()
     const pod = startPod()
@@ -444,7 +448,7 @@ describe('a training pod', () => {
     expect(campaign.said('failure')).toEqual([])
   })
 
-  it('keeps no state of updates that came late', async () => {
+  it('does not accumulate state for late updates', async () => {
     campaign.hub.close()
     campaign = await ScriptedCampaign.start({ type: 'FedDyn', alpha: 0.5 })
     campaign.hub.verdict = { status: 410, title: 'RoundClosed', detail: 'the round is over' }
@@ -459,7 +463,7 @@ describe('a training pod', () => {
     }
     campaign.finish()
     await pod
-    // That of round 2, which might have been accepted; not that of round 1 beside it.
+    // Only round 2's vector remains, because that update might have been accepted.
     expect(await readdir(join(folder, 'work', 'state'))).toHaveLength(1)
   })
 })

@@ -1,5 +1,5 @@
-// The training pod: one stream to its parent for the life of the campaign, the participant behind it, and the thread that
-// trains. Network trouble is waited out for ever; only the word "finished" or the signal end it.
+// Entry point of the training pod: wires together the stream to its parent, the participant and the training thread.
+// Network errors are retried indefinitely; the pod stops only when the campaign finishes or on abort.
 import { mkdir } from 'node:fs/promises'
 import { join } from 'node:path'
 
@@ -26,31 +26,31 @@ import { type Listener, Uplink } from '../parent/uplink.ts'
 import { type WorkContext, carryOut } from './work.ts'
 
 export interface TrainOptions {
-  /** Where every pod begins, and what it comes back to from an edge controller. */
+  /** Every pod connects to the hub first, and falls back to it when an edge controller fails. */
   readonly hub: HubEndpoint
   readonly campaign: string
   readonly node: string
-  /** UID of the pod, where it is known. */
+  /** The pod's UID, if known. */
   readonly pod?: string | undefined
   /** JSON; see DatasetConfiguration. */
   readonly dataset: string
-  /** What transfers may take of the link. */
+  /** Bandwidth limit for transfers. */
   readonly bytesPerSecond?: number | undefined
   readonly dataFolder: string
   readonly workFolder: string
-  /** Module that imports thread.ts. */
+  /** A module that imports worker.ts. */
   readonly threadEntry: URL
-  /** Module that imports the training runtime's worker-thread.ts; its own unless it is part of a bundle. */
+  /** A module that imports the training runtime's shard worker. Needed only in a bundle. */
   readonly shardEntry?: URL
   readonly softwareVersion: string
   readonly log: Logger
   readonly random: () => number
-  /** Milliseconds of a clock that does not jump; that of the process unless given. */
+  /** Monotonic time in milliseconds. Defaults to `performance.now`. */
   readonly now?: () => number
   readonly signal: AbortSignal
 }
 
-/** Resolves with the parent's reason once the campaign is finished; rejects with the signal's. */
+/** Resolves with the parent's reason once the campaign has finished. Rejects with the signal's reason on abort. */
 export async function runTraining(options: TrainOptions): Promise<string> {
   const { campaign, node, dataset, dataFolder, log, random } = options
   const { outbox, state, unsettled, memories, blobFolder, journal } = await openFolders(options)
@@ -93,7 +93,7 @@ export async function runTraining(options: TrainOptions): Promise<string> {
   const sayKept = () => {
     if (uplink.hasMetControllers) say({ kind: { $case: 'kept', value: lost.kept() } })
   }
-  const speech = { say, sayKept, onAccepted }
+  const speech = { say, sayKept, onAccepted } satisfies Partial<WorkContext>
   const context: WorkContext = { ...shared, ...files, ...speech, http: uplink, trainer, hasMetControllers }
   try {
     const listener = listenerOf({ participant, outbox, unsettled, lost, hasMetControllers }, options)
@@ -101,9 +101,9 @@ export async function runTraining(options: TrainOptions): Promise<string> {
   } finally {
     await journal.close()
     over.abort(new Error('the campaign is over'))
-    participant.stop('the process ends')
+    participant.stop('the process is stopping')
     await trainer.close()
-    // The folder may be another's from here on: what was still on its way into the node's state would stand in for theirs.
+    // Wait for pending writes: another pod may take over the directory next, and they would corrupt its state.
     await Promise.all([participant.ended(), lost.ended()])
     await Promise.all([memories.parent.written(), memories.acceptances.written()])
   }
@@ -130,11 +130,11 @@ async function openFolders({ workFolder, campaign, log }: TrainOptions) {
   return { outbox, state, unsettled, blobFolder, memories, journal }
 }
 
-/** The thread that trains loads them too; it has no log of its own. */
+/** Logs on behalf of the training thread, which loads the same kernels but has no logger. */
 function sayKernels(log: Logger): void {
   const { native, description } = loadKernels()
-  if (native) log.info({ kernels: description }, 'kernels of the optimiser')
-  else log.warn({ kernels: description }, 'training is slower: the compiled kernels cannot be loaded')
+  if (native) log.info({ kernels: description }, 'loaded native optimizer kernels')
+  else log.warn({ kernels: description }, 'failed to load native kernels; training will be slower')
 }
 
 interface Parts {
@@ -160,7 +160,7 @@ function listenerOf(
     settled: (round) => {
       lost.settled(round)
       unsettled.settle(round).catch((error: unknown) => {
-        log.warn({ round, error: String(error) }, 'settled updates cannot be removed')
+        log.warn({ round, error: String(error) }, 'failed to remove settled updates')
       })
     },
     wanted: (rounds) => lost.bring(rounds),

@@ -31,11 +31,11 @@ function threadOf(script: string): TrainerThread {
 
 const LISTEN = "import { parentPort } from 'node:worker_threads'; parentPort.on('message', (m) => {"
 
-describe('the training thread', () => {
+describe('TrainerThread', () => {
   it.each([
     { name: 'ends', script: `${LISTEN} process.exit(7) })`, want: 'code 7' },
     { name: 'throws', script: `${LISTEN} throw new TypeError('a cell') })`, want: 'TypeError at' },
-  ])('that $name without an answer is a failure of its own', async ({ script, want }) => {
+  ])('reports TrainerCrashed if the thread $name without replying', async ({ script, want }) => {
     const asking = threadOf(script).evaluate(job, never)
     await expect(asking).rejects.not.toThrow('a cell')
     await expect(asking).rejects.toMatchObject({
@@ -44,7 +44,7 @@ describe('the training thread', () => {
     })
   })
 
-  it('says what it has read, beside its answers', async () => {
+  it('passes data set reports to onRead', async () => {
     const messages = "[{ kind: 'read', data: { rows: 7 } }, { id: m.id, kind: 'cancelled' }]"
     const onRead = vi.fn()
     trainer = new TrainerThread(
@@ -52,17 +52,17 @@ describe('the training thread', () => {
       {},
       { onRead },
     )
-    await expect(trainer.evaluate(job, never)).rejects.toThrow('answered "cancelled"')
+    await expect(trainer.evaluate(job, never)).rejects.toThrow('unexpected reply "cancelled"')
     expect(onRead.mock.calls).toEqual([[{ rows: 7 }]])
   })
 
-  it('is started anew for the next job', async () => {
+  it('restarts a crashed thread for the next job', async () => {
     const thread = threadOf(`${LISTEN} process.exit(1) })`)
     await expect(thread.evaluate(job, never)).rejects.toMatchObject({ reason: 'TrainerCrashed' })
     await expect(thread.evaluate(job, never)).rejects.toMatchObject({ reason: 'TrainerCrashed' })
   })
 
-  it('keeps the reason of a failure, and takes no reason from outside the list', async () => {
+  it('preserves a known failure reason and maps an unknown one to InternalError', async () => {
     const reply = (reason: string) =>
       `${LISTEN} parentPort.postMessage({ id: m.id, kind: 'failed', reason: '${reason}', message: 'why' }) })`
     await expect(threadOf(reply('GraphsUnusable')).evaluate(job, never)).rejects.toMatchObject({
@@ -74,7 +74,7 @@ describe('the training thread', () => {
     })
   })
 
-  it('is told to give up, and the caller hears why', async () => {
+  it("cancels the job on abort and rejects with the signal's reason", async () => {
     const controller = new AbortController()
     const script = `${LISTEN} if (m.kind === 'cancel') parentPort.postMessage({ id: m.id, kind: 'cancelled' }) })`
     const asking = threadOf(script).evaluate(job, controller.signal)

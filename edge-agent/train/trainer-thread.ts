@@ -1,5 +1,5 @@
-// The trainer as the rest of the process sees it: a thread of its own, started when there is a job and started anew
-// after it died. The main thread stays free for the stream to the hub, whatever a training step takes.
+// Runs the Trainer in a worker thread that is started on demand and restarted after a crash. This keeps the main thread
+// free for the stream to the parent, however long a training step takes.
 import { type ResourceLimits, Worker } from 'node:worker_threads'
 
 import '#training/runtime/no-telemetry.ts'
@@ -23,7 +23,7 @@ import type {
   TrainerProgress,
 } from './jobs.ts'
 
-/** How long a thread may take to give up. A step of the optimiser is much shorter. */
+/** How long to wait for a canceled job to stop. An optimizer step is much shorter. */
 const LONGEST_STEP_MS = 5_000
 
 interface TrainerThreadOptions {
@@ -47,8 +47,8 @@ export class TrainerThread implements Trainer {
   #lastId = 0
 
   /**
-   * @param entry a module that calls serveJobs of thread.ts
-   * @param settings what it is started with: ThreadSettings, say
+   * @param entry a module that calls serveJobs in worker.ts
+   * @param settings the thread's `workerData`, such as ThreadSettings
    */
   constructor(entry: URL, settings: object, options: TrainerThreadOptions = {}) {
     this.#entry = entry
@@ -78,7 +78,7 @@ export class TrainerThread implements Trainer {
     throw unexpected(reply)
   }
 
-  /** Call it once the jobs are cancelled: ending a thread within a step of ONNX Runtime would end the whole process. */
+  /** Cancel all jobs first: terminating the thread inside an ONNX Runtime call would crash the whole process. */
   async close(): Promise<void> {
     const patience = new AbortController()
     const answered = Promise.allSettled(this.#answers)
@@ -135,7 +135,7 @@ export class TrainerThread implements Trainer {
       this.#crashed(causeOf(error))
     })
     worker.on('exit', (code) => {
-      this.#crashed(`the thread ended with code ${code}`)
+      this.#crashed(`the training thread exited with code ${code}`)
     })
     return worker
   }
@@ -147,7 +147,7 @@ export class TrainerThread implements Trainer {
 }
 
 function unexpected(reply: ThreadReply): Error {
-  if (reply.kind !== 'failed') return new Error(`the training thread answered "${reply.kind}"`)
+  if (reply.kind !== 'failed') return new Error(`unexpected reply "${reply.kind}" from the training thread`)
   const reason: FailureReason = Object.hasOwn(FAILURE_REASONS, reply.reason)
     ? (reply.reason as FailureReason)
     : 'InternalError'

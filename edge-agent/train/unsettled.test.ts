@@ -43,8 +43,8 @@ async function finished(round: number): Promise<StoredUpdate> {
 const rounds = async () =>
   (await readdir(join(folder, 'kept'))).filter((name) => name.endsWith('.json')).sort()
 
-describe('unsettled updates', () => {
-  it('are found by their round and what they were trained from, also after a restart and without the first file', async () => {
+describe('UnsettledUpdates', () => {
+  it('finds an update by round and base parameters after a restart, without the original file', async () => {
     const stored = await finished(3)
     await unsettled.keep(stored)
     await unsettled.keep(stored)
@@ -55,7 +55,7 @@ describe('unsettled updates', () => {
     expect(await unsettled.find(2, 'parameters 3')).toBeUndefined()
   })
 
-  it('go once their round is settled, and are not kept after that', async () => {
+  it('deletes the updates of settled rounds and does not store them again', async () => {
     for (const round of [1, 2, 3]) await unsettled.keep(await finished(round))
     await unsettled.settle(2)
     await unsettled.settle(1)
@@ -65,7 +65,7 @@ describe('unsettled updates', () => {
     expect(await rounds()).toEqual(['3.json'])
   })
 
-  it('are not more than eight, the newest', async () => {
+  it('keeps only the eight newest updates', async () => {
     for (let round = 5; round < 15; round++) await unsettled.keep(await finished(round))
     expect(await rounds()).toHaveLength(8)
     expect(await unsettled.find(6, 'parameters 6')).toBeUndefined()
@@ -74,15 +74,15 @@ describe('unsettled updates', () => {
 
   it.each([
     {
-      name: 'their bytes were changed',
+      name: 'its file is corrupt',
       spoil: async () => await appendFile(join(folder, 'kept', '1.update'), 'x'),
     },
-    { name: 'their bytes are gone', spoil: async () => await rm(join(folder, 'kept', '1.update')) },
+    { name: 'its file is missing', spoil: async () => await rm(join(folder, 'kept', '1.update')) },
     {
-      name: 'their record broke off',
+      name: 'its record is truncated',
       spoil: async () => await writeFile(join(folder, 'kept', '1.json'), '{"key"'),
     },
-  ])('are not found when $name', async ({ spoil }) => {
+  ])('does not find an update when $name', async ({ spoil }) => {
     await unsettled.keep(await finished(1))
     await spoil()
     expect(await unsettled.find(1, 'parameters 1')).toBeUndefined()

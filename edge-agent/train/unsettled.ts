@@ -1,6 +1,6 @@
-// Finished updates of earlier rounds that an edge controller may have accepted and the hub has not settled. Should the controller
-// be lost, another parent may ask for such a round again: then the very same bytes are sent, and nothing is trained twice. An
-// update is dropped once the hub says that its round is settled.
+// Stores updates of earlier rounds that the hub has not settled yet. If the edge controller that accepted one is lost,
+// another parent may request it, and the same bytes are sent without retraining. An update is deleted once the hub
+// reports its round as settled.
 import { link, mkdir, readdir, rename, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 
@@ -11,11 +11,11 @@ import { writeDurably } from '#federation/durable.ts'
 import { FinishedUpdate } from './outbox.ts'
 import { readRecord } from './record.ts'
 
-/** A parent that never settles a round does not fill the node's disk. */
+/** Bounds disk usage if the parent never settles a round. */
 const MAXIMUM_KEPT = 8
 const RECORD_NAME = /^(\d{1,9})\.json$/
 
-/** An update and where its bytes are. */
+/** An update's record and the path of its file. */
 export interface StoredUpdate {
   readonly update: FinishedUpdate
   readonly path: string
@@ -37,12 +37,12 @@ export class UnsettledUpdates {
     })
   }
 
-  /** From which rounds there are updates, ascending. */
+  /** The rounds with a stored update, ascending. */
   get rounds(): readonly number[] {
     return this.#kept
   }
 
-  /** The update trained in this round, from these parameters when they are given, if it is kept and its bytes are whole. */
+  /** Returns this round's update if it is stored, matches its digest and, if given, was trained from `parameters`. */
   async find(round: number, parameters?: string): Promise<StoredUpdate | undefined> {
     const update = await this.#read(round)
     if (!update) return undefined
@@ -52,22 +52,22 @@ export class UnsettledUpdates {
     return digest === update.digest ? { update, path } : undefined
   }
 
-  /** Whether an update trained in this round is needed still, as far as is known. */
+  /** Whether this round's update may still be needed, because the round is not known to be settled. */
   wants(round: number): boolean {
     return round > this.#settledRound
   }
 
-  /** Called before another update takes its place in the outbox. Keeping it again changes nothing. */
+  /** Stores the update. Call it before the outbox replaces that update. Idempotent. */
   async keep({ update, path }: StoredUpdate): Promise<void> {
     await this.#change(async () => {
       const { round } = update
       if (!this.wants(round)) return
-      // The copy that is there may be the only one by now: it goes when another is there.
+      // An existing copy may be the only one left, so replace it atomically.
       const copy = `${this.#path(round)}.new`
       await rm(copy, { force: true })
       await link(path, copy)
       await rename(copy, this.#path(round))
-      // Two names of one file are both left as they are.
+      // rename() does nothing if both names link to the same file, which leaves the temporary name behind.
       await rm(copy, { force: true })
       await writeDurably(join(this.#folder, `${round}.json`), JSON.stringify(update))
       const kept = await this.#rounds()
@@ -75,7 +75,7 @@ export class UnsettledUpdates {
     })
   }
 
-  /** Updates trained from rounds up to this one are needed no more. */
+  /** Deletes the updates of rounds up to and including this one. */
   async settle(settledRound: number): Promise<void> {
     if (settledRound <= this.#settledRound) return
     this.#settledRound = settledRound
@@ -93,7 +93,7 @@ export class UnsettledUpdates {
     return join(this.#folder, `${round}.update`)
   }
 
-  /** Ascending. */
+  /** The rounds on disk, ascending. */
   async #rounds(): Promise<number[]> {
     const names = await readdir(this.#folder)
     return names

@@ -1,6 +1,5 @@
-// What a participant does for an assignment: fetch the blobs, train or evaluate, send the update. Blobs are fetched
-// once and kept for as long as an assignment names them; a finished update is sent, not trained again, after a restart and
-// when another parent asks for it.
+// Executes an assignment: downloads its blobs, trains or evaluates, and uploads the update. Blobs are cached while an
+// assignment references them. After a restart or a change of parent, a finished update is resent, not retrained.
 import { readdir, rm } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 
@@ -33,15 +32,15 @@ export interface WorkContext extends SendContext {
   readonly blobFolder: string
   readonly verified: VerifiedFiles
   readonly unsettled: UnsettledUpdates
-  /** Whether updates may have gone to an edge controller, which may be lost with them. */
+  /** Whether updates may have gone to an edge controller, and could therefore be lost with it. */
   readonly hasMetControllers: () => boolean
-  /** Tells the parent of the moment which updates are kept here. */
+  /** Reports the stored updates to the current parent. */
   readonly sayKept: () => void
-  /** Sends a message that may be lost. */
+  /** Sends a best-effort message. */
   readonly say: (message: ParticipantMessage) => void
 }
 
-/** An assignment whose parts are all there and in the form that the trainer takes. */
+/** An assignment whose blobs are all on disk, in the form that the trainer needs. */
 interface Prepared {
   readonly graphs: GraphFiles
   readonly parameters: string
@@ -65,7 +64,7 @@ export async function carryOut(
   return undefined
 }
 
-/** What answers the assignment already, whoever it was trained for. */
+/** Finds an already finished update for this assignment, whichever parent it was trained for. */
 async function findFinished(
   { outbox, unsettled }: WorkContext,
   { round, parameters }: TrainAssignment,
@@ -76,7 +75,7 @@ async function findFinished(
   return await unsettled.find(round, parameters?.digest ?? '')
 }
 
-/** Another update is about to take the place of the last one, which a parent may still ask for. */
+/** Saves the outbox's update before it is replaced, because a parent may still request it. */
 async function keepLast({ outbox, unsettled, hasMetControllers }: WorkContext, round: number): Promise<void> {
   const last = hasMetControllers() ? await outbox.newest() : undefined
   if (!last || last.round === round || !unsettled.wants(last.round)) return
@@ -126,7 +125,7 @@ async function evaluate(
   signal: AbortSignal,
 ): Promise<ParticipantMessage> {
   const { round } = assignment
-  // The node's own parameters are those of its last accepted update.
+  // The local parameters must reflect the last accepted update.
   await settle(context, signal)
   const prepared = await prepare(context, assignment, signal)
   const job: EvaluateJob = { kind: 'evaluate', ...(await jobParts(context, prepared)) }
@@ -155,7 +154,7 @@ async function jobParts({ state }: WorkContext, { graphs, parameters, training }
   }
 }
 
-/** Fetches what the assignment names, and removes what it doesn't. */
+/** Downloads the blobs that the assignment references and deletes all others. */
 async function prepare(
   context: WorkContext,
   assignment: TrainAssignment | EvaluateAssignment,
@@ -194,7 +193,7 @@ async function fetchBlob(context: WorkContext, blob: Blob, signal: AbortSignal):
       random,
       verified,
       maximumFruitlessAttempts: Infinity,
-      onRetry: retryLogger(context.log, 'fetching a blob'),
+      onRetry: retryLogger(context.log, 'blob download'),
     })
   } catch (error) {
     if (!(error instanceof DownloadRefused)) throw error

@@ -1,5 +1,5 @@
-// Trains and evaluates on the node's samples: what the training thread does for a job. The compiled graphs are loaded once. Same job, same
-// bits.
+// Trains and evaluates with ONNX Runtime inside the training thread. The compiled graphs are loaded once, and the same
+// job gives bit-identical results.
 import type { DataReport } from '#federation/wire/data-report.ts'
 import { readFile } from 'node:fs/promises'
 import { basename, join } from 'node:path'
@@ -34,7 +34,7 @@ interface Work {
 
 export interface WorkbenchSettings extends LoadSettings {
   readonly readData: ReadData
-  /** Where it is written down what the samples are; absent: nowhere. */
+  /** Where the sample record is persisted. Kept only in memory if absent. */
   readonly samplesFile?: string
   /** Called whenever the samples have been read. */
   readonly onRead?: (report: DataReport) => void
@@ -139,7 +139,7 @@ async function readVector(path: string, length?: number): Promise<Float32Array> 
   return new Float32Array(bytes.buffer.slice(bytes.byteOffset, bytes.byteOffset + bytes.byteLength))
 }
 
-/** What uses a vector checks its length. */
+/** Lengths are validated where the vectors are used. */
 async function readState({ state }: TrainJob | EvaluateJob): Promise<ClientVectors> {
   const vectors: Record<string, Float32Array> = {}
   for (const [name, path] of Object.entries(state)) vectors[name] = await readVector(path)
@@ -151,13 +151,13 @@ async function writeUpdate(
   bytes: Uint8Array,
 ): Promise<{ digest: string; size: number }> {
   const written = writeDurably(join(outputFolder, outputName), bytes)
-  // The disk works while this thread does.
+  // Compute the digest while the write is in progress.
   const digest = digestOf(bytes)
   await written
   return { digest, size: bytes.byteLength }
 }
 
-/** The names hold digests, so that the vectors of an earlier update stay what they are. */
+/** File names include the digest, so that an earlier update's vectors are never overwritten. */
 async function writeState({ stateFolder }: TrainJob, state: ClientVectors): Promise<StateVector[]> {
   const written: StateVector[] = []
   for (const [name, values] of Object.entries(state)) {
@@ -174,7 +174,7 @@ function bytesOf({ buffer, byteOffset, byteLength }: Float32Array): Uint8Array {
   return new Uint8Array(buffer, byteOffset, byteLength)
 }
 
-/** Names what went wrong while the graphs ran. */
+/** Converts errors from running the graphs into redacted TrainingFailures. */
 async function guarded<Result>(signal: AbortSignal, run: () => Promise<Result>): Promise<Result> {
   try {
     return await run()
@@ -186,14 +186,14 @@ async function guarded<Result>(signal: AbortSignal, run: () => Promise<Result>):
   }
 }
 
-/** A metric that is not a number says nothing about the others; the hub takes finite ones only. */
+/** Throws if any metric is not finite, because the hub accepts only finite values. */
 function finiteMetrics(metrics: Readonly<Record<string, number>>): Record<string, number> {
   const broken = Object.entries(metrics).find(([, value]) => !Number.isFinite(value))
   if (!broken) return { ...metrics }
   throw new TrainingFailure('TrainingDiverged', `metric ${broken[0]} on the held-out samples is ${broken[1]}`)
 }
 
-/** From the loss of each step's batch to the mean over the samples seen so far. */
+/** Converts per-batch losses into the mean over all samples seen so far. */
 function runningMean(samples: number, batchSize: number): (progress: Progress) => TrainerProgress {
   const stepsAnEpoch = Math.ceil(samples / batchSize)
   let [sum, seen] = [0, 0]
