@@ -1,14 +1,14 @@
-// One value of several: those of a step, or the last few of a device.
+// Aggregation of a step's values, and the running median of a device's latest values.
 import type { Property } from './configuration.ts'
 
-/** What is known of the values so far. */
+/** Running statistics of the values added so far. */
 export interface Totals {
   count: number
   total: number
   smallest: number
   largest: number
   last: number
-  /** Times of the oldest and the newest value. Steps of a 0.2.0 collector have none. */
+  /** Timestamps of the oldest and newest value. Missing in steps saved by a 0.2.0 collector. */
   firstMs?: number
   lastMs?: number
 }
@@ -16,7 +16,7 @@ export interface Totals {
 export class Aggregate {
   readonly totals: Totals
 
-  /** @param totals of values that came before */
+  /** @param totals restored statistics to continue from */
   constructor(totals: Totals = { count: 0, total: 0, smallest: Infinity, largest: -Infinity, last: 0 }) {
     this.totals = totals
   }
@@ -37,7 +37,7 @@ export class Aggregate {
     if (totals.lastMs === timeMs) totals.last = value
   }
 
-  /** Undefined when there was no value. */
+  /** Returns undefined if no value was added. */
   as(kind: Property['aggregate']): number | undefined {
     const { count, total, smallest, largest, last } = this.totals
     if (count === 0) return undefined
@@ -45,7 +45,7 @@ export class Aggregate {
   }
 }
 
-/** The median of the last values, of fewer at the start. */
+/** Median of the last `length` values, or of all values until there are that many. */
 export class RunningMedian {
   readonly #length: number
   readonly #values: number[] = []

@@ -19,18 +19,21 @@ function rowsOf(topic: string, messages: Sent[], fields: object = {}): Row['valu
   return rows
 }
 
-it.each(['unavailable', 'nan', 'null'])('does not carry a value from %s until the next one', (word) => {
-  const messages = ['a 20', 'b 1', `a ${word}`, 'b 2', 'a 20', 'b 3'].map((text) => text.split(' ') as Sent)
-  expect(rowsOf('{property}', messages)).toEqual([
-    [20, null],
-    [20, 1],
-    [null, 2],
-    [20, null],
-    [20, 3],
-  ])
-})
+it.each(['unavailable', 'nan', 'null'])(
+  'stops carrying a value forward after "%s" until the next valid value',
+  (word) => {
+    const messages = ['a 20', 'b 1', `a ${word}`, 'b 2', 'a 20', 'b 3'].map((text) => text.split(' ') as Sent)
+    expect(rowsOf('{property}', messages)).toEqual([
+      [20, null],
+      [20, 1],
+      [null, 2],
+      [20, null],
+      [20, 3],
+    ])
+  },
+)
 
-it('withdraws a value in the order of the times in a batch', () => {
+it('applies withdrawals within a batch in timestamp order', () => {
   const batch = [
     { b: 2, t: 3 },
     { a: 'nan', b: 1, t: 2 },
@@ -46,7 +49,7 @@ it('withdraws a value in the order of the times in a batch', () => {
   ])
 })
 
-it('carries a value into a step that ended before it was withdrawn', () => {
+it('carries a value into a step that ended before the value was withdrawn', () => {
   const messages: Sent[] = [
     ['a', 20],
     ['b', 1],
@@ -65,7 +68,7 @@ it.each([
   { to: 'NDEATH/gw', want: null },
   { to: 'DDEATH/gw/other', want: 20 },
   { to: 'NDEATH/other', want: 20 },
-])('has $want for a Sparkplug metric after $to', ({ to, want }) => {
+])('carries $want forward for a Sparkplug metric after $to', ({ to, want }) => {
   const birth = (name: string) => rawSparkplugPayload([{ name, datatype: 10, doubleValue: 20 }])
   const messages: Sent[] = [
     ['spBv1.0/plant/DBIRTH/gw/press', birth('a')],
@@ -75,7 +78,7 @@ it.each([
   expect(rowsOf('spBv1.0/plant/#', messages).at(-1)).toEqual([want, 20])
 })
 
-it('carries the earlier value into an open step when a newer one is retained', () => {
+it('carries the earlier value into an open step when a newer retained value arrives', () => {
   const rows: Row['values'][] = []
   const properties = [{ name: 'a', carryForwardSeconds: 3600 }, { name: 'b' }]
   const intake = new Intake(sensorOf({ properties, stepSeconds: 4 }), 'edge-a', ({ values }) =>

@@ -1,17 +1,17 @@
-// The last values of one device, for properties with carryForwardSeconds.
+// Tracks one device's latest values for properties with carryForwardSeconds.
 import type { Property } from './configuration.ts'
 import type { Reading, Withdrawal } from './reading.ts'
 
 interface LastValue {
   readonly value: number
   readonly timeMs: number
-  /** When the device withdrew it. */
+  /** When the device marked the value as no longer valid. */
   readonly untilMs?: number
-  /** The value before it, for a step that is still open. */
+  /** The preceding value, which an earlier step that is still open may need. */
   readonly previous?: LastValue | undefined
 }
 
-/** The stored form, by the name of the property. */
+/** Persisted form, keyed by property name. */
 export type SavedValues = readonly (readonly [name: string, last: LastValue])[]
 
 export class CarriedValues {
@@ -24,8 +24,8 @@ export class CarriedValues {
   }
 
   /**
-   * @param isUndated the reading is a retained message without a timestamp. The broker sends it again on each connection, which must not
-   * make a known value any younger.
+   * @param isUndated the reading is a retained message without a timestamp. The broker resends it on every connect,
+   * which must not reset the age of a known value.
    * @returns whether anything changed
    */
   remember({ timeMs, values }: Omit<Reading, 'device'>, nowMs: number, isUndated = false): boolean {
@@ -34,7 +34,7 @@ export class CarriedValues {
       const value = values[place]
       if (value === undefined || carryForwardSeconds === undefined) continue
       const last = this.#last.get(name)
-      // A value from the future remains from a clock that was corrected since.
+      // A stored value dated in the future predates a clock correction, so it is replaced.
       const isOutdated = last !== undefined && timeMs < last.timeMs && last.timeMs <= nowMs
       if (isOutdated || (isUndated && last?.value === value)) continue
       this.#last.set(name, { value, timeMs, previous: last && { ...last, previous: undefined } })
@@ -52,7 +52,7 @@ export class CarriedValues {
     return true
   }
 
-  /** The value for a row that spans the given times, unless it is too old, withdrawn or newer than the row. */
+  /** Returns the value to carry into a row spanning these times, unless expired, withdrawn or newer than the row. */
   valueFor(place: number, firstMs: number, lastMs: number): number | undefined {
     const { name = '', carryForwardSeconds } = this.#properties[place] ?? {}
     const newest = this.#last.get(name)

@@ -1,4 +1,4 @@
-// The collector as it runs in a pod.
+// Tests the collector as a separate process, as it runs in a pod.
 import { afterEach, beforeEach, expect, it } from 'vitest'
 
 import { lastingPort } from '#federation/wire/testing/lasting-port.ts'
@@ -15,7 +15,7 @@ afterEach(async () => {
   await stage.clear()
 })
 
-/** Counts on until the collector has kept one of the messages. @returns the next number */
+/** Publishes increasing numbers until the collector has stored one. @returns the next number */
 async function countOn(next: number): Promise<number> {
   const first = next
   await expect
@@ -27,7 +27,7 @@ async function countOn(next: number): Promise<number> {
   return next
 }
 
-it('keeps each reading once, however often it is killed, and says what it hears', async () => {
+it('stores each reading once across repeated kills, and reports its sensors to the hub', async () => {
   let next = 0
   for (const signal of ['SIGKILL', 'SIGTERM', 'SIGKILL'] as const) {
     const collector = await stage.startCollector()
@@ -44,7 +44,7 @@ it('keeps each reading once, however often it is killed, and says what it hears'
   })
 })
 
-it('loses no QoS 1 reading and stores none twice when it restarts, with steps and without', async () => {
+it('neither loses nor duplicates QoS 1 readings across restarts, with and without steps', async () => {
   const { sent, ...errors } = await restartUnderTraffic(stage, [
     { signal: 'SIGKILL', afterMs: 150 },
     { signal: 'SIGTERM', afterMs: 50 },
@@ -54,7 +54,7 @@ it('loses no QoS 1 reading and stores none twice when it restarts, with steps an
   expect(errors).toEqual({ rows: { lost: 0, twice: 0 }, sums: { lost: 0, twice: 0 } })
 })
 
-it('tells the hub of sources that are away, and of messages that are no readings', async () => {
+it('reports unreachable sources and invalid messages to the hub', async () => {
   const problems = () => stage.report?.sensors.map(({ problemReason }) => problemReason)
   const opcua = { address: `opc.tcp://127.0.0.1:${await lastingPort()}`, security: 'None' }
   await stage.broker.goAway()

@@ -1,5 +1,5 @@
-// The collector of one DeviceProfile on one node: hears its sensors, keeps their rows, tells its actuators what models say of them, and
-// reports to the hub. Neither a source nor the hub has to be there.
+// Runs the collector of one DeviceProfile on one node: stores sensor readings, drives actuators from model predictions
+// and reports to the hub. It keeps running when sources or the hub are unreachable.
 import type { Logger } from 'pino'
 
 import type { HubEndpoint } from '#federation/wire/endpoint.ts'
@@ -24,18 +24,18 @@ export interface CollectOptions {
   readonly configuration: CollectionConfiguration
   /** UID of the DeviceProfile. */
   readonly profile: string
-  /** Name of the node. */
+  /** Kubernetes node name. */
   readonly node: string
-  /** Holds the databases. */
+  /** Directory of the sensor databases. */
   readonly readingsFolder: string
-  /** Holds a folder for each Secret. */
+  /** Contains one directory per mounted Secret. */
   readonly secretsFolder: string
-  /** Keeps the key for OPC UA servers; made when one is needed. */
+  /** Stores the OPC UA client key; created on demand. */
   readonly certificatesFolder: string
   readonly hub: HubEndpoint
   /** Address of the node's agent, such as http://192.0.2.7:8000 */
   readonly agent: string
-  /** A module whose threads run EDGE_ROLES. */
+  /** Worker entry module that dispatches to EDGE_ROLES. */
   readonly threadEntry: URL
   readonly softwareVersion: string
   readonly log: Logger
@@ -46,10 +46,10 @@ export interface CollectOptions {
   readonly signal: AbortSignal
 }
 
-/** A part of the second within which devices are made safe. */
+/** Actuator tick interval. Short enough that a fail-safe is sent within a second of its deadline. */
 const LOOK_MS = 250
 
-/** Rejects with the signal's reason, once all rows are on the disk. */
+/** Runs until the signal aborts, then persists all rows and rejects with the signal's reason. */
 export async function runCollection(options: CollectOptions): Promise<never> {
   const { configuration, readingsFolder: folder, now, signal, softwareVersion, profile } = options
   const { sensors } = configuration
@@ -98,7 +98,7 @@ export async function runCollection(options: CollectOptions): Promise<never> {
       actuators: actuators.report(),
     }
   }
-  // It ends with the signal alone.
+  // Rejects only when the signal aborts.
   keepReporting({ ...options, report }).catch(() => {})
   try {
     await commits.run(signal)
@@ -122,12 +122,12 @@ interface SensorContext extends Connections, CollectOptions, Pick<Subscriber, 'p
 function listen(sensor: Sensor, context: SensorContext): Source {
   const { name, mqtt, opcua, maximumBytes } = sensor
   if (opcua) return watchSensor(sensor, opcua, context)
-  if (!mqtt) throw new Error('a sensor has no source')
+  if (!mqtt) throw new Error('sensor has no source')
   const { brokers, echoes, persist, state, now } = context
   const { take, skip } = context.sink
   const takeUnlessOwn: typeof take = (message) => {
     if (echoes.has(mqtt.address, message.topic, message.payload))
-      skip('ownCommand', "it is an actuator's own command")
+      skip('ownCommand', "message is an actuator's own command")
     else take(message)
   }
   const sink = { take: takeUnlessOwn, skip }
@@ -138,6 +138,6 @@ function listen(sensor: Sensor, context: SensorContext): Source {
 function targetOf(actuator: Actuator, node: string, { brokers, servers, echoes }: Connections): Target {
   const { mqtt, opcua } = actuator
   if (opcua) return opcUaTarget({ ...actuator, opcua }, servers)
-  if (!mqtt) throw new Error('an actuator has no target')
+  if (!mqtt) throw new Error('actuator has no target')
   return mqttTarget({ ...actuator, mqtt }, node, { brokers, echoes })
 }

@@ -20,7 +20,7 @@ afterEach(() => {
   rmSync(folder, { recursive: true })
 })
 
-/** Hears a value so many seconds after noon, and ends. */
+/** Runs a collector that receives one value `second` seconds after noon and then stops. */
 async function collect(second: number, value: number): Promise<void> {
   const nowMs = NOON + second * 1000
   const collector = new Collector({
@@ -38,7 +38,7 @@ async function collect(second: number, value: number): Promise<void> {
   await collector.close()
 }
 
-it('a step goes on where the collector before left it', async () => {
+it('continues an open step after a collector restart', async () => {
   await collect(10, 2)
   await collect(40, 3)
   await collect(70, 100)
@@ -47,7 +47,7 @@ it('a step goes on where the collector before left it', async () => {
   expect(rows.map((row) => ({ ...row }))).toEqual([{ time: NOON, device: 'a1', cars: 5 }])
 })
 
-it('continues the steps that a 0.2.0 collector left, once', async () => {
+it('imports the open steps of a 0.2.0 collector exactly once', async () => {
   const cars = { count: 2, total: 7, smallest: 3, largest: 4, last: 4 }
   const file = join(folder, 'begun-steps')
   writeFileSync(file, serialize({ segments: [{ device: 'a1', beginMs: NOON, totals: { cars } }] }))
@@ -72,29 +72,32 @@ it.each([
     logged: [{ properties: ['set'], steps: false }],
   },
   { edit: { aggregate: 'Last' }, carried: 20, logged: [{ properties: [], steps: true }] },
-])('warns of the edit $edit, and carries only values that still apply', async ({ edit, carried, logged }) => {
-  const lines: unknown[] = []
-  const rows: unknown[] = []
-  const edited: unknown[] = []
-  for (const [fields, payload] of [
-    [{}, '{"set":20}'],
-    [edit, '{"cars":1}'],
-  ] as const) {
-    const collector = new Collector({
-      sensors: [
-        sensorOf({ properties: [{ name: 'set', carryForwardSeconds: 60, ...fields }, { name: 'cars' }] }),
-      ],
-      ...{ node: 'edge-a', folder, threadEntry: new URL('store/thread.ts', import.meta.url) },
-      log: pino({}, { write: (line) => lines.push(JSON.parse(line)) }),
-      onRow: ({ values }) => rows.push(values),
-    })
-    collector.resume(NOON)
-    collector.sinkOf(0).take({ topic: 'traffic/a1/minute', payload: Buffer.from(payload), arrivedMs: NOON })
-    await collector.write(NOON)
-    edited.push(collector.report(NOON, [])[0]?.guessed['editedSensor'])
-    await collector.close()
-  }
-  expect(rows.at(-1)).toEqual([carried, 1])
-  expect(lines).toMatchObject(logged)
-  expect(edited).toEqual([undefined, logged.length > 0 ? 1 : undefined])
-})
+])(
+  'warns about the sensor edit $edit, and carries forward only values that still apply',
+  async ({ edit, carried, logged }) => {
+    const lines: unknown[] = []
+    const rows: unknown[] = []
+    const edited: unknown[] = []
+    for (const [fields, payload] of [
+      [{}, '{"set":20}'],
+      [edit, '{"cars":1}'],
+    ] as const) {
+      const collector = new Collector({
+        sensors: [
+          sensorOf({ properties: [{ name: 'set', carryForwardSeconds: 60, ...fields }, { name: 'cars' }] }),
+        ],
+        ...{ node: 'edge-a', folder, threadEntry: new URL('store/thread.ts', import.meta.url) },
+        log: pino({}, { write: (line) => lines.push(JSON.parse(line)) }),
+        onRow: ({ values }) => rows.push(values),
+      })
+      collector.resume(NOON)
+      collector.sinkOf(0).take({ topic: 'traffic/a1/minute', payload: Buffer.from(payload), arrivedMs: NOON })
+      await collector.write(NOON)
+      edited.push(collector.report(NOON, [])[0]?.guessed['editedSensor'])
+      await collector.close()
+    }
+    expect(rows.at(-1)).toEqual([carried, 1])
+    expect(lines).toMatchObject(logged)
+    expect(edited).toEqual([undefined, logged.length > 0 ? 1 : undefined])
+  },
+)

@@ -1,5 +1,5 @@
-// From messages to rows on the disk, for all sensors of a DeviceProfile. It works whatever the sources, the hub and the disk do, and counts
-// what is lost.
+// Turns messages into persisted rows for all sensors of a DeviceProfile. It tolerates failures of the sources, the hub
+// and the disk, and counts all lost data.
 import { join } from 'node:path'
 
 import type { Logger } from 'pino'
@@ -20,18 +20,18 @@ import { Store } from './store/store.ts'
 
 export interface CollectorOptions {
   readonly sensors: readonly Sensor[]
-  /** Name of the node. */
+  /** Kubernetes node name. */
   readonly node: string
-  /** Of the DeviceProfile on the node; it exists. */
+  /** The DeviceProfile's directory on the node. Must exist. */
   readonly folder: string
-  /** A module whose threads run EDGE_ROLES. */
+  /** Worker entry module that dispatches to EDGE_ROLES. */
   readonly threadEntry: URL
   readonly log: Logger
-  /** Called with each row when it is made, up to a second before it is on the disk. Not called again when late readings change it. */
+  /** Called for each new row, up to a second before it is persisted. Not called when late readings revise it. */
   readonly onRow?: (row: Row) => void
 }
 
-/** So long a database that was replaced is reported. */
+/** How long StoreReplaced is reported after a corrupt database was replaced. */
 const REPLACED_MS = 3_600_000
 
 export class Collector {
@@ -62,7 +62,7 @@ export class Collector {
     })
   }
 
-  /** @param sensor its place in the list */
+  /** @param sensor index into `sensors` */
   sinkOf(sensor: number): Omit<SensorSink, 'confirm'> {
     const intake = this.#intakes[sensor]
     return {
@@ -72,7 +72,7 @@ export class Collector {
     }
   }
 
-  /** @param sensor its place in the list */
+  /** @param sensor index into `sensors` */
   stateOf(sensor: number): SensorState {
     return this.#store.stateOf(sensor)
   }
@@ -82,7 +82,7 @@ export class Collector {
     return this.#failures.has(sensor)
   }
 
-  /** Ends steps that are over and writes what there is. Call it each second. Rejects when the process cannot go on. */
+  /** Closes finished steps and writes pending rows. Call once a second. Rejects only on fatal errors. */
   async write(nowMs: number): Promise<void> {
     for (const intake of this.#intakes) intake.endSteps(nowMs)
     await this.#commit(nowMs, () => true)
@@ -92,7 +92,7 @@ export class Collector {
     }
   }
 
-  /** Writes what there is, between two calls of `write`. A database that fails is retried only by `write`. */
+  /** Writes pending rows between two `write` calls. Skips failing databases, which only `write` retries. */
   async flush(nowMs: number): Promise<void> {
     await this.#commit(nowMs, (place) => !this.isFailing(place))
   }
@@ -105,7 +105,7 @@ export class Collector {
     }
   }
 
-  /** Call it before the first message. */
+  /** Restores the previous process's state. Call before the first message. */
   resume(nowMs: number): void {
     const steps = readBegunSteps(this.#folder)
     this.#hasBegunSteps = Object.keys(steps).length > 0
@@ -115,14 +115,14 @@ export class Collector {
         this.#edited.add(place)
         this.#log.warn(
           { sensor: sensor.name, ...edits },
-          'the sensor was edited, but its stored rows are not converted: rename it to start without them',
+          'sensor definition changed but stored rows are not converted; rename the sensor to start without them',
         )
       }
       this.#intakes[place]?.resume(nowMs, steps[sensor.name], edits.properties)
     }
   }
 
-  /** @param sources of the sensors, in their order */
+  /** @param sources one per sensor, in the same order */
   report(nowMs: number, sources: readonly Source[]): SensorReport[] {
     return this.#sensors.map(({ name }, place) => {
       const intake = this.#intakes[place]
@@ -161,31 +161,31 @@ export class Collector {
   ): void {
     if (late > 0) this.#intakes[place]?.skipLate(late)
     if (isReplaced) {
-      this.#log.error({ sensor }, 'the database was broken: it lies beside the new one, as .broken')
+      this.#log.error({ sensor }, 'database is corrupt; renamed it to .broken and created a new one')
       this.#replacedMs.set(place, nowMs)
     }
     if (failure) {
       const { isFull, message } = failure
       if (!this.#failures.has(place))
-        this.#log.error({ sensor, error: message }, 'rows cannot be written: they wait')
+        this.#log.error({ sensor, error: message }, 'failed to write rows; buffering them in memory')
       this.#failures.set(place, {
         reason: isFull ? 'DiskFull' : 'StoreFailed',
-        message: `rows wait in memory: ${message}`,
+        message: `rows are buffered in memory: ${message}`,
       })
-    } else if (this.#failures.delete(place)) this.#log.info({ sensor }, 'rows are written again')
+    } else if (this.#failures.delete(place)) this.#log.info({ sensor }, 'resumed writing rows')
   }
 
   #lesserTrouble(place: number, nowMs: number): Trouble | undefined {
     if (nowMs - (this.#replacedMs.get(place) ?? -Infinity) < REPLACED_MS)
       return {
         reason: 'StoreReplaced',
-        message: 'the database was broken: older rows are set aside on the node',
+        message: 'the database was corrupt: older rows are quarantined on the node',
       }
     return this.#intakes[place]?.trouble(nowMs)
   }
 }
 
-/** @param folder of the DeviceProfile on the node */
+/** @param dir the DeviceProfile's directory on the node */
 export function fileOf({ name }: Sensor, folder: string): string {
   return join(folder, `${name}.sqlite`)
 }

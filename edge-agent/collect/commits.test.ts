@@ -21,7 +21,7 @@ afterEach(() => {
   vi.useRealTimers()
 })
 
-it('answers requests together, after a write that started later than they did', async () => {
+it('resolves concurrent commit requests together, after a write that started later', async () => {
   const answered = vi.fn()
   const requests = [commits.request().then(answered), commits.request().then(answered)]
   writes[0]?.resolve()
@@ -33,7 +33,7 @@ it('answers requests together, after a write that started later than they did', 
   expect(writes).toHaveLength(2)
 })
 
-it('does not keep requests waiting while the disk hangs', async () => {
+it('resolves commit requests without waiting for a hung disk', async () => {
   const waiting = commits.request()
   await vi.advanceTimersByTimeAsync(5_000)
   await expect(Promise.all([waiting, commits.request()])).resolves.toHaveLength(2)

@@ -1,16 +1,16 @@
-// Decides when the collector writes: each second, and in between whenever a source waits to acknowledge messages. Requests that arrive
-// during a write share the next one.
+// Schedules the collector's writes: once a second, and in between when a source is waiting to acknowledge messages.
+// Requests that arrive during a write share the next write.
 
 export interface CommitsOptions {
-  /** The write of each second. */
+  /** The periodic write. */
   readonly write: () => Promise<void>
-  /** A write on request. */
+  /** The on-demand write. */
   readonly flush: () => Promise<void>
 }
 
-/** What is not on the disk when the process is killed is no older. */
+/** Upper bound on the age of unpersisted data when the process is killed. */
 const COMMIT_MS = 1_000
-/** A broker sends nothing while it waits for acknowledgements, so a disk that hangs would starve the actuators. */
+/** Timeout for commit requests. A broker pauses until acknowledged, so a hung disk would starve the actuators. */
 const STALLED_MS = 5_000
 
 export class Commits {
@@ -23,7 +23,7 @@ export class Commits {
     this.#options = options
   }
 
-  /** Resolves when a write that started after this call has ended, or the disk hangs. */
+  /** Resolves when a write that started after this call has finished, or when the disk is stalled. */
   async request(): Promise<void> {
     if (this.#isStalled) return
     this.#next ??= Promise.withResolvers()
@@ -31,7 +31,7 @@ export class Commits {
     await this.#next.promise
   }
 
-  /** Writes a last time when the signal aborts, and then resolves. Rejects when a write does. */
+  /** Runs until the signal aborts, then writes once more and resolves. Rejects if a write fails. */
   async run(signal: AbortSignal): Promise<void> {
     const { write, flush } = this.#options
     signal.addEventListener(

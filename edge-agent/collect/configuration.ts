@@ -1,5 +1,5 @@
-// What a collector is told of the devices: TRIBUTARY_COLLECTION. It is what the DeviceProfile says of sensors and actuators, and what the
-// EdgeModels say of the columns that they take.
+// Schema of TRIBUTARY_COLLECTION, the collector's configuration: the DeviceProfile's sensors and actuators, plus the
+// input columns of the EdgeModels that the actuators use.
 import { z } from 'zod'
 
 import { SettingsError } from '../environment.ts'
@@ -45,7 +45,7 @@ const Sensor = z.strictObject({
     .array(Property)
     .min(1)
     .max(256)
-    .refine(areColumns, 'two names differ in capitals alone: an SQLite table cannot have both'),
+    .refine(areColumns, 'two names differ only in case, which SQLite column names cannot'),
   retentionSeconds: z.int().min(1),
   maximumBytes: z.int().min(1),
 })
@@ -54,7 +54,7 @@ export type Sensor = z.infer<typeof Sensor>
 export const CollectionConfiguration = z.strictObject({
   sensors: z.array(Sensor).min(1).max(16),
   actuators: z.array(Actuator).max(16).default([]),
-  /** Present if the agent's port is protected. The folder `secret` has its certificates and tokens. */
+  /** Set if the agent requires TLS or tokens. `secret` names the directory with the certificates and tokens. */
   agent: z.strictObject({ secret: z.string().min(1).max(253), tls: z.boolean() }).optional(),
 })
 export type CollectionConfiguration = z.infer<typeof CollectionConfiguration>

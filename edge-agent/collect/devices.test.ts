@@ -17,7 +17,7 @@ function devicesOf(fields: object, state?: SensorState): Devices {
   return new Devices(sensorOf(fields), (row) => rows.push(row), state)
 }
 
-/** The next process, with what the previous one stored. */
+/** Simulates a restart: builds a new instance from the persisted state. */
 function restart(fields: object, state: SensorState, second: number): Devices {
   const stored = state.takeChanges().map(([key, json]) => [key, JSON.parse(json ?? '')] as const)
   const devices = devicesOf(fields, new SensorState(stored))
@@ -25,7 +25,7 @@ function restart(fields: object, state: SensorState, second: number): Devices {
   return devices
 }
 
-/** A reading of 1 that arrives at another second than its own. */
+/** Adds a reading of 1 that is dated `second` and arrives at `arrived`. */
 function arrive(devices: Devices, arrived: number, second: number, queuedSince?: number) {
   const sinceMs = queuedSince === undefined ? undefined : NOON + queuedSince * 1000
   return devices.add(
@@ -35,7 +35,7 @@ function arrive(devices: Devices, arrived: number, second: number, queuedSince?:
   )
 }
 
-/** Readings that arrive when they are made. */
+/** Adds readings that arrive without delay. */
 function hear(devices: Devices, ...readings: [seconds: number, ...values: (number | undefined)[]][]) {
   return readings.map(([seconds, ...values]) => {
     const timeMs = NOON + seconds * 1000
@@ -46,7 +46,7 @@ function hear(devices: Devices, ...readings: [seconds: number, ...values: (numbe
 const made = () => rows.map(({ timeMs, values }) => [(timeMs - NOON) / 1000, ...values])
 
 describe('a sensor without steps', () => {
-  it('has a row for each reading, with defaults where a value is missing', () => {
+  it('emits a row per reading and fills missing values with defaults', () => {
     hear(devicesOf({ properties: [{ name: 'a' }, { name: 'b' }, { name: 'c', default: 9 }] }), [
       1,
       5,
@@ -56,7 +56,7 @@ describe('a sensor without steps', () => {
     expect(rows).toEqual([{ sensor: 'segments', device: 'a', timeMs: NOON + 1000, values: [5, null, 9] }])
   })
 
-  it('has medians, which single wrong values do not move', () => {
+  it('suppresses single outliers with a running median', () => {
     hear(devicesOf({ properties: [{ name: 'a', median: 3 }] }), [1, 4], [2, 6], [3, 900], [4, 5], [5, 5])
     expect(made()).toEqual([
       [1, 4],
@@ -77,13 +77,13 @@ describe('a sensor with steps', () => {
     { aggregate: 'Maximum', want: 9 },
     { aggregate: 'Sum', want: 12 },
     { aggregate: 'Last', want: 2 },
-  ])('has one row a step: $aggregate', ({ aggregate, want }) => {
+  ])('emits one row per step with aggregate $aggregate', ({ aggregate, want }) => {
     const devices = devicesOf({ ...minutes, properties: [{ name: 'a', aggregate }] })
     hear(devices, [61, 1], [70, 9], [119, 2], [120, 100])
     expect(made()).toEqual([[60, want]])
   })
 
-  it('ends a step five seconds after its end, and merges later readings that its row does not cover', () => {
+  it('closes a step five seconds after its end, and merges late readings that its row does not cover', () => {
     const devices = devicesOf(minutes)
     hear(devices, [1, 5])
     devices.endSteps(NOON + 64_999)
@@ -98,7 +98,7 @@ describe('a sensor with steps', () => {
     ])
   })
 
-  it('goes on where the clock of the node was ahead, or went back a little', () => {
+  it("keeps accepting readings when the node's clock jumps ahead or back", () => {
     const devices = devicesOf(minutes)
     expect(hear(devices, [61, 1], [59, 2], [7200, 3], [120, 4], [180, 5])).toEqual([
       'taken',
@@ -115,7 +115,7 @@ describe('a sensor with steps', () => {
     ])
   })
 
-  it('goes on after a restart with a step that has begun, also with other properties', () => {
+  it('resumes an open step after a restart, even if the properties changed', () => {
     const sum = { name: 'a', aggregate: 'Sum' }
     const state = new SensorState()
     const before = devicesOf({ ...minutes, properties: [sum, { name: 'gone' }] }, state)
@@ -128,16 +128,16 @@ describe('a sensor with steps', () => {
     ])
   })
 
-  it('fills a value that no message of the step has', () => {
+  it('uses the default for a property that no message in the step contains', () => {
     const devices = devicesOf({ ...minutes, properties: [{ name: 'a' }, { name: 'b', default: 1 }] })
     hear(devices, [1, 2, undefined], [2, 4, undefined], [61, 1, 1])
     expect(made()).toEqual([[0, 3, 1]])
   })
 })
 
-describe('sums of ten readings a step', () => {
+describe('a step that sums ten readings', () => {
   const sums = { stepSeconds: 10, properties: [{ name: 'n', aggregate: 'Sum' }] }
-  /** The last row of each step, as the store keeps it. */
+  /** The latest row of each step, which is what the store keeps. */
   const stored = () => [...new Map(rows.map(({ timeMs, values }) => [timeMs, values[0]])).values()]
 
   it.each([
@@ -158,7 +158,7 @@ describe('sums of ten readings a step', () => {
       arrival: (second: number) => (second < 25 || second >= 215 ? second : 238),
       rows: 32,
     },
-  ])('are complete with $name', ({ arrival, rows: count }) => {
+  ])('counts every reading despite $name', ({ arrival, rows: count }) => {
     const devices = devicesOf(sums)
     const seconds = Array.from({ length: 300 }, (_, second) => second)
     for (let now = -50; now < 340; now++) {
@@ -169,7 +169,7 @@ describe('sums of ten readings a step', () => {
     expect(rows).toHaveLength(count)
   })
 
-  it('close five seconds after their end by the clock of a device that fell silent', () => {
+  it("closes five seconds after its end, by the device's clock, when the device goes silent", () => {
     const devices = devicesOf(sums)
     arrive(devices, 23, 3)
     devices.endSteps(NOON + 34_999)
@@ -178,13 +178,13 @@ describe('sums of ten readings a step', () => {
     expect(made()).toEqual([[0, 1]])
   })
 
-  it('close at once when the source has delivered all of the step', () => {
+  it('closes immediately when the source reports the step as complete', () => {
     const reading = { device: 'a', timeMs: NOON + 9_000, values: [1], completeUntilMs: NOON + 10_000 }
     devicesOf(sums).add(reading, NOON + 10_100)
     expect(rows).toMatchObject([{ timeMs: NOON, values: [1], heardMs: NOON + 10_100 }])
   })
 
-  it('take late readings after a restart', () => {
+  it('accepts late readings after a restart', () => {
     const state = new SensorState()
     const before = devicesOf(sums, state)
     arrive(before, 1, 1)
@@ -199,40 +199,46 @@ describe('sums of ten readings a step', () => {
     { outage: 'within the step', since: 21, now: 29, outcome: 'taken' },
     { outage: 'of a few seconds', since: 18, now: 22, outcome: 'taken' },
     { outage: 'over several steps', since: 5, now: 22, outcome: 'unknownTime' },
-  ])('queued readings without a timestamp after an outage $outage: $outcome', ({ since, now, outcome }) => {
-    const devices = devicesOf(sums)
-    expect(arrive(devices, now, now, since)).toBe(outcome)
-    devices.endSteps(NOON + HOUR)
-    expect(rows.map(({ isQueued }) => isQueued)).toEqual(outcome === 'taken' ? [true] : [])
-  })
+  ])(
+    'returns $outcome for queued readings without a timestamp after an outage $outage',
+    ({ since, now, outcome }) => {
+      const devices = devicesOf(sums)
+      expect(arrive(devices, now, now, since)).toBe(outcome)
+      devices.endSteps(NOON + HOUR)
+      expect(rows.map(({ isQueued }) => isQueued)).toEqual(outcome === 'taken' ? [true] : [])
+    },
+  )
 })
 
 describe('a value with carryForwardSeconds', () => {
   const properties = [{ name: 'a' }, { name: 'set', carryForwardSeconds: 120, default: -1 }]
 
-  it.each([{}, { stepSeconds: 60 }])('fills rows until it is too old, also after a restart: %o', (steps) => {
-    const state = new SensorState()
-    hear(devicesOf({ ...steps, properties }, state), [0, 1, 20], [60, 2, undefined])
-    const devices = restart({ ...steps, properties }, state, 70)
-    hear(devices, [120, undefined, undefined], [180, 4, undefined], [240, 5, 21])
-    devices.endSteps(NOON + HOUR)
-    expect(made()).toEqual([
-      [0, 1, 20],
-      [60, 2, 20],
-      [120, null, 20],
-      [180, 4, -1],
-      [240, 5, 21],
-    ])
-  })
+  it.each([{}, { stepSeconds: 60 }])(
+    'is carried forward until it expires, even across a restart: %o',
+    (steps) => {
+      const state = new SensorState()
+      hear(devicesOf({ ...steps, properties }, state), [0, 1, 20], [60, 2, undefined])
+      const devices = restart({ ...steps, properties }, state, 70)
+      hear(devices, [120, undefined, undefined], [180, 4, undefined], [240, 5, 21])
+      devices.endSteps(NOON + HOUR)
+      expect(made()).toEqual([
+        [0, 1, 20],
+        [60, 2, 20],
+        [120, null, 20],
+        [180, 4, -1],
+        [240, 5, 21],
+      ])
+    },
+  )
 
-  it('does not fill an earlier row', () => {
+  it('is not carried into an earlier row', () => {
     const devices = devicesOf({ properties })
     hear(devices, [50, 1, 20])
     arrive(devices, 51, 40)
     expect(made().at(-1)).toEqual([40, 1, -1])
   })
 
-  it('comes from a retained message, which makes no row and gets no younger when it is sent again', () => {
+  it('can come from a retained message, which creates no row and does not reset its age when resent', () => {
     const devices = devicesOf({ properties })
     for (const second of [0, 100]) {
       const timeMs = NOON + second * 1000
@@ -247,20 +253,20 @@ describe('a value with carryForwardSeconds', () => {
   })
 })
 
-describe('a reading whose time cannot be', () => {
+describe('timestamp limits', () => {
   it.each([
     { name: 'more than a minute ahead', timeMs: NOON + 60_001, want: 'future' },
     { name: 'a minute ahead', timeMs: NOON + 60_000, want: 'taken' },
-    { name: 'older than what is kept', timeMs: NOON - HOUR - 1, want: 'tooOld' },
-    { name: 'as old as what is kept', timeMs: NOON - HOUR, want: 'taken' },
-  ])('$name: $want', ({ timeMs, want }) => {
+    { name: 'older than the retention period', timeMs: NOON - HOUR - 1, want: 'tooOld' },
+    { name: 'exactly as old as the retention period', timeMs: NOON - HOUR, want: 'taken' },
+  ])('returns $want for a reading that is $name', ({ timeMs, want }) => {
     const devices = devicesOf({ retentionSeconds: 3600 })
     expect(devices.add({ device: 'a', timeMs, values: [1] }, NOON)).toBe(want)
     expect(rows).toHaveLength(want === 'taken' ? 1 : 0)
   })
 })
 
-it('there is room for so many devices; one that was silent for an hour makes room', () => {
+it('limits the number of devices, and evicts a device that was silent for an hour', () => {
   const devices = devicesOf({ stepSeconds: 600 })
   const add = (device: string, nowMs: number) => devices.add({ device, timeMs: nowMs, values: [1] }, nowMs)
   for (let number = 0; number < MAXIMUM_DEVICES; number++) add(`d${number}`, NOON)

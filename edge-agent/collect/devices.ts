@@ -1,5 +1,5 @@
-// Makes rows of readings: one for each, or one for each device and step. Steps close by each device's own time, so a clock that is
-// behind, a gateway that sends in batches and a backlog lose nothing.
+// Builds rows from readings: one per reading, or one per device and step (a stepSeconds interval). Steps close by each
+// device's own timestamps, so slow clocks, batching gateways and backlogs lose no data.
 import { RunningMedian } from './aggregates.ts'
 import { CarriedValues, type SavedValues } from './carried.ts'
 import type { Sensor } from './configuration.ts'
@@ -8,7 +8,7 @@ import type { RowListener } from './row.ts'
 import { type SavedStep, Step, stepToEvict } from './step.ts'
 import { SensorState } from './store/state.ts'
 
-/** Whether a reading counts, or the reason why it does not. */
+/** 'taken' if the reading was accepted, otherwise the reason it was dropped. */
 export type Outcome = 'taken' | 'late' | 'future' | 'tooOld' | 'tooManyDevices' | 'unknownTime'
 
 interface Device {
@@ -16,33 +16,33 @@ interface Device {
   heardMs: number
   readonly medians: readonly (RunningMedian | undefined)[]
   carried: CarriedValues | undefined
-  /** The open steps and a few closed ones, in no order. A step keeps its index, which is part of its key in the state. */
+  /** Open steps and a few closed ones, unordered. A step's index is stable because it is part of its state key. */
   readonly steps: Step[]
 }
 
 export const MAXIMUM_DEVICES = 10_000
-/** Of a clock that is ahead. */
+/** How far a device clock may be ahead of the node's. */
 export const FUTURE_MS = 60_000
-/** After its end a step waits so long for what is under way. */
+/** How long a step stays open after its end for readings still in transit. */
 const PATIENCE_MS = 5_000
 const HOUR_MS = 3_600_000
-/** Steps that are kept for each device. */
+/** Number of steps kept per device. */
 const [FEWEST_STEPS, MOST_STEPS] = [2, 8]
-/** Devices times steps times properties, above which devices keep only the fewest steps. */
+/** Budget of devices × steps × properties. Beyond it, devices keep only MIN_STEPS steps. */
 const MOST_AGGREGATES = 50_000
-/** So that the stored steps take about a tenth of the database at most. */
+/** Limits persisted steps to about a tenth of the database. */
 const BYTES_PER_AGGREGATE = 4_000
 
 export class Devices {
   readonly #sensor: Sensor
   readonly #onRow: RowListener
   readonly #state: SensorState
-  /** 0 without steps. */
+  /** 0 if the sensor has no stepSeconds. */
   readonly #stepMs: number
-  /** A device that was silent for so long does not count any more. */
+  /** A device that is silent for this long no longer counts as present. */
   readonly #presentMs: number
   readonly #carries: boolean
-  /** The one that was heard last is the last. */
+  /** Ordered from least to most recently seen. */
   readonly #devices = new Map<string, Device>()
   #spareSteps: number
   #readings = 0
@@ -60,19 +60,19 @@ export class Devices {
     this.#spareSteps = Math.min(MOST_AGGREGATES, maximumBytes / BYTES_PER_AGGREGATE) / properties.length
   }
 
-  /** How often a device went on after steps without a row. */
+  /** Number of times a device resumed after one or more steps without a row. */
   get gaps(): number {
     return this.#gaps
   }
 
-  /** How many values were carried forward into rows. */
+  /** Number of values carried forward into rows. */
   get carriedValues(): number {
     return this.#carriedValues
   }
 
   /**
-   * @param nowMs by the clock of the node
-   * @param queuedSinceMs given if the reading has no timestamp and waited at the broker: it was sent between then and now
+   * @param nowMs the node's wall clock
+   * @param queuedSinceMs set for an undated reading that the broker queued: it was sent between then and now
    */
   add(reading: Reading, nowMs: number, queuedSinceMs?: number): Outcome {
     const { timeMs } = reading
@@ -91,7 +91,7 @@ export class Devices {
     return 'taken'
   }
 
-  /** A retained message makes no row, since it may have one already. It only provides values to carry forward. */
+  /** A retained message may already have a row, so it creates none and only supplies values to carry forward. */
   addRetained(reading: Reading, nowMs: number, isUndated: boolean): void {
     if (!this.#carries || reading.timeMs > nowMs + FUTURE_MS) return
     const device = this.#known(reading.device, nowMs)
@@ -105,17 +105,17 @@ export class Devices {
       this.#state.set(`carried/${withdrawal.device}`, () => carried.save())
   }
 
-  /** Makes the rows of steps that nothing is awaited for any more. Call it each second. */
+  /** Closes the steps whose deadline has passed and emits their rows. Call once a second. */
   endSteps(nowMs: number): void {
     if (this.#stepMs > 0)
       for (const device of this.#devices.values()) this.#closeIf(device, (step) => nowMs >= step.dueMs)
   }
 
   /**
-   * Continues with the state of the previous process.
-   * @param released the open steps of a 0.2.0 collector. If there are any, they are newer than the steps in the state.
-   * @param edited properties whose last values do not apply any more
-   * @returns how many readings were in steps that do not fit stepSeconds any more
+   * Restores the previous process's state.
+   * @param legacySteps open steps of a 0.2.0 collector; if present, they supersede the steps in the state
+   * @param edited properties whose carried values no longer apply
+   * @returns the number of readings lost because their step no longer matches stepSeconds
    */
   resume(nowMs: number, released: readonly SavedStep[] = [], edited: readonly string[] = []): number {
     for (const [key, saved] of this.#state.restore<SavedValues>('carried/')) {
@@ -134,7 +134,7 @@ export class Devices {
     return lost
   }
 
-  /** Devices that were heard lately. */
+  /** Number of recently seen devices. */
   count(nowMs: number): number {
     return [...this.#devices.values()].filter((device) => this.#isPresent(device, nowMs)).length
   }
@@ -145,7 +145,7 @@ export class Devices {
     const device = fits ? this.#known(saved.device, nowMs) : undefined
     if (!device) return false
     if (step.isOpen) this.#heard(device.name, nowMs)
-    // The broker may have queued more readings of the step.
+    // Extend the deadline: the broker may have queued more readings for this step.
     if (step.isOpen)
       step.dueMs = Math.max(step.dueMs, Math.max(nowMs, step.beginMs + this.#stepMs) + PATIENCE_MS)
     if (device.steps.push(step) > FEWEST_STEPS) this.#spareSteps -= 1
@@ -157,7 +157,7 @@ export class Devices {
     const { timeMs, completeUntilMs } = reading
     const beginMs = Math.floor(timeMs / this.#stepMs) * this.#stepMs
     if (queuedSinceMs !== undefined && queuedSinceMs < Math.min(beginMs, nowMs - PATIENCE_MS)) {
-      // It may belong to any step of the outage. All of them together would inflate this step.
+      // The reading could belong to any step of the outage. Adding all such readings would inflate this step.
       this.#closeIf(device, (step) => step.beginMs < beginMs)
       this.#remember(device, reading, nowMs)
       return 'unknownTime'
@@ -166,7 +166,7 @@ export class Devices {
     if (step.covers(reading)) return 'late'
     const values = smoothed(device, reading.values)
     step.add(timeMs, values)
-    // The step's last reading is expected to be as late as this one.
+    // Expect the step's last reading to arrive with the same delay as this one.
     step.dueMs = Math.max(step.dueMs, beginMs + this.#stepMs + (nowMs - timeMs) + PATIENCE_MS)
     step.isQueued ||= queuedSinceMs !== undefined
     step.heardMs = nowMs
@@ -180,7 +180,7 @@ export class Devices {
 
   #open(device: Device, beginMs: number, nowMs: number): Step {
     const { steps } = device
-    // Steps in the future remain from a node clock that was corrected since.
+    // Steps dated in the future predate a correction of the node's clock.
     const isFuture = (step: Step) => step.beginMs > nowMs + FUTURE_MS
     this.#closeIf(device, (step) => (step.beginMs < beginMs && !step.hasRow) || isFuture(step))
     const newestMs = Math.max(...steps.filter((step) => !isFuture(step)).map((step) => step.beginMs))
@@ -218,14 +218,14 @@ export class Devices {
       this.#state.set(`carried/${device.name}`, () => carried.save())
   }
 
-  /** The value of a property that is missing in the row that starts at timeMs. */
+  /** Returns the carried or default value for a property missing from the row that starts at timeMs. */
   #fill({ carried }: Device, place: number, timeMs: number): number | null {
     const value = carried?.valueFor(place, timeMs, timeMs + Math.max(0, this.#stepMs - 1))
     if (value !== undefined) this.#carriedValues += 1
     return value ?? this.#sensor.properties[place]?.default ?? null
   }
 
-  /** A device that is new here does not count as present. Undefined when there is no room for it. */
+  /** Does not mark a new device as present. Returns undefined if the device limit is reached. */
   #known(name: string, nowMs: number): Device | undefined {
     const known = this.#devices.get(name)
     if (known) return known

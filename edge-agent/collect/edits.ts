@@ -1,4 +1,4 @@
-// Detects edits of a sensor after which new rows do not mean the same as the stored ones.
+// Detects sensor configuration changes that make new rows incomparable with stored rows.
 import type { Sensor } from './configuration.ts'
 import type { SensorState } from './store/state.ts'
 
@@ -16,7 +16,7 @@ interface Saved {
   readonly properties: readonly { name: string; source: string; aggregate: string }[]
 }
 
-/** Compares the sensor with that of the previous process, and stores it for the next one. */
+/** Compares the sensor with the definition saved by the previous process, and saves the current one. */
 export function findEdits({ stepSeconds = 0, properties }: Sensor, state: SensorState): Edits {
   const current: Saved = {
     stepSeconds,

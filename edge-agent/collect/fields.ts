@@ -1,5 +1,5 @@
-// Finds fields in a decoded message and converts their values to numbers. Errors go into logs and reports, so they name fields and never
-// quote what the message holds.
+// Looks up fields in a decoded message and converts their values to numbers. Errors end up in logs and reports, so they
+// name fields but never quote message contents.
 import type { Property } from './configuration.ts'
 
 const NUMBER = /^[+-]?(?:\d+(?:\.\d*)?|\.\d+)(?:[eE][+-]?\d+)?$/
@@ -9,10 +9,10 @@ export const SWITCH_WORDS: ReadonlyMap<string, number> = new Map(
 /** LIST[KEY=VALUE].REST, where LIST and REST may be absent. */
 const SELECTOR = /^([^[]*)\[([^=\]]+)=([^\]]*)\](?:\.(.+))?$/
 
-/** A message, or a part of it, gives no reading or no value. */
+/** A message, or part of one, yields no reading or no value. */
 export class Refused extends Error {
-  override readonly name = 'Refused'
-  /** What it is counted as; see SensorSink.skip. */
+  override readonly name = 'PayloadError'
+  /** The skip reason under which the error is counted; see SensorSink.skip. */
   readonly reason: string
 
   constructor(message: string, reason = 'invalidPayload') {
@@ -30,13 +30,13 @@ export function hasFields(content: unknown): content is object {
 }
 
 /**
- * Undefined where it has no such field. Throws Refused if a selector matches several entries.
- * @param path names with dots between; a name may have dots itself. [KEY=VALUE] selects a list entry, or tests an object.
+ * Returns undefined if the field is missing. Throws PayloadError if a selector matches several entries.
+ * @param path dot-separated names, which may contain dots. [KEY=VALUE] selects a list entry or tests an object.
  */
 export function fieldIn(content: unknown, path: string): unknown {
   const found = findFields(content, path)
   if (found.length > 1)
-    throw new Refused(`its field ${path} matches several list entries: set batch to that list`)
+    throw new Refused(`field ${path} matches several list entries: set batch to that list`)
   return found[0]
 }
 
@@ -44,7 +44,7 @@ export function hasPath(content: unknown, path: string): boolean {
   return findFields(content, path).length > 0
 }
 
-/** All that the path matches. */
+/** Returns all values that match the path. */
 export function findFields(content: unknown, path: string): unknown[] {
   const plain = plainField(content, path)
   if (plain !== undefined) return [plain]
@@ -67,20 +67,20 @@ function plainField(content: unknown, path: string): unknown {
 }
 
 /**
- * The scaled number of a raw value: a number, bigint, boolean or string. Undefined for null and undefined, which mean that the device has
- * no value. Throws Refused for anything else, such as NaN or an unknown string.
+ * Converts a raw number, bigint, boolean or string to the property's scaled value. Returns undefined for null and
+ * undefined (the device has no value). Throws PayloadError for anything else, such as NaN or an unknown string.
  */
 export function propertyValue(property: Property, raw: unknown): number | undefined {
   if (raw === undefined || raw === null) return undefined
   const number = typeof raw === 'string' ? parseText(property, raw.trim()) : raw
   const isNumeric = ['number', 'bigint', 'boolean'].includes(typeof number) && Number.isFinite(Number(number))
-  if (!isNumeric) throw new Refused(`its field ${property.field ?? property.name} holds no number`)
+  if (!isNumeric) throw new Refused(`field ${property.field ?? property.name} is not a number`)
   return scaled(property, Number(number))
 }
 
 export function scaled({ name, scale, offset, minimum, maximum }: Property, raw: number): number {
   const value = Math.min(Math.max(raw * scale + offset, minimum ?? -Infinity), maximum ?? Infinity)
-  if (!Number.isFinite(value)) throw new Refused(`${name} is too large a number`)
+  if (!Number.isFinite(value)) throw new Refused(`${name} overflows when scaled`)
   return value
 }
 

@@ -17,7 +17,7 @@ function take(payload: string, arrivedMs = NOON): void {
   intake.take({ topic: 'traffic/a1/minute', payload: Buffer.from(payload), arrivedMs })
 }
 
-it('keeps none of ten thousand messages that are no readings, and goes on', () => {
+it('rejects 10,000 invalid messages and still accepts the next valid reading', () => {
   const wrong = [
     '{"speed":',
     'secret',
@@ -36,11 +36,11 @@ it('keeps none of ten thousand messages that are no readings, and goes on', () =
   expect(rows).toHaveLength(1)
 })
 
-it('has a problem when messages are refused and no reading came for minutes', () => {
+it('reports a problem when messages are rejected and no reading has arrived for minutes', () => {
   expect(intake.trouble(NOON)?.message).toBeUndefined()
   take('{"speed":"secret","time":1}')
   expect(intake.trouble(NOON)?.message).toBe(
-    'messages are no readings; of the last one: its field speed holds no number',
+    'messages contain no valid readings; last error: field speed is not a number',
   )
   take(`{"speed":1,"time":${NOON}}`)
   take('secret')
@@ -48,7 +48,7 @@ it('has a problem when messages are refused and no reading came for minutes', ()
   expect(intake.trouble(NOON + 300_000)?.message).toContain('neither JSON nor a number')
 })
 
-it('counts readings with a time that cannot be, and has a problem when there are no others', () => {
+it('counts readings with implausible timestamps, and reports a problem if there are no others', () => {
   take(`{"speed":1,"time":${NOON + 120_000}}`)
   expect(intake.counts).toEqual({ refused: 0, late: 1, dropped: 0 })
   expect(intake.lastReadingMs).toBeUndefined()
@@ -58,13 +58,13 @@ it('counts readings with a time that cannot be, and has a problem when there are
   expect(intake.trouble(NOON)?.message).toBeUndefined()
 })
 
-it('counts gaps between the steps of a device, and steps back of the clock', () => {
+it("counts gaps between a device's steps, and backward clock jumps", () => {
   intake = new Intake(sensorOf({ stepSeconds: 60 }), 'edge-a', () => undefined)
   for (const minute of [0, 1, 4, 5, 9, 2]) take('{"speed":1}', NOON + minute * 60_000)
   expect(intake.breaks).toEqual({ gaps: 2, clockSteps: 1 })
 })
 
-it('reports a high share of dropped readings with a stable message, until it is over', () => {
+it('reports a high share of dropped readings with a stable message until the share falls', () => {
   const messages = new Set<string | undefined>()
   for (let second = 0; second < 900; second++) {
     const nowMs = NOON + second * 1000
@@ -88,20 +88,20 @@ it.each(['duplicate', 'invalidValue'])('counts %s by reason, but not as a lost r
 it.each([
   { fields: { timestamp: 'time' }, isQueued: undefined },
   { fields: {}, isQueued: true },
-])('marks the row of a queued message only if it has no timestamp: $fields', ({ fields, isQueued }) => {
+])('marks a row as queued only if its message has no timestamp: $fields', ({ fields, isQueued }) => {
   intake = new Intake(sensorOf(fields), 'edge-a', (row) => rows.push(row))
   const payload = Buffer.from(`{"speed":1,"time":${NOON}}`)
   intake.take({ topic: 'traffic/a1/minute', payload, arrivedMs: NOON, queuedSinceMs: NOON - 9_000 })
   expect(rows.map((row) => row.isQueued)).toEqual([isQueued])
 })
 
-it('has no problem with a slow device that sent one bad message before its last reading', () => {
+it('reports no problem for a slow device that sent one bad message before its last reading', () => {
   take('booting')
   take(`{"speed":1,"time":${NOON}}`)
   expect(intake.trouble(NOON + 600_000)?.message).toBeUndefined()
 })
 
-it('reports only unrelated messages once the carried values have expired', () => {
+it('reports a stream of unrelated messages only after the carried values have expired', () => {
   const properties = [{ name: 'speed', carryForwardSeconds: 3600 }]
   intake = new Intake(sensorOf({ properties }), 'edge-a', () => undefined)
   take('{"speed":1}')
@@ -114,7 +114,7 @@ it.each([
   { payload: '123', reason: undefined },
   { payload: 'wifi connected', reason: undefined },
   { payload: '{"speed":', reason: 'ReadingsDropped' },
-])('reports $reason for $payload between the readings under a wildcard', ({ payload, reason }) => {
+])('reports $reason when $payload arrives between readings on a wildcard topic', ({ payload, reason }) => {
   const mqtt = { address: 'mqtt://127.0.0.1', topic: 'traffic/{device}/#' }
   intake = new Intake(
     sensorOf({ mqtt, properties: [{ name: 'speed' }, { name: 'density' }] }),
@@ -125,7 +125,7 @@ it.each([
   expect(intake.trouble(NOON)?.reason).toBe(reason)
 })
 
-it('counts a queue without timestamps after a restart, but reports no problem', () => {
+it('counts queued messages without timestamps after a restart, but reports no problem', () => {
   intake = new Intake(sensorOf({ stepSeconds: 1 }), 'edge-a', () => undefined)
   const message = { topic: 'traffic/a1/minute', payload: Buffer.from('1'), arrivedMs: NOON }
   for (let sent = 0; sent < 10; sent++) intake.take({ ...message, queuedSinceMs: NOON - 10_000 })

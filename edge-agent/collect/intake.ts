@@ -1,4 +1,4 @@
-// What one sensor hears: every message becomes a part of a row, or is counted with the reason why not.
+// Ingests one sensor's messages. Each message either contributes to a row or is counted with a skip reason.
 import type { BegunStep } from './begun-steps.ts'
 import type { Sensor } from './configuration.ts'
 import { Devices, MAXIMUM_DEVICES, type Outcome } from './devices.ts'
@@ -9,17 +9,17 @@ import { Skips, type Totals } from './skips.ts'
 import type { Delivery } from './sources/source.ts'
 import type { SensorState } from './store/state.ts'
 
-/** For so long a refusal is a problem, unless a reading comes. */
+/** Rejected messages are reported as a problem once no reading has been accepted for this long. */
 const TROUBLED_MS = 300_000
-/** Time servers correct a clock by less without a jump. */
+/** Smaller backward clock changes are ordinary NTP adjustments and are not counted. */
 const CLOCK_STEP_MS = 1_000
 
 const DETAILS: Record<Exclude<Outcome, 'taken'>, string> = {
-  late: 'its step already has a row that covers its time: check whether the device sends readings twice',
-  future: 'its time is more than a minute ahead: compare the clocks of device and node',
-  tooOld: 'its time is older than retentionSeconds: compare the clocks of device and node',
-  tooManyDevices: `more than ${MAXIMUM_DEVICES} devices within an hour: readings of others are dropped`,
-  unknownTime: 'it waited at the broker and has no timestamp, so its step is unknown: set timestamp',
+  late: 'reading falls in a time range that its step has already stored: check whether the device sends readings twice',
+  future: 'timestamp is more than a minute in the future: compare the clocks of device and node',
+  tooOld: 'timestamp is older than retentionSeconds: compare the clocks of device and node',
+  tooManyDevices: `more than ${MAXIMUM_DEVICES} devices within an hour: readings from further devices are dropped`,
+  unknownTime: 'message was queued at the broker and has no timestamp, so its step is unknown: set timestamp',
 }
 
 export class Intake {
@@ -29,15 +29,15 @@ export class Intake {
   readonly #skips = new Skips()
   #heardMs = -Infinity
   #crowdedMs = -Infinity
-  /** The last one since the last reading. */
+  /** Detail of the latest rejection since the last accepted reading. */
   #refusal = ''
-  /** The detail of the last unrelated message. */
+  /** Detail of the latest unrelated message. */
   #unrelated = ''
-  /** When a message last had a reading, also a retained one. */
+  /** When a message, retained or live, last contained a reading. */
   #relatedMs = -Infinity
-  /** How long only unrelated messages may arrive. A value that is sent on change is rare among them. */
+  /** How long receiving only unrelated messages is normal. A value published on change may be rare among them. */
   readonly #steadyMs: number
-  /** The detail of the last skip, also of one that lost no reading. */
+  /** Detail of the latest skip, even if it lost no reading. */
   #lastSkip = ''
   #arrivedMs = -Infinity
   #clockSteps = 0
@@ -57,12 +57,12 @@ export class Intake {
     return this.#skips.totals
   }
 
-  /** What was dropped, by reason. */
+  /** Counts of dropped data, by reason. */
   get skipped(): Readonly<Record<string, number>> {
     return this.#skips.byReason
   }
 
-  /** What was stored although it is not certain, by kind. */
+  /** Counts of stored values that rest on an assumption, by kind. */
   get guessed(): Readonly<Record<string, number>> {
     const counts = {
       carriedForward: this.#devices.carriedValues,
@@ -72,12 +72,12 @@ export class Intake {
     return Object.fromEntries(Object.entries(counts).filter(([, count]) => count > 0))
   }
 
-  /** When a reading came last that counts. Undefined before the first. */
+  /** Arrival time of the last accepted reading. Undefined before the first. */
   get lastReadingMs(): number | undefined {
     return this.#heardMs === -Infinity ? undefined : this.#heardMs
   }
 
-  /** How often the time of rows broke off. */
+  /** Counts of discontinuities in the rows' timeline. */
   get breaks(): { gaps: number; clockSteps: number } {
     return { gaps: this.#devices.gaps, clockSteps: this.#clockSteps }
   }
@@ -96,16 +96,16 @@ export class Intake {
     this.#lastSkip = detail
     const isLost = this.#skips.add(reason, detail, count)
     if (reason === 'unrelatedMessage') this.#unrelated = detail
-    // The queue of an outage says nothing about the messages to come.
+    // Messages queued during an outage do not indicate a problem with future messages.
     else if (isLost && reason !== 'unknownTime') this.#refusal = detail
   }
 
-  /** Counts readings that the store left out because their step has a row already. */
+  /** Counts readings that the store dropped because their step already has a row. */
   skipLate(count: number): void {
     this.skip('late', DETAILS.late, count)
   }
 
-  /** @param queuedSinceMs see Devices.add */
+  /** @param queuedSinceMs see RowBuilder.add */
   takeReading(reading: Reading, nowMs: number, queuedSinceMs?: number): void {
     const outcome = this.#devices.add(reading, nowMs, queuedSinceMs)
     if (outcome === 'tooManyDevices') this.#crowdedMs = nowMs
@@ -119,7 +119,7 @@ export class Intake {
     if (queuedSinceMs !== undefined) this.#arrivalTimes += 1
   }
 
-  /** See Devices.resume. */
+  /** See RowBuilder.resume. */
   resume(nowMs: number, released?: readonly BegunStep[], edited?: readonly string[]): void {
     const lost = this.#devices.resume(nowMs, released, edited)
     if (lost > 0) this.#skips.add('stepChanged', '', lost)
@@ -134,7 +134,7 @@ export class Intake {
     return this.#devices.count(nowMs)
   }
 
-  /** What is wrong with the messages, if many or all of them are dropped. It names fields, and no value. */
+  /** Returns a problem if many or all messages are dropped. Its message names fields, never values. */
   trouble(nowMs: number): Trouble | undefined {
     if (nowMs - this.#crowdedMs < TROUBLED_MS)
       return { reason: 'MessagesRefused', message: DETAILS.tooManyDevices }
@@ -142,7 +142,7 @@ export class Intake {
     if (refusal !== '' && nowMs - this.#heardMs >= TROUBLED_MS)
       return {
         reason: 'MessagesRefused',
-        message: `messages are no readings; of the last one: ${refusal}`,
+        message: `messages contain no valid readings; last error: ${refusal}`,
       }
     const message = this.#skips.describeHighShare() ?? this.#reader.warning(nowMs)
     return message === undefined ? undefined : { reason: 'ReadingsDropped', message }
@@ -156,7 +156,7 @@ export class Intake {
     else this.takeReading(reading, arrivedMs, isUndated ? queuedSinceMs : undefined)
   }
 
-  /** Oldest first. A message that has only invalid values counts as refused too. */
+  /** Returns the message's parts, oldest first. A message with only invalid values also counts as rejected. */
   #read(message: Delivery): (Reading | Withdrawal)[] {
     const { totals } = this.#skips
     const { refused } = totals
@@ -167,7 +167,7 @@ export class Intake {
       totals.refused += 1
       this.#refusal = this.#lastSkip
     }
-    // At the same time withdrawals come first, so that they apply to the row of their own message.
+    // At equal timestamps withdrawals sort first, so that they apply to the row of their own message.
     return [...withdrawals, ...readings].sort((one, other) => one.timeMs - other.timeMs || 0)
   }
 }

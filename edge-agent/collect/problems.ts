@@ -1,27 +1,26 @@
-// Why a sensor or an actuator does not work, as a collector reports it. The list is complete, and the condition Collecting of the
-// DeviceProfile shows each: crds/reasons.ts says what it means. A message leaves the node: it names addresses, fields and what the
-// manifest has, never what a device sent.
+// All problem reasons of sensors and actuators, shown in the Collecting condition and documented in crds/. Problem
+// messages leave the node, so they may name addresses, fields and manifest values but never device data.
 export const PROBLEMS = [
-  // The broker or the PLC does not answer, or refuses the collector.
+  // The broker or PLC does not respond, or rejects the collector.
   'SourceUnreachable',
-  // The folder of the Secret has no files.
+  // The Secret's directory has no files.
   'SecretNotFound',
-  // What comes is no reading: no device, no number, too large.
+  // Messages are not valid readings: no device, no number, too large.
   'MessagesRefused',
   // A high share of the readings is late or invalid.
   'ReadingsDropped',
-  // An OPC UA server does not know a node, or has only bad values for it.
+  // The OPC UA server does not have a node, or returns only bad values for it.
   'ValuesUnavailable',
   // An actuator's payload does not fit the type of its OPC UA node.
   'PayloadMismatch',
   'DiskFull',
-  // The disk takes no rows for another reason, such as a folder that is read-only.
+  // Writes fail for another reason, such as a read-only directory.
   'StoreFailed',
-  // The database was broken and has been set aside.
+  // The database was corrupt and has been quarantined.
   'StoreReplaced',
-  // The node's agent does not answer, has not loaded the model, rejects the token, or has an untrusted certificate.
+  // The node's agent does not respond, has not loaded the model, rejects the token, or has an untrusted certificate.
   'AgentUnreachable',
-  // The agent refuses what it is asked.
+  // The agent rejects the inference request.
   'ModelMismatch',
 ] as const
 export type Problem = (typeof PROBLEMS)[number]

@@ -1,4 +1,4 @@
-// The traffic of other systems, read by the sensors that docs/devices.md recommends. It is rebuilt from their documentation and sources.
+// Tests the sensor settings in docs/devices.md against traffic reconstructed from each system's docs and source code.
 import { readFileSync } from 'node:fs'
 
 import { expect, it } from 'vitest'
@@ -35,14 +35,14 @@ function matches(filter: string, topic: string): boolean {
 
 interface Traffic {
   readonly system: string
-  /** Exactly one has the temperature 21.5. */
+  /** Exactly one message contains the temperature 21.5. */
   readonly messages: [topic: string, payload: unknown][]
   readonly device: string
-  /** MEASURED, unless given. */
+  /** Defaults to MEASURED. */
   readonly timeMs?: number
-  /** What a remark under the table adds to the sensor. */
+  /** Extra sensor settings from the notes below the table. */
   readonly fields?: object
-  /** Reasons other than unrelatedMessage. */
+  /** Expected skip reasons other than unrelatedMessage. */
   readonly skipped?: string[]
 }
 
@@ -282,11 +282,11 @@ const TRAFFIC: Traffic[] = [
   },
 ]
 
-it('has traffic for each row of the table', () => {
+it('has sample traffic for every system in the documented table', () => {
   expect(TRAFFIC.map(({ system }) => system)).toEqual(TABLE.map(([, system]) => system))
 })
 
-it.each(TRAFFIC)('finds only the temperature in the traffic of $system', (traffic) => {
+it.each(TRAFFIC)('extracts only the temperature from $system traffic', (traffic) => {
   const { system, messages, device, timeMs = MEASURED, skipped = [] } = traffic
   const { topic, fields } = settingsOf(system)
   const { send, reasons, warning } = readerOf({ ...fields, ...traffic.fields }, topic)
@@ -298,7 +298,7 @@ it.each(TRAFFIC)('finds only the temperature in the traffic of $system', (traffi
   expect(warning()).toBeUndefined()
 })
 
-it('makes one row of several entities of Home Assistant', () => {
+it('combines several Home Assistant entities into one row', () => {
   const { topic, fields } = settingsOf('Home Assistant')
   const properties = [...fields.properties, { name: 'oven_power' }, { name: 'window' }]
   const sensor = sensorOf({ mqtt: { address: 'mqtt://127.0.0.1', topic }, properties, stepSeconds: 60 })
@@ -310,7 +310,7 @@ it('makes one row of several entities of Home Assistant', () => {
   expect(rows).toMatchObject([{ device: 'edge-a', timeMs: ARRIVED, values: [21.5, 2300, 1] }])
 })
 
-it('recommends manifests that the API server takes', () => {
+it('documents example manifests that pass validation', () => {
   const [example = ''] = /(?<=```yaml\n)apiVersion.+?(?=```)/s.exec(PAGE) ?? []
   const manifests = readManifests(Buffer.from(example))
   expect(manifests.map(({ kind }) => kind)).toEqual(['DeviceProfile', 'EdgeModel'])

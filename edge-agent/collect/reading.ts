@@ -1,4 +1,4 @@
-// From a message to readings: which device sent which values, and when. Whatever gives no reading or no value is counted by reason.
+// Extracts readings (device, timestamp, values) from a message. Unusable messages and values are counted by reason.
 import type { Property, Sensor } from './configuration.ts'
 import { Refused, fieldIn, hasFields, hasPath, propertyValue } from './fields.ts'
 import { AssumedUtc } from './payloads/assumed-utc.ts'
@@ -12,32 +12,32 @@ export type { Message } from './payloads/decoder.ts'
 
 export interface Reading {
   readonly device: string
-  /** Unix time. */
+  /** Unix milliseconds. */
   readonly timeMs: number
-  /** In the order of the sensor's properties; undefined where the message has none. */
+  /** In the order of the sensor's properties; undefined for a property that the message lacks. */
   readonly values: readonly (number | undefined)[]
-  /** Its time counts from the arrival, so it does not tell the age of a queued message. */
+  /** The timestamp is relative to the arrival time, so it does not reveal the age of a queued message. */
   readonly isRelative?: true
-  /** The source has delivered everything before this Unix time, so a step that ends by then need not wait. */
+  /** The source has delivered all data before this Unix time, so steps that end by then can close immediately. */
   readonly completeUntilMs?: number
 }
 
-/** A device has reported that it has no valid value of a property. */
+/** A device reported that it has no valid value for a property. */
 export interface Withdrawal {
   readonly device: string
-  /** Infinity if it applies to every value so far. */
+  /** Infinity withdraws all values so far. */
   readonly timeMs: number
-  /** Of the property in the sensor's list. */
+  /** Index into the sensor's properties. */
   readonly place: number
 }
 
-/** Device names become levels of topics. A broker ends the connection for a topic that is no proper text. */
+/** Device names become topic levels, and a broker disconnects a client that sends an invalid topic. */
 const DEVICE = /^[^/+#\p{Cc}\p{Cs}\p{Noncharacter_Code_Point}]{1,128}$/u
 /** Long enough that a warning does not flap between the messages of a slow device. */
 const WARNING_MS = 3_600_000
 const MOST_NAMED = 3
 
-/** A message with the device and the property that its topic names, if any. */
+/** A message plus the device and property named in its topic, if any. */
 interface Addressed extends Message {
   readonly device: string | undefined
   readonly property: string | undefined
@@ -54,7 +54,7 @@ export class MessageReader {
   readonly #mixUps: MixUps
   readonly #assumedUtc = new AssumedUtc()
   readonly #warnedMs = new Map<string, number>()
-  /** Names the fields, so that a typo shows. */
+  /** Skip detail for unrelated messages. It lists the expected fields to make typos visible. */
   readonly #unrelated: string
 
   constructor(sensor: Sensor, node: string, skip: DecoderContext['skip']) {
@@ -62,7 +62,7 @@ export class MessageReader {
     this.#node = node
     const fields = sensor.properties.map(({ name, field = name }) => field)
     const more = fields.length > MOST_NAMED ? ', …' : ''
-    this.#unrelated = `it has none of the properties (${fields.slice(0, MOST_NAMED).join(', ')}${more})`
+    this.#unrelated = `message has none of the properties (${fields.slice(0, MOST_NAMED).join(', ')}${more})`
     this.#topic = topicOf(sensor.mqtt?.topic ?? '', node)
     this.#skip = skip
     this.#decode = createDecoder({ sensor, skip })
@@ -70,12 +70,12 @@ export class MessageReader {
     this.#mixUps = new MixUps(sensor.mqtt?.topic ?? '')
   }
 
-  /** How many times without an offset were read as UTC. */
+  /** Number of timestamps without an offset that were interpreted as UTC. */
   get assumedUtc(): number {
     return this.#assumedUtc.count
   }
 
-  /** The readings in a message, oldest first. Whatever else it holds is passed to `skip`. */
+  /** Returns the message's readings, oldest first. Everything else is reported to `skip`. */
   readAll(message: Message, onWithdrawal: Addressed['onWithdrawal'] = () => {}): Reading[] {
     const levels = message.topic.split('/')
     const { device, property } = this.#topic
@@ -90,7 +90,7 @@ export class MessageReader {
     return readings.sort((one, other) => one.timeMs - other.timeMs)
   }
 
-  /** Recent guesses and doubts about readings that were kept. It names fields, never values. */
+  /** Recent warnings about readings that were accepted. They name fields, never values. */
   warning(nowMs: number): string | undefined {
     const recent = [...this.#warnedMs].filter(([, warnedMs]) => nowMs - warnedMs < WARNING_MS)
     return recent.length === 0
@@ -101,7 +101,7 @@ export class MessageReader {
           .join('; ')
   }
 
-  /** Counts a refusal and returns undefined for it. */
+  /** Runs the action. On a PayloadError, counts the skip and returns undefined. */
   #attempt<Result>(action: () => Result, reason?: string): Result | undefined {
     try {
       return action()
@@ -121,7 +121,7 @@ export class MessageReader {
     return entries
   }
 
-  /** Undefined if all its values are invalid, which has been counted. */
+  /** Returns undefined if all values are invalid; they have already been counted. */
   #read(entry: Entry, message: Addressed): Reading | undefined {
     const { properties } = this.#sensor
     const { content } = entry
@@ -144,15 +144,18 @@ export class MessageReader {
     if (values.some((value) => value !== undefined))
       return { device, timeMs, values, ...(entry.isRelative === true && { isRelative: true }) }
     if (entry.isDeath) throw new Refused(this.#unrelated, 'unrelatedMessage')
-    if (nulls === present.size) throw new Refused('all its properties are null', 'invalidValue')
+    if (nulls === present.size) throw new Refused('all properties in the message are null', 'invalidValue')
     return undefined
   }
 
-  /** Throws Refused if there is none. @param named the property that the topic names, if it names any */
+  /** Throws PayloadError if no property is present. @param named the property named in the topic, if any */
   #propertiesIn(content: unknown, named: string | undefined): Set<Property> {
     const { properties } = this.#sensor
     if (!hasFields(content) && named === undefined && properties.length > 1)
-      throw new Refused('it is a single value, and the sensor has several properties', 'unrelatedMessage')
+      throw new Refused(
+        'message is a single value, but the sensor has several properties',
+        'unrelatedMessage',
+      )
     const present = properties.filter(
       (property) =>
         (named === undefined || isNamed(property, named)) &&
@@ -166,17 +169,17 @@ export class MessageReader {
     const { device: field } = this.#sensor
     const device = field === undefined ? (named ?? this.#node) : sharedField(entry, field)
     const text = typeof device === 'number' ? String(device) : device
-    // Training reads names without the blanks around them.
+    // Trim the name, because training ignores surrounding whitespace too.
     if (typeof text === 'string' && DEVICE.test(text.trim())) return text.trim()
-    const place = field === undefined ? '{device} in its topic' : `its field ${field}`
-    throw new Refused(`${place} is no name of a device: 1 to 128 characters without /, + and #`)
+    const place = field === undefined ? '{device} in the topic' : `field ${field}`
+    throw new Refused(`${place} is not a valid device name: use 1 to 128 characters without /, + and #`)
   }
 
   #timeOf(entry: Entry, device: string, arrivedMs: number): number {
     const { timestamp: field } = this.#sensor
     if (field === undefined) return entry.timeMs ?? arrivedMs
     const timestamp = this.#timestamps.read(sharedField(entry, field), arrivedMs)
-    if (!timestamp) throw new Refused(`its field ${field} holds no time`)
+    if (!timestamp) throw new Refused(`field ${field} is not a timestamp`)
     if (timestamp.isAssumedUtc && this.#assumedUtc.add(device, timestamp.timeMs, arrivedMs))
       this.#warnedMs.set(
         `times in field ${field} have no offset and are read as UTC: set timeZone`,
@@ -186,7 +189,7 @@ export class MessageReader {
   }
 }
 
-/** The device of a sensor that receives only one; undefined where messages name theirs. */
+/** Returns the device name of a single-device sensor, or undefined if each message names its device. */
 export function onlyDeviceOf({ device, mqtt, opcua }: Sensor, node: string): string | undefined {
   if (opcua) return device ?? node
   return device === undefined && topicOf(mqtt?.topic ?? '', node).device === undefined ? node : undefined
@@ -200,7 +203,7 @@ function rawValue({ name, field = name }: Property, content: unknown): unknown {
   return hasFields(content) ? fieldIn(content, field) : content
 }
 
-/** A field of the entry, or else of the batch around it. */
+/** Looks up a field in the entry, falling back to the enclosing batch. */
 function sharedField({ content, envelope }: Entry, path: string): unknown {
   return fieldIn(content, path) ?? fieldIn(envelope, path)
 }

@@ -1,5 +1,5 @@
-// Tells the hub what the collector hears: each minute, and soon after a problem or a fail-safe comes or goes or a sensor is first heard.
-// Collecting goes on without a hub.
+// Reports the collector's status to the hub every minute, and within seconds when a problem or fail-safe changes or a
+// sensor sees its first device. Collection continues while the hub is unreachable.
 import type { Logger } from 'pino'
 
 import { createHubClient } from '#federation/wire/channel.ts'
@@ -21,10 +21,10 @@ export interface ReporterOptions {
 }
 
 const REPORT_MS = 60_000
-/** Problems that come and go do not fill the link. */
+/** How often to check for changes. It also rate-limits reports about flapping problems. */
 const LOOK_MS = 5_000
 
-/** Rejects with the signal's reason, and never otherwise. */
+/** Runs until the signal aborts, then rejects with its reason. */
 export async function keepReporting({ hub, report, log, random, signal }: ReporterOptions): Promise<never> {
   let send: (message: CollectorReport) => void = () => {}
   let told = ''
@@ -57,7 +57,7 @@ export async function keepReporting({ hub, report, log, random, signal }: Report
       },
       onMessage: () => {},
       onRetry: (error, waitMs) => {
-        log.warn({ error: error.message, waitMs }, 'stream to the hub: trying again')
+        log.warn({ error: error.message, waitMs }, 'hub connection lost; retrying')
       },
       random,
       signal,

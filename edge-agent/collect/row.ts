@@ -1,22 +1,22 @@
-// One row of a sensor: what the store keeps, training reads and actuators answer to.
+// A sensor row: the unit that is stored, read by training and passed to actuators.
 import type { Sensor } from './configuration.ts'
 
 export interface Row {
   readonly sensor: string
   readonly device: string
-  /** Unix time; of a step, its beginning. */
+  /** Unix milliseconds. For a step, its start. */
   readonly timeMs: number
   /** In the order of the sensor's properties; null is a missing value. */
   readonly values: readonly (number | null)[]
-  /** Made from readings without a timestamp that the broker had queued or retained: their age is unknown, so they drive no actuator. */
+  /** Built from undated queued or retained readings. Their age is unknown, so the row drives no actuator. */
   readonly isQueued?: boolean
-  /** Of a step: when its newest reading arrived, in Unix time. It is not stored. */
+  /** Steps only: Unix time at which the newest reading arrived. Not stored with the row. */
   readonly heardMs?: number
 }
 
-/** What the store needs to know about the row of a step. */
+/** Metadata that the store needs for a step's row. */
 export interface StepOrigin {
-  /** Readings that are lost if the row cannot be stored. */
+  /** Number of readings lost if the row cannot be stored. */
   readonly readings: number
   /** The values of the step's earlier row, if late readings were merged into it. */
   readonly replaces?: Row['values'] | undefined
@@ -24,7 +24,7 @@ export interface StepOrigin {
 
 export type RowListener = (row: Row, origin?: StepOrigin) => void
 
-/** Unix time at which a row was complete. An OPC UA server that hangs leaves its step unfinished. */
+/** When the row was complete. For OPC UA, its last reading: a hung server leaves the step unfinished. */
 export function endOf({ timeMs, heardMs }: Row, { opcua, stepSeconds = 0 }: Sensor): number {
   return opcua && heardMs !== undefined ? heardMs : timeMs + stepSeconds * 1000
 }

@@ -1,13 +1,13 @@
-// Counts what a sensor drops, by reason, and detects when that is a high share of its recent readings.
+// Counts a sensor's dropped data by reason, and detects when a high share of recent readings is dropped.
 
-/** The counters of 0.2.0, each the sum of several reasons. */
+/** The coarse counters reported since 0.2.0. Each sums several reasons. */
 export interface Totals {
   refused: number
   late: number
   dropped: number
 }
 
-/** Other reasons count as refused. Those with undefined lose no reading. */
+/** Maps a reason to its counter. Unlisted reasons count as `refused`; undefined means that no reading is lost. */
 const TOTAL_OF = new Map<string, keyof Totals | undefined>([
   ['late', 'late'],
   ['future', 'late'],
@@ -19,7 +19,7 @@ const TOTAL_OF = new Map<string, keyof Totals | undefined>([
   ['ownCommand', undefined],
   ['invalidValue', undefined],
 ])
-/** Ordinary on a healthy sensor or after a restart, in any number. */
+/** Reasons that are normal in any number, on a healthy sensor or after a restart. */
 const HARMLESS = new Set([
   'duplicate',
   'ownCommand',
@@ -31,14 +31,14 @@ const HARMLESS = new Set([
 
 const HIGH_SHARE = 0.1
 const FEWEST_SKIPS = 5
-/** The share is that of the current and the previous period. A period lasts this long, and longer until it has enough readings. */
+/** The drop share covers two periods. A period lasts PERIOD_MS, or longer until it has PERIOD_READINGS readings. */
 const [PERIOD_MS, PERIOD_READINGS] = [150_000, 20]
 const LONGEST_PERIOD_MS = 3_600_000
 
 interface Period {
   taken: number
   skipped: number
-  /** With the first detail, so that the message does not change with each reading. */
+  /** Keeps the first detail per reason, so that the reported message is stable. */
   readonly reasons: Map<string, { count: number; readonly detail: string }>
 }
 
@@ -69,7 +69,7 @@ export class Skips {
     this.#current.taken += 1
   }
 
-  /** Call it regularly. */
+  /** Starts a new period when one is due. Call regularly. */
   advance(nowMs: number): void {
     const ageMs = Math.abs(nowMs - (this.#startMs ??= nowMs))
     const { taken, skipped } = this.#current
@@ -79,7 +79,7 @@ export class Skips {
     this.#startMs = nowMs
   }
 
-  /** Undefined unless a high share of the recent readings was dropped. It names the most frequent reason. */
+  /** Describes the most frequent reason if a high share of recent readings was dropped; otherwise returns undefined. */
   describeHighShare(): string | undefined {
     const [previous, current] = [this.#previous, this.#current]
     const skipped = previous.skipped + current.skipped

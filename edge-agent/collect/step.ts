@@ -1,4 +1,4 @@
-// The readings of one device in one step. A closed step can be reopened by late readings, which are merged into its row.
+// Aggregates one device's readings over one step. Late readings reopen a closed step and are merged into its row.
 import { Aggregate, type Totals } from './aggregates.ts'
 import type { Property } from './configuration.ts'
 import type { Reading } from './reading.ts'
@@ -6,7 +6,7 @@ import type { Row, StepOrigin } from './row.ts'
 
 type Range = readonly [firstMs: number, lastMs: number]
 
-/** The stored form. Properties are keyed by name, because the profile may change between two processes. */
+/** Persisted form. Properties are keyed by name, because the DeviceProfile may change between restarts. */
 export interface SavedStep {
   readonly device: string
   readonly beginMs: number
@@ -19,7 +19,7 @@ export interface SavedStep {
   readonly closed?: Readonly<Record<string, Closed | undefined>> | undefined
 }
 
-/** A property when its step was last closed. */
+/** A property's value and covered time range when the step was last closed. */
 interface Closed {
   readonly value: number | null
   readonly covered?: Range | undefined
@@ -27,16 +27,16 @@ interface Closed {
 
 export class Step {
   readonly beginMs: number
-  /** When the step closes if no later step begins, by the node's clock. */
+  /** Deadline on the node's clock at which the step closes, unless a later step begins first. */
   dueMs = 0
-  /** Orders the steps of a device by their last reading. */
+  /** Sequence number of the last reading, for LRU eviction. */
   touched = 0
   isQueued = false
-  /** When its newest reading arrived. */
+  /** Arrival time of the newest reading. */
   heardMs = 0
   readonly #properties: readonly Property[]
   readonly #aggregates: (Aggregate | undefined)[] = []
-  /** Since the step was last closed. */
+  /** Readings added since the step was last closed. */
   #readings = 0
   #closed: readonly (Closed | undefined)[] | undefined
 
@@ -85,7 +85,7 @@ export class Step {
     }
   }
 
-  /** @param fallback gives the value of a property that no reading had */
+  /** @param fallback supplies the value of a property that no reading contained */
   close(fallback: (place: number) => number | null): { values: Row['values']; origin: StepOrigin } {
     const replaces = this.#closed?.map((closed) => closed?.value ?? null)
     const values = this.#properties.map(
@@ -112,9 +112,10 @@ export class Step {
 }
 
 /**
- * The least recently used step, with two exceptions: live readings go to the newest step, and a backlog ends in the next later one.
+ * Picks the least recently used step, but spares the newest step (which receives live readings) and the step after
+ * beginMs (where a backlog ends).
  * @param steps at least two
- * @param beginMs of the step that needs the room
+ * @param beginMs start of the step being opened
  */
 export function stepToEvict(steps: readonly Step[], beginMs: number, newestMs: number): Step {
   const nextMs = Math.min(...steps.map((step) => step.beginMs).filter((otherMs) => otherMs > beginMs))

@@ -6,11 +6,11 @@ it.each([
   { text: 'traffic/{device}/minute', filter: 'traffic/+/minute', device: 1, property: undefined },
   { text: '{node}/{device}/{property}', filter: 'edge-a/+/+', device: 1, property: 2 },
   { text: 'plant/+/values/#', filter: 'plant/+/values/#', device: undefined, property: undefined },
-])('$text subscribes to $filter', ({ text, ...want }) => {
+])('converts the template $text to the filter $filter', ({ text, ...want }) => {
   expect(topicOf(text, 'edge-a')).toEqual(want)
 })
 
-it('counts levels without the prefix of a shared subscription', () => {
+it('ignores the shared subscription prefix when it indexes topic levels', () => {
   expect(topicOf('$share/{node}/plant/{device}/{property}', 'edge-a')).toEqual({
     filter: '$share/edge-a/plant/+/+',
     device: 1,
@@ -25,6 +25,6 @@ it.each([
   ['a/#', 'a', true],
   ['a/#', 'b/c', false],
   ['$share/g/a/#', 'a/b/c', true],
-])('filter %s and topic %s match: %s', (filter, topic, matches) => {
+])('matches filter %s against topic %s: %s', (filter, topic, matches) => {
   expect(matchesFilter(filter, topic)).toBe(matches)
 })

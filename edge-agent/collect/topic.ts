@@ -1,14 +1,14 @@
-// What the topic of a sensor subscribes to, and which levels of a message's topic have a meaning.
+// Parses a sensor's topic template into an MQTT filter and the positions of its placeholders.
 
 export interface Topic {
-  /** For the broker. */
+  /** The subscription filter sent to the broker. */
   readonly filter: string
-  /** Places of the levels that name the device and the property, counted from 0. */
+  /** Zero-based indexes of the levels that name the device and the property. */
   readonly device: number | undefined
   readonly property: number | undefined
 }
 
-/** @param text as in a DeviceProfile, with {device}, {property} and {node} */
+/** @param text topic template from a DeviceProfile, with {device}, {property} and {node} */
 export function topicOf(text: string, node: string): Topic {
   const levels = text.split('/')
   const placeOf = (word: string) => {

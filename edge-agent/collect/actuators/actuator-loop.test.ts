@@ -11,7 +11,7 @@ import type { Question } from './agent.ts'
 import type { Answer } from './decide.ts'
 
 const sensor = sensorOf({})
-const SILENT: Trouble = { reason: 'AgentUnreachable', message: 'the agent does not answer' }
+const SILENT: Trouble = { reason: 'AgentUnreachable', message: 'the agent does not respond' }
 const SWITCH = {
   on: { level: 50, payload: 'on' },
   off: { level: 40, payload: 'off' },
@@ -21,13 +21,13 @@ const SWITCH = {
 
 let seconds: number
 let asked: Question[]
-/** What the agent says; the speed itself unless given. */
+/** The agent's response. Defaults to the row's speed. */
 let answer: Answer | Trouble | undefined
 let connection: object | undefined
-/** Why a message is not taken. */
+/** If set, sending fails with this error. */
 let refusal: Error | undefined
 let sent: string[]
-/** Each message with its second. */
+/** Sent payloads, each prefixed with the time in seconds. */
 let timeline: string[]
 let expiries: (number | undefined)[]
 beforeEach(() => {
@@ -85,14 +85,14 @@ async function take(loop: ActuatorLoop, speed: number, device?: string): Promise
   await setImmediate()
 }
 
-/** Time passes. */
+/** Advances the clock and ticks the loop. */
 async function look(loop: ActuatorLoop, until: number): Promise<void> {
   seconds = until
   loop.look()
   await setImmediate()
 }
 
-it('tells a device what the model says of its newest row', async () => {
+it('sends each device the command for the prediction on its newest row', async () => {
   const loop = loopOf()
   await take(loop, 55)
   await take(loop, 35, 'b')
@@ -109,7 +109,7 @@ it('tells a device what the model says of its newest row', async () => {
   })
 })
 
-it('makes devices safe that lack answers, and says why they do', async () => {
+it('sends the fail-safe to devices without predictions, and reports the cause', async () => {
   const loop = loopOf()
   await take(loop, 55)
   answer = SILENT
@@ -117,7 +117,7 @@ it('makes devices safe that lack answers, and says why they do', async () => {
   await take(loop, 35)
   await take(loop, 55, 'b')
   await look(loop, 59)
-  // The row came after a gap.
+  // The state is resent because the row arrived after a gap.
   expect(sent.splice(1)).toEqual(['a on'])
   await look(loop, 60)
   await look(loop, 90)
@@ -130,7 +130,7 @@ it('makes devices safe that lack answers, and says why they do', async () => {
   expect(loop.report()).toMatchObject({ failSafe: 2, problemReason: '' })
 })
 
-it('makes devices safe after a restart, counting from their last row', async () => {
+it("times the fail-safe from each device's last stored row after a restart", async () => {
   const loop = loopOf()
   loop.recall(rowOf(55), 50_000)
   loop.recall(rowOf(55, 'b'), 500_000)
@@ -142,7 +142,7 @@ it('makes devices safe after a restart, counting from their last row', async () 
   expect(sent).toEqual(['b safe', 'a safe'])
 })
 
-it('does not trip a device whose readings arrive right after a long restart', async () => {
+it('does not trigger the fail-safe when readings arrive right after a long downtime', async () => {
   const loop = loopOf()
   loop.recall({ ...rowOf(55), timeMs: -500_000 }, 500_000)
   await look(loop, 4)
@@ -151,7 +151,7 @@ it('does not trip a device whose readings arrive right after a long restart', as
   expect(sent).toEqual(['a on'])
 })
 
-it('makes a device safe that was never heard', async () => {
+it('sends the fail-safe to a registered device that never sent a row', async () => {
   const loop = loopOf()
   loop.expect('press')
   await look(loop, 59)
@@ -160,7 +160,7 @@ it('makes a device safe that was never heard', async () => {
   expect(sent).toEqual(['press safe'])
 })
 
-it('holds a device after a restart, as it may just have been switched', async () => {
+it('applies the hold after a restart, because the device may just have been switched', async () => {
   const loop = loopOf({ ...SWITCH, holdSeconds: 20 }, { isRestart: true })
   await take(loop, 35)
   await look(loop, 21)
@@ -169,7 +169,7 @@ it('holds a device after a restart, as it may just have been switched', async ()
   expect(sent).toEqual(['a off'])
 })
 
-it('answers the devices whose windows fit, and says that others do not', async () => {
+it('reports a problem when the windows of further devices no longer fit in memory', async () => {
   const loop = loopOf({ ...SWITCH, input: { columns: ['speed'], rows: 10_000 } })
   for (let device = 0; device < 72; device++) await take(loop, 55, `d${device}`)
   expect(loop.report().problemReason).toBe('')
@@ -177,7 +177,7 @@ it('answers the devices whose windows fit, and says that others do not', async (
   expect(loop.report().problemMessage).toContain('fit for 72 devices')
 })
 
-it('does not act on readings that are older than the time for the fail-safe message', async () => {
+it('ignores readings that are older than failSafe.afterSeconds', async () => {
   const loop = loopOf()
   loop.take(rowOf(55), 60_000)
   await look(loop, 59)
@@ -189,7 +189,7 @@ it('does not act on readings that are older than the time for the fail-safe mess
   expect(sent).toEqual(['a safe', 'a on'])
 })
 
-it('says again what holds when the connection was lost, and the newest alone', async () => {
+it("resends only each device's latest state after a reconnect", async () => {
   const loop = loopOf()
   await take(loop, 55)
   await take(loop, 55, 'c')
@@ -205,7 +205,7 @@ it('says again what holds when the connection was lost, and the newest alone', a
   expect(sent.slice(2).toSorted()).toEqual(['a off', 'b off', 'c on'])
 })
 
-it('says again what was refused, after a while', async () => {
+it('retries a rejected command after a delay', async () => {
   const loop = loopOf()
   refusal = new Error('not authorized')
   await take(loop, 55)
@@ -213,7 +213,7 @@ it('says again what was refused, after a while', async () => {
   expect(loop.report()).toMatchObject({
     sent: 0,
     problemReason: 'SourceUnreachable',
-    problemMessage: 'a message was not taken: not authorized',
+    problemMessage: 'failed to send a command: not authorized',
   })
   refusal = undefined
   await look(loop, 5)
@@ -221,7 +221,7 @@ it('says again what was refused, after a while', async () => {
   expect(loop.report()).toMatchObject({ sent: 1, problemReason: '' })
 })
 
-it('sends every answer once where there are no limits', async () => {
+it('sends every prediction exactly once when no thresholds are set', async () => {
   const loop = loopOf({})
   await take(loop, 55)
   connection = {}
@@ -233,7 +233,7 @@ it('sends every answer once where there are no limits', async () => {
   ])
 })
 
-it('names the column that the sensor lacks, and makes devices safe without asking', async () => {
+it('reports a column that the sensor lacks, and sends the fail-safe without running inference', async () => {
   const loop = loopOf({ ...SWITCH, input: { columns: ['speed', 'density'] } })
   await take(loop, 55)
   await look(loop, 60)
@@ -241,11 +241,11 @@ it('names the column that the sensor lacks, and makes devices safe without askin
   expect(sent).toEqual(['a safe'])
   expect(loop.report()).toMatchObject({
     problemReason: 'ModelMismatch',
-    problemMessage: 'the sensor segments has no property density, which the model takes',
+    problemMessage: 'sensor segments has no property density, which the model requires',
   })
 })
 
-/** Up to and including a second, one row each second unless there is no speed. */
+/** Runs through second `until`, adding one row per second if a speed is given. */
 async function run(loop: ActuatorLoop, until: number, speed?: number): Promise<void> {
   while (seconds < until) {
     seconds += 1
@@ -259,10 +259,15 @@ describe('the current state', () => {
 
   it.each([
     { name: 'missed its fail-safe', back: 10, speed: 35, want: ['1 on', '7 off', '11 off'] },
-    { name: 'returns between the limits', back: 10, speed: 45, want: ['1 on', '7 off', '11 off'] },
+    {
+      name: 'returns with a value between the thresholds',
+      back: 10,
+      speed: 45,
+      want: ['1 on', '7 off', '11 off'],
+    },
     { name: 'rebooted before the fail-safe', back: 4, speed: 55, want: ['1 on', '5 on'] },
-    { name: 'needs another state by then', back: 4, speed: 35, want: ['1 on', '5 off'] },
-  ])('is sent again to a device that $name', async ({ back, speed, want }) => {
+    { name: 'needs a different state when it returns', back: 4, speed: 35, want: ['1 on', '5 off'] },
+  ])('is resent to a device that $name', async ({ back, speed, want }) => {
     const loop = loopOf({ ...SWITCH, failSafe })
     await run(loop, 2, 55)
     await run(loop, back)
@@ -275,7 +280,7 @@ describe('the current state', () => {
     { repeatSeconds: 25, want: ['1 on', '26 on', '45 off', '70 off'] },
     { repeatSeconds: 0, want: ['1 on', '45 off'] },
   ])(
-    'is repeated, also to a silent device: repeatSeconds $repeatSeconds',
+    'is repeated, even to a silent device, with repeatSeconds $repeatSeconds',
     async ({ repeatSeconds, want }) => {
       const loop = loopOf({ ...SWITCH, failSafe, repeatSeconds })
       await run(loop, 40, 55)
@@ -284,14 +289,14 @@ describe('the current state', () => {
     },
   )
 
-  it('may be a set point', async () => {
+  it('is sent and repeated as a clamped number for a set point', async () => {
     const loop = loopOf({ setPoint: { maximum: 50 }, failSafe, repeatSeconds: 4 })
     await run(loop, 5, 21.5)
     await run(loop, 6, 99)
     expect(timeline).toEqual(['1 21.5', '5 21.5', '6 50'])
   })
 
-  it('is unknown after a restart, so nothing is sent between the limits', async () => {
+  it('is unknown after a restart, so nothing is sent between the thresholds', async () => {
     const loop = loopOf({ ...SWITCH, repeatSeconds: 5 }, { isRestart: true })
     loop.recall(rowOf(55), 0)
     await run(loop, 70, 45)
@@ -310,10 +315,10 @@ describe('the current state', () => {
   })
 })
 
-describe('the hold', () => {
+describe('holdSeconds', () => {
   const HELD = { ...SWITCH, holdSeconds: 15 }
 
-  it('counts from the first copy for a device that stays present', async () => {
+  it('counts from the first send while the device stays online', async () => {
     const loop = loopOf({ ...HELD, repeatSeconds: 4 })
     await run(loop, 10, 55)
     await run(loop, 11, 35)
@@ -321,7 +326,7 @@ describe('the hold', () => {
     expect(timeline).toEqual(['1 on', '5 on', '9 on', '17 off'])
   })
 
-  it('drops a change that is taken back meanwhile', async () => {
+  it('drops a state change that is reverted during the hold', async () => {
     const loop = loopOf(HELD)
     await run(loop, 1, 55)
     await run(loop, 5, 35)
@@ -329,7 +334,7 @@ describe('the hold', () => {
     expect(timeline).toEqual(['1 on'])
   })
 
-  it('counts from delivery when the broker was away', async () => {
+  it('counts from delivery after a broker outage', async () => {
     const loop = loopOf(HELD)
     connection = undefined
     await run(loop, 9, 55)
@@ -339,7 +344,7 @@ describe('the hold', () => {
     expect(timeline).toEqual(['10 on', '26 off'])
   })
 
-  it('counts from each copy while the device may still be reconnecting to the broker', async () => {
+  it('counts from each resend while the device may still be reconnecting to the broker', async () => {
     const loop = loopOf({ ...HELD, repeatSeconds: 4 })
     await run(loop, 2, 55)
     connection = {}
@@ -348,7 +353,7 @@ describe('the hold', () => {
     expect(timeline).toEqual(['1 on', '3 on', '7 on', '24 off'])
   })
 
-  it('counts from the last repeat to a device that was away', async () => {
+  it('counts from the last resend to a device that was offline', async () => {
     const loop = loopOf({ ...HELD, repeatSeconds: 20 })
     await run(loop, 1, 55)
     await run(loop, 22)
@@ -356,7 +361,7 @@ describe('the hold', () => {
     expect(timeline).toEqual(['1 on', '21 on', '38 off'])
   })
 
-  it('counts from a failed attempt, which may have arrived', async () => {
+  it('counts from a failed send, which may still have arrived', async () => {
     const loop = loopOf(HELD)
     refusal = new Error('the connection ended')
     await run(loop, 7, 55)
@@ -365,7 +370,7 @@ describe('the hold', () => {
     expect(timeline).toEqual(['1 on', '6 on', '23 off'])
   })
 
-  it('does not delay the fail-safe, which starts a new one', async () => {
+  it('does not delay the fail-safe, and restarts when the fail-safe is sent', async () => {
     const loop = loopOf({ ...HELD, failSafe: { afterSeconds: 3, payload: 'safe' } })
     await run(loop, 1, 55)
     await run(loop, 5)
@@ -373,7 +378,7 @@ describe('the hold', () => {
     expect(timeline).toEqual(['1 on', '4 safe', '21 on'])
   })
 
-  it('counts from the first write to an OPC UA server, whatever the rows do', async () => {
+  it('counts from the first write to an OPC UA server, regardless of gaps in the rows', async () => {
     const opcua = { address: 'opc.tcp://127.0.0.1', security: 'None', nodeId: 'ns=2;s=Valve' }
     const loop = loopOf({ ...HELD, opcua, repeatSeconds: 10 })
     await run(loop, 1, 55)
@@ -383,13 +388,13 @@ describe('the hold', () => {
   })
 })
 
-describe('old rows', () => {
+describe('stale rows', () => {
   const late = async (loop: ActuatorLoop, speed: number, ageSeconds: number) => {
     loop.take({ ...rowOf(speed), timeMs: (seconds - ageSeconds) * 1000 }, seconds * 1000)
     await look(loop, seconds)
   }
 
-  it('that were queued drive nothing and do not postpone the fail-safe', async () => {
+  it('ignores queued rows and does not let them postpone the fail-safe', async () => {
     const loop = loopOf()
     await take(loop, 55)
     seconds = 59
@@ -398,7 +403,7 @@ describe('old rows', () => {
     expect([timeline, loop.report().ignored]).toEqual([['0 on', '60 safe'], { queued: 1 }])
   })
 
-  it('of a backlog replay no state: the newest decides', async () => {
+  it('acts only on the newest row of a backlog', async () => {
     const loop = loopOf()
     for (let age = 50; age >= 0; age--) {
       seconds += 1 / 16
@@ -409,13 +414,13 @@ describe('old rows', () => {
     expect([sent, loop.report().ignored]).toEqual([['a off'], { backlog: 51 }])
   })
 
-  it('of a clock that is steadily behind are answered at once, after the first', async () => {
+  it('stops deferring rows once the device clock proves to be steadily behind', async () => {
     const loop = loopOf()
     for (seconds = 1; seconds < 8; seconds++) await late(loop, seconds < 5 ? 55 : 35, 20)
     expect(timeline).toEqual(['2 on', '5 off'])
   })
 
-  it('of a clock that is further behind than the fail-safe are counted and reported', async () => {
+  it('counts and reports rows from a clock that lags by more than failSafe.afterSeconds', async () => {
     const loop = loopOf({ ...SWITCH, failSafe: { afterSeconds: 5, payload: 'safe' } })
     for (seconds = 1; seconds < 8; seconds++) await late(loop, 55, 20)
     expect([timeline, loop.report().ignored]).toEqual([['6 safe'], { outdated: 7 }])
@@ -423,7 +428,7 @@ describe('old rows', () => {
   })
 })
 
-it('counts the fail-safe from the last value of an OPC UA server, not from when its step was closed', async () => {
+it("times the fail-safe from an OPC UA server's last value, not from when its step closed", async () => {
   const opcua = { address: 'opc.tcp://127.0.0.1', security: 'None' } as const
   const loop = loopOf(
     { failSafe: { afterSeconds: 10, payload: 'safe' } },
@@ -437,7 +442,7 @@ it('counts the fail-safe from the last value of an OPC UA server, not from when 
   expect(timeline.at(-1)).toBe('12 safe')
 })
 
-it('ends the fail-safe only for readings that arrived after it', async () => {
+it('clears the fail-safe only for readings that arrived after it triggered', async () => {
   const failSafe = { afterSeconds: 12, payload: 'safe' }
   const loop = loopOf({ ...SWITCH, failSafe }, { sensor: { ...sensor, stepSeconds: 10 } })
   const close = async (timeMs: number, heardMs: number) => {
@@ -453,7 +458,7 @@ it('ends the fail-safe only for readings that arrived after it', async () => {
   expect(loop.report().ignored).toEqual({ outdated: 1 })
 })
 
-describe('a constant value that its source confirms', () => {
+describe('a constant value confirmed by its source', () => {
   const confirm = async (loop: ActuatorLoop, until: number) => {
     while (seconds < until) {
       await look(loop, seconds + 1)
@@ -462,7 +467,7 @@ describe('a constant value that its source confirms', () => {
     }
   }
 
-  it('keeps the fail-safe away until the agent dies, and ends it when the agent is back', async () => {
+  it('triggers the fail-safe only while the agent is down or confirmations stop', async () => {
     const loop = loopOf()
     await take(loop, 55)
     await confirm(loop, 100)
@@ -474,7 +479,7 @@ describe('a constant value that its source confirms', () => {
     expect(timeline).toEqual(['0 on', '160 safe', '171 on', '231 safe'])
   })
 
-  it('is one event, not one for each confirmation', async () => {
+  it('produces one event, not one per confirmation', async () => {
     const loop = loopOf({ failSafe: SWITCH.failSafe })
     await take(loop, 55)
     await confirm(loop, 100)
@@ -482,7 +487,7 @@ describe('a constant value that its source confirms', () => {
   })
 })
 
-it('counts the rows of a burst that newer ones replace while the agent answers', async () => {
+it('counts rows that are superseded while an inference request is in flight', async () => {
   const loop = loopOf({})
   for (const timeMs of [1, 2, 3, 4, 5])
     loop.take({ sensor: sensor.name, device: 'a', timeMs, values: [1] }, timeMs)
@@ -490,7 +495,7 @@ it('counts the rows of a burst that newer ones replace while the agent answers',
   expect(loop.report()).toMatchObject({ sent: 2, ignored: { backlog: 3 } })
 })
 
-it('does not postpone the fail-safe for a step that a restart has kept open', async () => {
+it('does not postpone the fail-safe for a step that stayed open across a restart', async () => {
   const loop = loopOf(SWITCH, { sensor: sensorOf({ stepSeconds: 5 }) })
   seconds = 40
   loop.recall({ sensor: sensor.name, device: 'a', timeMs: -5_000, values: [55] }, 40_000)
@@ -499,10 +504,11 @@ it('does not postpone the fail-safe for a step that a restart has kept open', as
   expect(timeline).toEqual(['41 on', '72 safe'])
 })
 
-it('takes a set point that the target cannot hold for no answer', async () => {
+it('triggers the fail-safe when the target cannot represent the set point', async () => {
   const mismatch: Trouble = { reason: 'PayloadMismatch', message: 'too large' }
   const target: LoopOptions['target'] = {
-    ...{ connection, trouble: undefined },
+    connection,
+    trouble: undefined,
     mismatchOf: (payload) => (payload === '1000000' ? mismatch : undefined),
     send: async (_device, payload) => {
       timeline.push(`${seconds} ${payload}`)

@@ -1,5 +1,5 @@
-// From a new row to a message for its device, for one actuator. A device that lacks answers is sent the fail-safe payload, whatever is
-// missing: rows, the model, the agent. Rows of unknown or excessive age drive nothing, and are counted.
+// Runs inference on each new row and sends the result to its device. A device gets the fail-safe when predictions stop
+// for any reason (no rows, model or agent). Stale and undated rows are counted and ignored.
 import type { ActuatorReport } from '#federation/wire/generated/tributary.ts'
 
 import type { Sensor } from '../configuration.ts'
@@ -18,13 +18,13 @@ import type { Target } from './target.ts'
 
 export interface LoopOptions {
   readonly actuator: Actuator
-  /** Whose rows the model sees. */
+  /** The sensor whose rows are the model's input. */
   readonly sensor: Sensor
   readonly agent: Pick<Agent, 'ask'>
   readonly target: Target
-  /** Milliseconds of a clock that never jumps. */
+  /** Monotonic clock, in milliseconds. */
   readonly clock: () => number
-  /** An earlier process may have switched any device at its last moment. */
+  /** If set, assume that the previous process switched every device just before it exited. */
   readonly isRestart?: boolean
 }
 
@@ -34,55 +34,55 @@ interface Device {
   failSafeMs: number
   readonly delivery: Delivery
   readonly backlog: Backlog<Sample>
-  /** The sample that ends with its newest row, if that is a whole one. */
+  /** The sample that ends with the device's newest row, if the sample is complete. */
   rows?: readonly SampleRow[] | undefined
 }
 
 interface Sample {
   readonly rows: readonly SampleRow[]
-  /** When its newest row was over, by the clock that never jumps. */
+  /** When the newest row was complete, on the monotonic clock. */
   readonly overMs: number
-  /** When its newest reading arrived. */
+  /** When the newest reading arrived. */
   readonly heardMs: number
-  /** No new row: the source has confirmed the previous one. */
+  /** The source confirmed the previous row instead of sending a new one. */
   readonly isConfirmation?: boolean
 }
 
-/** Why a row drove nothing. */
+/** Why a row was ignored. */
 type Ignored = 'queued' | 'outdated' | 'backlog'
 
-/** The agent lets 64 wait for a model; others ask it, too. */
+/** The agent queues at most 64 requests per model, and has other clients too. */
 const MOST_QUESTIONS = 16
 const MOST_PATIENCE_MS = 10_000
-/** Of the time without an answer that is allowed. */
+/** Inference timeout as a fraction of failSafe.afterSeconds. */
 const PATIENCE_SHARE = 0.25
-/** After a restart the fail-safe waits this long for the first answer, so that it does not trip healthy devices. */
+/** After a restart the fail-safe waits this long for the first prediction, so that it does not trip healthy devices. */
 const GRACE_MS = 5_000
-/** A silent device's step closes at most this long, plus a step, after its last reading. */
+/** A silent device's step closes at most one step plus this long after its last reading. */
 const CLOSING_MS = 6_000
-/** Devices may take this long to reconnect to a broker that was away. */
+/** Devices may take this long to reconnect after a broker outage. */
 const SETTLE_MS = 120_000
-/** A failure is a problem until an answer comes, and for so long in any case: other devices may have answers. */
+/** A failure is reported until the next success, and at least this long: the success may be another device's. */
 const TROUBLED_MS = 60_000
-/** A device that was away sends what it has kept, and a collector that was away ends its steps: nobody acts on what was so long ago. */
+/** Stale rows (from a device's buffer, or old steps closed after a restart) must not drive actuators. */
 const OUTDATED: Trouble = {
   reason: 'MessagesRefused',
   message:
-    'readings are older than failSafe.afterSeconds when they come: compare the clocks of device and node, or let it be longer',
+    'readings are older than failSafe.afterSeconds on arrival: compare the clocks of device and node, or increase failSafe.afterSeconds',
 }
 
 export class ActuatorLoop {
   readonly #options: LoopOptions
   readonly #samples: Samples | undefined
   readonly #line: Line<Sample>
-  /** The one that was heard last is the last. */
+  /** Ordered from least to most recently seen. */
   readonly #devices = new Map<string, Device>()
   readonly #missing: string | undefined
   readonly #ignored: Partial<Record<Ignored, number>> = {}
   #sent = 0
   readonly #restartedMs: number
   #connection: object | undefined
-  /** When the target was last known or suspected to be away. */
+  /** When the target was last known or suspected to be disconnected. */
   #disturbedMs: number
   #refusal: Trouble | undefined
   #failure: (Trouble & { readonly atMs: number; readonly isOver: boolean }) | undefined
@@ -105,12 +105,12 @@ export class ActuatorLoop {
     return [...this.#devices].filter(([, { state }]) => !state.isSilent).map(([name]) => name)
   }
 
-  /** A device that is made safe even if it is never heard. */
+  /** Registers a device so that it gets the fail-safe even if it never sends a row. */
   expect(device: string): void {
     this.#heard(device)
   }
 
-  /** A row from before the start, which is so old. Oldest first. */
+  /** Restores a row stored before the restart. Call with the oldest row first. */
   recall(row: Row, ageMs: number): void {
     const { actuator, clock } = this.#options
     const mostMs = (actuator.failSafe?.afterSeconds ?? Infinity) * 1000 - GRACE_MS
@@ -118,7 +118,7 @@ export class ActuatorLoop {
     this.#samples?.add(row)
   }
 
-  /** @param unixMs by the clock of the node */
+  /** @param unixMs the node's wall clock */
   take(row: Row, unixMs: number): void {
     const { clock, sensor } = this.#options
     const device = this.#heard(row.device)
@@ -138,7 +138,7 @@ export class ActuatorLoop {
     this.#submit(row.device, device, { rows, overMs, heardMs })
   }
 
-  /** The device's newest row still holds. The model is asked again, so that a dead agent triggers the fail-safe. */
+  /** Marks the device's newest row as still valid. Reruns inference, so a dead agent triggers the fail-safe. */
   confirm(name: string): void {
     const { actuator, clock } = this.#options
     if (!this.#devices.has(name)) return
@@ -148,7 +148,7 @@ export class ActuatorLoop {
       this.#line.add(name, { rows, overMs: clock(), heardMs: clock(), isConfirmation: true })
   }
 
-  /** Sends what is due because time has passed or a connection has come back. Call it several times a second. */
+  /** Sends messages that became due through a timeout or a reconnect. Call several times a second. */
   look(): void {
     const { actuator, target, clock } = this.#options
     const nowMs = clock()
@@ -157,7 +157,7 @@ export class ActuatorLoop {
       const state = afterTime(actuator, device.state, nowMs)
       if (state !== device.state) device.failSafeMs = nowMs
       device.state = state
-      // The state from before a backlog is about to be replaced.
+      // Do not resend a state that a pending backlog is about to replace.
       if (device.state.isSilent || !device.backlog.isWaiting) this.#send(name, device, nowMs)
       const sample = device.backlog.release(nowMs)
       if (sample) this.#enqueue(name, sample)
@@ -179,12 +179,12 @@ export class ActuatorLoop {
   #trouble(): Trouble | undefined {
     const { target, sensor, clock } = this.#options
     if (this.#missing !== undefined) {
-      const message = `the sensor ${sensor.name} has no property ${this.#missing}, which the model takes`
+      const message = `sensor ${sensor.name} has no property ${this.#missing}, which the model requires`
       return { reason: 'ModelMismatch', message }
     }
     const most = this.#samples?.crowdedAt
     if (most !== undefined) {
-      const message = `windows of this size fit for ${most} devices, and others get no answers: use fewer rows or columns, or more nodes`
+      const message = `windows of this size fit for ${most} devices; further devices get no predictions: use fewer rows or columns, or more nodes`
       return { reason: 'MessagesRefused', message }
     }
     const failure = this.#failure
@@ -200,7 +200,7 @@ export class ActuatorLoop {
       delivery: new Delivery(actuator, (sensor.stepSeconds ?? 1) * 1000, this.#restartedMs),
       backlog: new Backlog(),
     })
-    // A sensor makes rows of no more devices within an hour: the one that is forgotten was made safe long ago.
+    // A sensor has the same device limit per hour, so an evicted device got its fail-safe long ago.
     return lastHeard(this.#devices, name, { most: MAXIMUM_DEVICES, begin })
   }
 
@@ -208,12 +208,12 @@ export class ActuatorLoop {
     this.#ignored[reason] = (this.#ignored[reason] ?? 0) + 1
   }
 
-  /** Returns true, and reports it, if a row is older than the fail-safe allows. */
+  /** Returns true and records a problem if the row is older than failSafe.afterSeconds. */
   #rejectOutdated(overMs: number): boolean {
     const { actuator, sensor, clock } = this.#options
     if (clock() - overMs < (actuator.failSafe?.afterSeconds ?? Infinity) * 1000) return false
     this.#ignore('outdated')
-    // Rows of an OPC UA server have the node's time, and the sensor reports a server that hangs.
+    // OPC UA rows use the node's clock, so skew is not the cause. The sensor itself reports a hung server.
     if (!sensor.opcua) this.#failure = { ...OUTDATED, atMs: clock(), isOver: false }
     return true
   }
@@ -221,7 +221,7 @@ export class ActuatorLoop {
   #submit(name: string, { backlog }: Device, sample: Sample): void {
     const { actuator, clock } = this.#options
     if (backlog.isWaiting) this.#ignore('backlog')
-    // An event carries its time, so an old one misleads nobody.
+    // Only states are deferred. An event includes its timestamp, so an old event is not misleading.
     const isState = actuator.on !== undefined || actuator.setPoint !== undefined
     if (!isState || !backlog.defer(sample, clock())) this.#enqueue(name, sample)
   }
@@ -250,18 +250,18 @@ export class ActuatorLoop {
     const { actuator, sensor, clock } = this.#options
     const device = this.#devices.get(name)
     if (!device) return
-    // The unfinished step of a dead source closes late, and must not end the fail-safe.
+    // A dead source's unfinished step closes late and must not clear the fail-safe.
     if (heardMs < device.failSafeMs) {
       this.#ignore('outdated')
       return
     }
     const { message } = device.state
     const about = { ...answer, device: name, timeMs: rows.at(-1)?.timeMs ?? 0 }
-    // A step closes late after a restart or when its server hangs, which must not delay the fail-safe.
+    // A step closes late after a restart or a server hang. That must not postpone the fail-safe.
     const dueMs = sensor.opcua ? overMs : heardMs + (sensor.stepSeconds ?? 0) * 1000 + CLOSING_MS
     const answeredMs = Math.max(Math.min(dueMs, clock()), device.state.answeredMs)
     const state = afterAnswer(actuator, device.state, about, answeredMs)
-    // An answer that cannot be written is none: the device must not run on an old value without a fail-safe.
+    // Discard an unwritable prediction, or the device would keep an old value and never get the fail-safe.
     const mismatch = state.message && this.#options.target.mismatchOf?.(state.message.payload)
     if (mismatch) {
       this.#failure = { ...mismatch, atMs: clock(), isOver: false }
@@ -289,7 +289,7 @@ export class ActuatorLoop {
       (error: unknown) => {
         end('failed', clock())
         const cause = error instanceof Error ? error.message : String(error)
-        this.#refusal = { reason: 'SourceUnreachable', message: `a message was not taken: ${cause}` }
+        this.#refusal = { reason: 'SourceUnreachable', message: `failed to send a command: ${cause}` }
       },
     )
   }

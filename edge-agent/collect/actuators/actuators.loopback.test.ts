@@ -1,4 +1,4 @@
-// From a sensor's message to an actuator's, with the programs that run on a node: collector and agent, and a real broker between.
+// Tests the path from sensor message to actuator command with real collector, agent and broker processes.
 import { mkdir, mkdtemp, readdir, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -23,7 +23,7 @@ let device: MqttClient
 let distribution: ScriptedDistribution
 let agentPort: number
 let processes: EdgeProcess[]
-/** What the device was told. */
+/** Commands received by the device. */
 let told: string[]
 beforeEach(async () => {
   folder = await mkdtemp(join(tmpdir(), 'actuators-'))
@@ -77,7 +77,7 @@ async function start(agent?: object, sensorName = 'gauges'): Promise<EdgeProcess
   return running
 }
 
-/** Sends readings until the device is told this. */
+/** Publishes readings until the device receives the expected command. */
 async function tells(pressure: number, want: string): Promise<void> {
   await expect
     .poll(async () => {
@@ -87,14 +87,14 @@ async function tells(pressure: number, want: string): Promise<void> {
     .toBe(`press/a/valve ${want}`)
 }
 
-it('tells a device what the model says, and makes it safe when the agent is killed, restart or not', async () => {
+it('sends predicted commands, and the fail-safe when the agent is killed, even across a collector restart', async () => {
   const agent = await startAgent()
   const collector = await start()
   await tells(9, 'open')
   await tells(1, 'close')
   await tells(9, 'open')
   await agent.kill('SIGKILL')
-  // Readings go on: only the answers are missing.
+  // Readings continue; only the predictions are missing.
   await tells(9, 'safe')
   const before = told.length
   await collector.kill('SIGKILL')
@@ -104,7 +104,7 @@ it('tells a device what the model says, and makes it safe when the agent is kill
   await tells(9, 'open')
 })
 
-it('makes a device safe that only a sensor of another name has heard', async () => {
+it('sends the fail-safe to a device that was seen only before its sensor was renamed', async () => {
   await startAgent()
   const collector = await start()
   await expect
@@ -118,7 +118,7 @@ it('makes a device safe that only a sensor of another name has heard', async () 
   await expect.poll(() => told.at(-1)).toBe('press/a/valve safe')
 })
 
-it('reaches an agent with TLS and tokens, also after both were rotated', async () => {
+it('connects to an agent with TLS and tokens, even after both are rotated', async () => {
   const [ofAgent, ofCollector] = [join(folder, 'protection'), join(folder, 'secrets', 'access')]
   const write = async (into: string, files: Record<string, string>) => {
     await mkdir(into, { recursive: true })

@@ -1,4 +1,4 @@
-// What a collector tells devices: every actuator of a DeviceProfile hears the rows of its sensor, asks the node's agent, and sends.
+// Runs a DeviceProfile's actuators: each passes its sensor's rows to the node's agent and sends the resulting commands.
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 
@@ -18,16 +18,16 @@ import type { Target } from './target.ts'
 
 export interface ActuatorsOptions {
   readonly configuration: CollectionConfiguration
-  /** Its name. */
+  /** Kubernetes node name. */
   readonly node: string
-  /** Of the node's agent, such as http://192.0.2.7:8000 */
+  /** Address of the node's agent, such as http://192.0.2.7:8000 */
   readonly agent: string
-  /** Holds a folder for each Secret. */
+  /** Contains one directory per mounted Secret. */
   readonly secretsFolder: string
   readonly targetOf: (actuator: Actuator) => Target
-  /** Of the DeviceProfile on the node. */
+  /** The DeviceProfile's directory on the node. */
   readonly readingsFolder: string
-  /** The database of a sensor. */
+  /** Returns the path of a sensor's database. */
   readonly fileOf: (sensor: Sensor) => string
   readonly log: Logger
   /** Unix milliseconds. */
@@ -35,13 +35,13 @@ export interface ActuatorsOptions {
   readonly signal: AbortSignal
 }
 
-/** Enough to make whole samples of, at once. */
+/** Rows scanned at startup, enough to rebuild complete samples immediately. */
 const RECENT_ROWS = 100_000
 
 interface Running {
   readonly sensor: string
   readonly loop: ActuatorLoop
-  /** Only with a fail-safe. */
+  /** Set only if the actuator has a fail-safe. */
   readonly roster: Roster | undefined
 }
 
@@ -49,7 +49,7 @@ export class Actuators {
   readonly #loops: readonly Running[]
   readonly #now: () => number
 
-  /** Reads what the sensors have heard before, which may take a second. */
+  /** Restores recent rows from the sensor databases, which may block for a second. */
   constructor(options: ActuatorsOptions) {
     const { configuration, targetOf, signal } = options
     const protection = configuration.agent && {
@@ -78,7 +78,7 @@ export class Actuators {
     for (const { sensor, loop } of this.#loops) if (sensor === row.sensor) loop.take(row, this.#now())
   }
 
-  /** The sensor's source has confirmed that the device's newest row still holds. */
+  /** The sensor's source confirmed that the device's newest row is still valid. */
   confirm(name: string, device: string): void {
     for (const { sensor, loop } of this.#loops) if (sensor === name) loop.confirm(device)
   }
@@ -87,7 +87,7 @@ export class Actuators {
     return this.#loops.map(({ loop }) => loop.report())
   }
 
-  /** Makes devices safe, and sends what could not be sent. Call it several times a second. */
+  /** Sends due fail-safes and retries unsent commands. Call several times a second. */
   look(): void {
     for (const { loop, roster } of this.#loops) {
       loop.look()
@@ -104,9 +104,9 @@ function recall(
 ): void {
   const beforeMs = (failSafe?.afterSeconds ?? 0) * 1000
   const reach = { rows: input?.rows ?? 1, among: RECENT_ROWS, beforeMs }
-  // The time of a step is its beginning.
+  // A step's timestamp is its start, so its age is counted from one step later.
   const stepMs = (sensor.stepSeconds ?? 0) * 1000
-  // Such a sensor stores only changes: an old row may have been confirmed until the restart.
+  // An OPC UA sensor without steps stores only changes, so an old row may have been valid until the restart.
   const isOnChange = sensor.opcua !== undefined && sensor.stepSeconds === undefined
   for (const row of newestRows(fileOf(sensor), sensor, reach))
     loop.recall(row, isOnChange ? 0 : now() - row.timeMs - stepMs)

@@ -1,4 +1,4 @@
-// Which certificates a collector accepts from its agent, and which token it sends. actuators.loopback.test.ts has a real agent.
+// Tests certificate verification and token selection against a stub. actuators.loopback.test.ts uses a real agent.
 import { once } from 'node:events'
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { createServer as createPlainServer, type RequestListener } from 'node:http'
@@ -26,7 +26,7 @@ const [issued, foreign, misnamed] = [
 ]
 const [own, next] = [await selfSignedCertificate(NAME), await selfSignedCertificate(NAME)]
 
-/** A server that accepts the token "good". */
+/** Starts a server that accepts the token "good". */
 async function start(served: TestCertificate | undefined, files: Record<string, string>) {
   const received: (string | undefined)[] = []
   const listener: RequestListener = ({ headers: { authorization } }, response) => {
@@ -56,34 +56,39 @@ async function outcome(connection: AgentConnection): Promise<unknown> {
 
 it.each([
   {
-    what: 'the one it was given, with its authority',
+    what: 'the configured certificate with its CA',
     served: issued,
     chain: issued.certificate,
     ca: issued.authority,
   },
-  { what: 'the one it was given, without its authority', served: issued, chain: issued.certificate, ca: '' },
-  { what: 'a self-signed one', served: own, chain: own.certificate, ca: '' },
-  { what: 'the next self-signed one in ca.crt', served: next, chain: own.certificate, ca: next.certificate },
+  { what: 'the configured certificate without its CA', served: issued, chain: issued.certificate, ca: '' },
+  { what: 'a self-signed certificate', served: own, chain: own.certificate, ca: '' },
   {
-    what: 'the previous self-signed one in ca.crt',
+    what: 'the next self-signed certificate, listed in ca.crt',
+    served: next,
+    chain: own.certificate,
+    ca: next.certificate,
+  },
+  {
+    what: 'the previous self-signed certificate, listed in ca.crt',
     served: own,
     chain: next.certificate,
     ca: own.certificate,
   },
   {
-    what: 'a renewed one of the same name',
+    what: 'a renewed certificate with the same name',
     served: issued,
     chain: foreign.certificate,
     ca: issued.authority,
   },
-])('accepts a certificate: $what', async ({ served, chain, ca }) => {
+])('accepts $what', async ({ served, chain, ca }) => {
   const { address, folder } = await start(served, { 'tls.crt': chain, 'ca.crt': ca, inference: 'good' })
   expect(await outcome(new AgentConnection(address, { folder, tls: true }))).toBe(200)
 })
 
 it.each([
   {
-    what: 'another authority',
+    what: 'a certificate from another CA',
     served: foreign,
     chain: issued.certificate,
     ca: issued.authority,
@@ -97,14 +102,20 @@ it.each([
     says: 'collector rejects (',
   },
   {
-    what: 'another name',
+    what: 'a certificate for another name',
     served: misnamed,
     chain: issued.certificate,
     ca: misnamed.authority,
     says: 'issued for other names',
   },
   { what: 'no TLS', served: undefined, chain: issued.certificate, ca: '', says: 'fails the TLS handshake' },
-  { what: 'no certificate to compare with', served: issued, chain: '', ca: '', says: 'has no certificate' },
+  {
+    what: 'a certificate, if the collector has none to verify it against',
+    served: issued,
+    chain: '',
+    ca: '',
+    says: 'has no certificate',
+  },
 ])('sends nothing to a server with $what', async ({ served, chain, ca, says }) => {
   const { address, folder, received } = await start(served, {
     'tls.crt': chain,
@@ -127,7 +138,7 @@ it('tries the next token after a rejection, and keeps the one that works', async
 
 it.each([
   { inference: 'revoked', says: "rejects the collector's token" },
-  { inference: '', says: 'requires a token, and the collector has none' },
+  { inference: '', says: 'requires a token, but the collector has none' },
 ])('reports that the agent $says', async ({ inference, says }) => {
   const { address, folder, received } = await start(undefined, { inference })
   const ending = new AbortController()

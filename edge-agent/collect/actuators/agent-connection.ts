@@ -10,12 +10,12 @@ import { getCACertificates, type PeerCertificate, type TLSSocket } from 'node:tl
 import { readOptional } from '../sources/secret.ts'
 
 export interface AgentProtection {
-  /** Has the files `tls.crt`, `ca.crt` and `inference`, each optional. */
+  /** Directory with the optional files `tls.crt`, `ca.crt` and `inference`. */
   readonly folder: string
   readonly tls: boolean
 }
 
-/** Its message continues "the agent at ADDRESS", and never contains a token. */
+/** The message completes the sentence "the agent at ADDRESS …" and never contains a token. */
 export class AgentAccessError extends Error {
   override readonly name = 'AgentAccessError'
 }
@@ -30,7 +30,7 @@ interface Files {
 const NO_FILES: Files = { chain: '', authorities: '', tokens: [] }
 const REREAD_MS = 1_000
 const CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g
-/** The agent ignores other lines too. */
+/** Lines that do not match are ignored, as in the agent. */
 const TOKEN = /^[!-~]+$/
 
 export class AgentConnection {
@@ -38,7 +38,7 @@ export class AgentConnection {
   readonly #protection: AgentProtection | undefined
   #files = { readMs: -Infinity, content: Promise.resolve(NO_FILES) }
   #pool = { trusted: '', sockets: new Sockets({ keepAlive: true }) }
-  /** Used until the agent rejects it or it leaves the file. */
+  /** Used until the agent rejects it or it is removed from the file. */
   #token: string | undefined
 
   /** @param address such as http://192.0.2.7:8000 */
@@ -47,7 +47,7 @@ export class AgentConnection {
     this.#protection = protection
   }
 
-  /** A POST if there is a body, otherwise a GET. */
+  /** Sends a POST if there is a body, otherwise a GET. */
   async send(path: string, body: string | undefined, signal: AbortSignal): Promise<IncomingMessage> {
     const files = await this.#read()
     const token = (this.#token = files.tokens.find((each) => each === this.#token) ?? files.tokens[0])
@@ -57,7 +57,7 @@ export class AgentConnection {
       agent: this.#socketsFor(files),
       signal,
     })
-    // Errors after the response has begun reach its reader.
+    // Errors after the response has started are raised on the response stream instead.
     outgoing.on('error', () => {})
     outgoing.end(body)
     const [response] = (await once(outgoing, 'response').catch((error: unknown) => {
@@ -72,7 +72,7 @@ export class AgentConnection {
   #rejected(token: string | undefined, { tokens }: Files): AgentAccessError {
     if (token === undefined)
       return new AgentAccessError(
-        'requires a token, and the collector has none: see the chart value agent.tokens',
+        'requires a token, but the collector has none: see the chart value agent.tokens',
       )
     if (this.#token === token) this.#token = tokens[tokens.indexOf(token) + 1]
     return new AgentAccessError("rejects the collector's token: see the chart value agent.tokens")
@@ -112,8 +112,8 @@ async function readFiles(folder: string): Promise<Files> {
 }
 
 /**
- * One certificate serves all nodes, so it rarely names this node's address. Accepted are the certificates in the files,
- * and a renewed one: from a trusted issuer, and with a name of the current one. Without `ca.crt`, public issuers are trusted.
+ * All nodes share one certificate, so it rarely names this node's address. Accepts the Secret's certificates, or a
+ * renewal from a trusted CA that shares a name with the current one. Without `ca.crt`, public CAs are trusted.
  */
 function verifyingSockets({ chain, authorities }: Files): Sockets {
   const given = [...(chain + authorities).matchAll(CERTIFICATE)].map(([pem]) => pem)
@@ -132,7 +132,7 @@ function verifyingSockets({ chain, authorities }: Files): Sockets {
 
 function tlsErrorOf(error: unknown, socket: TLSSocket | null): AgentAccessError | undefined {
   const remedy = 'see the chart value agent.tls'
-  // A code such as CERT_HAS_EXPIRED, although Node.js declares an Error.
+  // At runtime this is a code such as CERT_HAS_EXPIRED, although Node.js types it as an Error.
   const failure: unknown = socket?.authorizationError
   if (typeof failure === 'string')
     return new AgentAccessError(`has a certificate that the collector rejects (${failure}): ${remedy}`)

@@ -1,4 +1,4 @@
-// Against the agent's own endpoints, with real models.
+// Tests the inference client against the agent's real endpoints and real models.
 import { once } from 'node:events'
 import type { AddressInfo } from 'node:net'
 
@@ -23,7 +23,7 @@ let agent: Agent
 beforeAll(async () => {
   const described = (model: Uint8Array, data: object = {}) =>
     describedModel(model, JSON.stringify({ columns: columns.map((name) => ({ name })), ...data }))
-  /** Of the last column. */
+  /** Builds a model that applies `op` to the last column. */
   const endingIn = (op: string) =>
     modelBytes({
       nodes: [node('MatMul', ['x', 'w'], 'last'), node(op, ['last'], 'y')],
@@ -51,47 +51,47 @@ const question = (model: string, values: (number | null)[] = [0.25, -3, 5]) => {
 }
 
 it.each([
-  { model: 'plain', what: 'the best of several', want: { level: 2 } },
-  { model: 'named', what: 'a class with a name', want: { level: 2, name: 'jammed' } },
-  { model: 'value', what: 'a value', want: { level: 5 } },
-  { model: 'probability', what: 'the likelier of two classes', want: { level: 1, name: 'loud' } },
-])('says $what', async ({ model, want }) => {
+  { model: 'plain', what: 'the index of the highest output', want: { level: 2 } },
+  { model: 'named', what: 'a named class', want: { level: 2, name: 'jammed' } },
+  { model: 'value', what: 'a regression value', want: { level: 5 } },
+  { model: 'probability', what: 'the more likely of two classes', want: { level: 1, name: 'loud' } },
+])('returns $what', async ({ model, want }) => {
   expect(await agent.ask(question(model))).toEqual(want)
   expect(await agent.ask(question(model))).toEqual(want)
 })
 
 it.each([
   {
-    what: 'the model needs a value that is missing',
+    what: 'a required value is missing',
     asked: question('plain', [1, null, 3]),
     want: {
       reason: 'ModelMismatch',
-      message: expect.stringMatching(/^city\.plain needs a value of b, which a row lacks: /) as string,
+      message: expect.stringMatching(/^city\.plain requires b, which is missing from a row: /) as string,
     },
   },
   {
-    what: 'the model has other columns',
+    what: 'the model has different columns',
     asked: { ...question('plain'), columns: ['a', 'b', 'd'] },
     want: {
       reason: 'ModelMismatch',
-      message: expect.stringMatching(/^city\.plain does not take what the sensor has: /) as string,
+      message: expect.stringMatching(/^city\.plain does not accept the sensor's data: /) as string,
     },
   },
   {
-    what: 'the model is not there in time',
+    what: 'the model is not loaded before the timeout',
     asked: { ...question('other'), patienceMs: 1 },
     want: { reason: 'AgentUnreachable', message: expect.stringMatching(/^the agent at /) as string },
   },
-])('says why there is no answer: $what', async ({ asked, want }) => {
+])('returns a problem when $what', async ({ asked, want }) => {
   expect(await agent.ask(asked)).toEqual(want)
 })
 
-it.each([-1, 0])('gives no answer for the logarithm of %d, which is not finite', async (value) => {
+it.each([-1, 0])('returns no prediction for the logarithm of %d, which is not finite', async (value) => {
   const answer = await agent.ask({ ...question('logarithm', [0, 0, value]), patienceMs: 500 })
   expect(answer).not.toHaveProperty('level')
 })
 
-it('waits for an agent that starts again', async () => {
+it('retries until a restarting agent is back', async () => {
   const { port } = server.address() as AddressInfo
   server.close()
   if ('closeAllConnections' in server) server.closeAllConnections()

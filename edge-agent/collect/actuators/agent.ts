@@ -1,5 +1,5 @@
-// Asks the node's agent what a model says of a sample. What comes back is a class or a value, or else why there is none: never the agent's
-// own words, as they may quote the sample.
+// Inference client for the node's agent. Returns a class, a value or a problem. The agent's error text is never passed
+// on, because it may quote the sample.
 import { setTimeout as delay } from 'node:timers/promises'
 
 import { z } from 'zod'
@@ -16,14 +16,14 @@ export interface Question {
   /** <namespace>.<name> */
   readonly model: string
   readonly columns: readonly string[]
-  /** The oldest row first. */
+  /** Oldest row first. */
   readonly sample: readonly SampleRow[]
-  /** How long an answer is awaited. */
+  /** Total time allowed for the request, including retries. */
   readonly patienceMs: number
 }
 
 class Unanswered extends Error {
-  override readonly name = 'Unanswered'
+  override readonly name = 'PredictionError'
   readonly reason: Problem
 
   constructor(reason: Problem, message: string) {
@@ -41,31 +41,31 @@ const Inference = z.object({
   outputs: z.array(z.object({ data: z.array(z.unknown()) })).min(1),
 })
 
-/** The output that has the name of the best class. */
+/** Name of the output that contains the predicted class name. */
 const PREDICT = 'predict'
 const MAXIMUM_ANSWER_BYTES = 1024 * 1024
-/** An agent that starts again is back within seconds. */
+/** Short, because a restarting agent is back within seconds. */
 const RETRY_MS = 250
 
 interface Classes {
   readonly version: string
-  /** Undefined when they have none. */
+  /** Undefined if the model's classes have no names. */
   readonly names: readonly string[] | undefined
 }
 
 export class Agent {
   readonly #connection: AgentConnection
   readonly #signal: AbortSignal
-  /** Of each model, for as long as it has one version. */
+  /** Class names by model, cached until the model version changes. */
   readonly #classes = new Map<string, Classes>()
 
-  /** @param address such as http://192.0.2.7:8000  @param signal ends all questions */
+  /** @param address such as http://192.0.2.7:8000 @param signal aborts all requests */
   constructor(address: string, signal: AbortSignal, protection?: AgentProtection) {
     this.#connection = new AgentConnection(address, protection)
     this.#signal = signal
   }
 
-  /** Why there is no answer is known when the sample is refused, or the patience over. */
+  /** Retries while the agent is unreachable. Returns a problem on timeout or if the sample is rejected. */
   async ask(question: Question): Promise<Answer | Trouble> {
     const over = AbortSignal.any([this.#signal, AbortSignal.timeout(question.patienceMs)])
     let failure: Unanswered | undefined
@@ -73,9 +73,9 @@ export class Agent {
       try {
         return await this.#askOnce(question, over)
       } catch (error) {
-        // It may be another model by now.
+        // Drop the cached classes: the model may have been replaced.
         this.#classes.delete(question.model)
-        // An attempt that the timeout cut short must not hide why the earlier ones failed.
+        // An attempt aborted by the timeout must not hide why the earlier attempts failed.
         failure = over.aborted && failure ? failure : this.#failureOf(error)
         const { reason, message } = failure
         if (reason !== 'AgentUnreachable') return { reason, message }
@@ -109,13 +109,13 @@ export class Agent {
     if (response.statusCode === 200) return JSON.parse(text.toString()) as unknown
     if (response.statusCode === 404) throw this.#unreachable(`has not loaded ${question.model}`)
     if (response.statusCode !== 400 && response.statusCode !== 413)
-      throw this.#unreachable(`answers with status ${response.statusCode}`)
+      throw this.#unreachable(`responded with status ${response.statusCode}`)
     throw new Unanswered('ModelMismatch', refusalOf(question))
   }
 
   #failureOf(error: unknown): Unanswered {
     if (error instanceof Unanswered) return error
-    return this.#unreachable(error instanceof AgentAccessError ? error.message : 'does not answer')
+    return this.#unreachable(error instanceof AgentAccessError ? error.message : 'does not respond')
   }
 
   #unreachable(what: string): Unanswered {
@@ -123,7 +123,7 @@ export class Agent {
   }
 }
 
-/** A tensor for each column, with the numbers as they are stored: the agent makes of them what the model takes. */
+/** Builds one tensor per column from the stored values. The agent applies the model's preprocessing. */
 export function tensorsOf(columns: readonly string[], sample: readonly SampleRow[]): GivenTensor[] {
   return columns.map((name, column) => {
     const data = sample.map(({ values }) => values[column])
@@ -131,24 +131,24 @@ export function tensorsOf(columns: readonly string[], sample: readonly SampleRow
   })
 }
 
-/** The agent's own words are for those who may see the sample. */
+/** Explains a rejected sample without the agent's error text, which may quote the sample. */
 function refusalOf({ model, columns, sample }: Question): string {
   const missing = columns.find((_, column) => sample.some(({ values }) => values[column] === null))
   if (missing === undefined)
-    return `${model} does not take what the sensor has: compare its properties with the inputs of the EdgeModel`
-  const remedies = 'give the property a default, or say in the EdgeModel what stands for missing values'
-  return `${model} needs a value of ${missing}, which a row lacks: ${remedies}`
+    return `${model} does not accept the sensor's data: compare the sensor's properties with the inputs of the EdgeModel`
+  const remedies = 'give the property a default, or configure missing values in the EdgeModel'
+  return `${model} requires ${missing}, which is missing from a row: ${remedies}`
 }
 
-/** @param data what the model says of the one sample */
+/** @param data the model's output for a single sample */
 function answerIn(data: readonly unknown[], names: readonly string[] | undefined): Answer {
   const [first] = data
   const isNamed = names !== undefined && typeof first === 'string'
   const numbers = data.map(Number)
   const level = isNamed ? names.indexOf(first) : data.length === 1 ? Number(first) : bestOf(numbers)
-  if (level === -1 && isNamed) throw new Error('the classes have changed')
+  if (level === -1 && isNamed) throw new Error("the model's classes have changed")
   if (Number.isFinite(level)) return { level, name: names?.[level] }
-  throw new Unanswered('ModelMismatch', 'the model answers with texts, and an actuator needs numbers')
+  throw new Unanswered('ModelMismatch', 'the model returns strings, but an actuator needs numbers')
 }
 
 function bestOf(numbers: readonly number[]): number {

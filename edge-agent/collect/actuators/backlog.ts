@@ -1,16 +1,16 @@
-// Keeps one device's backlog from replaying old states: while its rows catch up with the present, only the newest is kept. A clock that
-// is steadily behind is no backlog. Times are milliseconds of a monotonic clock.
+// Stops a device's backlog from replaying old states: while its rows catch up with the present, only the newest is
+// kept. A clock that is steadily behind does not count as a backlog. Times are monotonic milliseconds.
 
 interface Dated {
-  /** When its newest row was complete. */
+  /** When the sample's newest row was complete. */
   readonly overMs: number
 }
 
-/** A row that is this much older on arrival than the device's rows usually are may be the start of a backlog. */
+/** A row that arrives this much older than the device's usual delay may be the start of a backlog. */
 const TOLERANCE_MS = 2_000
-/** The backlog has ended when the rows gain less than half of this time within it. */
+/** The backlog has ended when the rows' age shrinks by less than half of this interval between two checks. */
 const CHECK_MS = 1_000
-/** A device whose clock runs fast never stops catching up. */
+/** Caps the wait, because a device with a fast clock appears to catch up forever. */
 const MOST_WAIT_MS = 10_000
 
 export class Backlog<Sample extends Dated> {
@@ -23,7 +23,7 @@ export class Backlog<Sample extends Dated> {
     return this.#newest !== undefined
   }
 
-  /** Returns false if the sample is current. Otherwise it is kept, in place of the one that waited. */
+  /** Returns false if the sample is current. Otherwise holds it back, replacing the previously held sample. */
   defer(sample: Sample, nowMs: number): boolean {
     const ageMs = nowMs - sample.overMs
     if (!this.#newest) {
@@ -38,7 +38,7 @@ export class Backlog<Sample extends Dated> {
     return true
   }
 
-  /** The newest sample, once the backlog has ended. */
+  /** Returns the held sample once the backlog has ended. */
   release(nowMs: number): Sample | undefined {
     if (!this.#newest || nowMs - this.#checked.atMs < CHECK_MS) return undefined
     const { sample, ageMs } = this.#newest

@@ -8,10 +8,10 @@ const SWITCH = {
   failSafe: { afterSeconds: 60, payload: 'safe' },
 }
 
-/** Seconds, and the level of the answer that comes then; without one, time has passed. */
+/** A time in seconds and the level predicted at that time. Without a level, only the clock advances. */
 type Event = readonly [seconds: number, level?: number]
 
-/** What a device is told, with the second. */
+/** Returns the commands for the device, each prefixed with its time in seconds. */
 function told(rules: Parameters<typeof afterTime>[0], events: readonly Event[]): string[] {
   let state: DeviceState = awaitingAnswer(0)
   return events.flatMap(([seconds, level]) => {
@@ -26,10 +26,10 @@ function told(rules: Parameters<typeof afterTime>[0], events: readonly Event[]):
   })
 }
 
-describe('a device with two limits', () => {
+describe('a device with on and off thresholds', () => {
   it.each<{ name: string; events: Event[]; want: string[] }>([
     {
-      name: 'is told when an answer reaches a limit, and not again',
+      name: 'gets one command each time a prediction crosses a threshold',
       events: [
         [1, 2],
         [2, 3],
@@ -40,7 +40,7 @@ describe('a device with two limits', () => {
       want: ['1 relief', '3 normal', '5 relief'],
     },
     {
-      name: 'is told nothing between the limits',
+      name: 'gets no command between the thresholds',
       events: [
         [1, 1.5],
         [2, 2],
@@ -50,17 +50,17 @@ describe('a device with two limits', () => {
       want: ['2 relief'],
     },
     {
-      name: 'is made safe when no answer ever comes, once',
+      name: 'gets the fail-safe once if no prediction ever arrives',
       events: [[59], [60], [61], [500]],
       want: ['60 safe'],
     },
     {
-      name: 'is made safe when answers stop, and again when they stop again',
+      name: 'gets the fail-safe each time predictions stop',
       events: [[1, 2], [60], [61], [70, 1.5], [129], [130]],
       want: ['1 relief', '61 safe', '130 safe'],
     },
     {
-      name: 'stays safe until an answer reaches a limit',
+      name: 'stays in the fail-safe state until a prediction crosses a threshold',
       events: [[1, 2], [61], [70, 1.5], [80, 2]],
       want: ['1 relief', '61 safe', '80 relief'],
     },
@@ -72,13 +72,13 @@ describe('a device with two limits', () => {
 it.each([
   { setPoint: {}, want: ['1 21.5', '3 -400', '4 1000', '64 20'] },
   { setPoint: { minimum: 0, maximum: 30 }, want: ['1 21.5', '3 0', '4 30', '64 20'] },
-])('a set point is a bare number within $setPoint', ({ setPoint, want }) => {
+])('sends a set point as a plain number clamped to $setPoint', ({ setPoint, want }) => {
   const rules = { setPoint, failSafe: { afterSeconds: 60, payload: '20' } }
   expect(told(rules, [[1, 21.5], [2, 21.5], [3, -400], [4, 1000], [64]])).toEqual(want)
 })
 
-describe('a device without limits', () => {
-  it('is told every answer, and what to do without', () => {
+describe('a device without thresholds', () => {
+  it('gets every prediction, and the fail-safe when predictions stop', () => {
     const rules = { failSafe: { afterSeconds: 60, payload: 'none' } }
     expect(told(rules, [[1, 0.25], [2, 0.25], [61], [62], [63, 1]])).toEqual([
       '1 {"device":"a","time":"1970-01-01T00:00:01.000Z","value":0.25}',
@@ -88,7 +88,7 @@ describe('a device without limits', () => {
     ])
   })
 
-  it('is told the name of the class, if it has one', () => {
+  it('gets the class name if the class has one', () => {
     const answer = { device: 'a', timeMs: 0, level: 2, name: 'jammed' }
     const { message } = afterAnswer({}, awaitingAnswer(0), answer, 0)
     expect(message?.payload).toBe(

@@ -1,34 +1,34 @@
-// What a device should be sent, from a model's answers and the time that passes: pure functions. delivery.ts decides when. Times are
-// milliseconds of a monotonic clock.
+// Pure functions that decide what to send to a device, given predictions and elapsed time. delivery.ts decides when to
+// send it. Times are monotonic milliseconds.
 import type { Actuator } from './settings.ts'
 
 export interface Answer {
-  /** Class, counted from 0, or the value of a model with one output. Always finite. */
+  /** Zero-based class index, or the value of a single-output model. Always finite. */
   readonly level: number
   /** Name of the class, if it has one. */
   readonly name?: string | undefined
 }
 
-/** An answer about the newest row of a device. */
+/** A prediction for a device's newest row. */
 export interface DeviceAnswer extends Answer {
   readonly device: string
   /** Unix time of the row. */
   readonly timeMs: number
 }
 
-/** Two objects are two messages, even with the same payload. */
+/** Compared by identity: two objects are distinct messages even if their payloads are equal. */
 export interface Message {
   readonly payload: string
-  /** An event is sent once. The other kinds hold until they are replaced, so they are sent again. */
+  /** An event is sent once. The other kinds stay valid until replaced, so they are resent. */
   readonly kind: 'event' | 'state' | 'failSafe'
 }
 
 export interface DeviceState {
-  /** When the last answer came; before the first, since when it is awaited. */
+  /** Time of the last prediction or, before the first, the time when waiting began. */
   readonly answeredMs: number
-  /** The fail-safe has triggered, and no answer has come since. */
+  /** The fail-safe has triggered, and no prediction has arrived since. */
   readonly isSilent: boolean
-  /** What the answers or the fail-safe demand. Absent while all answers lay between the two limits. */
+  /** The desired message. Absent as long as all predictions have been between the two thresholds. */
   readonly message?: Message | undefined
 }
 
@@ -54,7 +54,7 @@ export function afterTime({ failSafe }: Rules, state: DeviceState, nowMs: number
   return { ...state, isSilent: true, message: { payload: failSafe.payload, kind: 'failSafe' } }
 }
 
-/** Undefined between the two limits. */
+/** Returns undefined between the two thresholds. */
 function messageFor({ on, off, setPoint }: Rules, answer: DeviceAnswer): Message | undefined {
   const { level, name, device, timeMs } = answer
   if (setPoint) {

@@ -1,8 +1,9 @@
-// When a message goes to one device. A state is sent again whenever the device may lack it, and a change waits for holdSeconds after the
-// device got the previous one. Times are milliseconds of a monotonic clock.
+// Decides when to send a command to one device. A state is resent whenever the device may have missed it, and a change
+// waits until holdSeconds after the device received the previous state. Times are monotonic milliseconds.
 //
-// A broker's acknowledgement does not show that the device has a message. So each copy restarts the hold until one was sent between two
-// rows that came on time; the hold then counts from that copy. No copies are sent while a change waits, so it cannot starve.
+// A broker's acknowledgment does not prove delivery. Each resend therefore restarts the hold, until one is sent
+// between two on-time rows; the hold then counts from that send. Resends pause while a change is waiting, so the change
+// cannot starve.
 import type { Message } from './decide.ts'
 import { Presence } from './presence.ts'
 import type { Actuator } from './settings.ts'
@@ -13,7 +14,7 @@ interface Attempt {
   readonly message: Message
   readonly connection: object
   readonly startedMs: number
-  /** When it was acknowledged or failed. One that failed may have arrived all the same. */
+  /** When the send was acknowledged or failed. A failed send may still have arrived. */
   endedMs?: number
   hasFailed?: boolean
 }
@@ -22,18 +23,18 @@ interface Attempt {
 type Outcome = 'acknowledged' | 'unsettled' | 'failed'
 
 const RETRY_MS = 5_000
-/** What is due is checked only a few times a second, and a repeat must come within its interval. */
+/** Repeats are sent this much early, because due times are checked only a few times a second. */
 const EARLY_MS = 400
-/** The answer to a returning device's first row may replace the state, so the resend waits for it. */
+/** A resend to a returning device waits this long for the prediction on its first row, which may replace the state. */
 const ANSWER_WAIT_MS = 1_000
-/** From the broker to a connected device. */
+/** Assumed latency from the broker to a connected device. */
 const TRANSIT_MS = 250
-/** With a hold, a persistent session must not collect several changes. */
+/** With holdSeconds, messages expire quickly so that a persistent session cannot queue several changes. */
 const HELD_EXPIRY_SECONDS = 1
-/** Brokers count the expiry in whole seconds. */
+/** Longest time a held message stays queued. Brokers count expiry in whole seconds. */
 const QUEUED_MS = (HELD_EXPIRY_SECONDS + 1) * 1000
 
-/** How long a broker may queue a message for an absent device; undefined is without limit. */
+/** How long a broker may queue a message for an offline device. Undefined means no limit. */
 export function expirySecondsOf(
   { holdSeconds, repeatSeconds }: Rules,
   { kind }: Message,
@@ -48,15 +49,15 @@ export class Delivery {
   readonly #presence: Presence
   readonly #restartedMs: number
   #last: Attempt | undefined
-  /** The first copy of the current state that was acknowledged since the device's last row. */
+  /** When the current state was first acknowledged since the device's last row. */
   #acknowledgedMs: number | undefined
-  /** The first copy of the current state that the device is taken to have received. */
+  /** When the device is assumed to have first received the current state. */
   #receivedMs: number | undefined
   #resendMs = Infinity
 
   /**
-   * @param intervalMs expected between two rows
-   * @param restartedMs until when an earlier process may have switched the device
+   * @param intervalMs expected interval between rows
+   * @param restartedMs latest time at which a previous process may have switched the device
    */
   constructor(rules: Rules, intervalMs: number, restartedMs: number) {
     this.#rules = rules
@@ -65,7 +66,7 @@ export class Delivery {
   }
 
   noteRow(nowMs: number): void {
-    // An OPC UA server acknowledges for itself.
+    // An OPC UA server is the device itself, so its acknowledgment proves delivery.
     if (this.#rules.opcua) return
     if (this.#presence.isOverdue(nowMs)) {
       this.#receivedMs = undefined
@@ -88,9 +89,9 @@ export class Delivery {
     return last.connection !== connection || nowMs >= this.#nextCopyMs(last)
   }
 
-  /** Call it before sending, and call what it returns with the outcome. */
+  /** Call before sending, then call the returned function with the outcome. */
   begin(message: Message, connection: object, nowMs: number): (outcome: Outcome, endedMs: number) => void {
-    // After a new connection the other side may have restarted and lost the state.
+    // After a reconnect, the peer may have restarted and lost the state.
     if (message.payload !== this.#last?.message.payload || connection !== this.#last.connection)
       this.#receivedMs = this.#acknowledgedMs = undefined
     const attempt: Attempt = { message, connection, startedMs: nowMs }

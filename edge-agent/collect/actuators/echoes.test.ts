@@ -8,7 +8,7 @@ it.each([
   ['mqtt://a', 'plant/d/set', '21', 0, false],
   ['mqtt://a', 'plant/d/value', '21.5', 0, false],
   ['mqtt://b', 'plant/d/set', '21.5', 0, false],
-])('%s %s %s after %d ms is an echo: %s', (...[address, topic, payload, laterMs, want]) => {
+])('classifies %s %s %s after %d ms as an echo: %s', (...[address, topic, payload, laterMs, want]) => {
   let nowMs = 0
   const echoes = new Echoes(() => nowMs)
   echoes.expect('mqtt://a', 'plant/d/set', '21.5')

@@ -1,8 +1,8 @@
-// Recognises an actuator's own commands when a sensor's subscription receives them. As readings they would feed the model its own answers,
-// without end. Only the same broker address, topic and payload match, so a device's readings on that topic are kept.
+// Recognizes an actuator's own commands when a sensor's subscription receives them, which would otherwise create a
+// feedback loop. Broker address, topic and payload must all match, so a device's readings on the same topic are kept.
 import { lastHeard } from './last-heard.ts'
 
-/** A broker returns a message within this time. */
+/** A broker is assumed to echo a message within this time. */
 const ECHO_MS = 10_000
 const MOST_COMMANDS = 10_000
 
@@ -10,12 +10,12 @@ export class Echoes {
   readonly #clock: () => number
   readonly #commands = new Map<string, { sentMs: number }>()
 
-  /** @param clock milliseconds */
+  /** @param clock returns milliseconds */
   constructor(clock: () => number) {
     this.#clock = clock
   }
 
-  /** Call it before publishing. */
+  /** Call before publishing. */
   expect(address: string, topic: string, payload: string): void {
     const key = `${address}\0${topic}\0${payload}`
     lastHeard(this.#commands, key, { most: MOST_COMMANDS, begin: () => ({ sentMs: 0 }) }).sentMs =

@@ -1,4 +1,4 @@
-// Seeded histories of outages in virtual time, judged by what the device receives.
+// Property test: simulates random outages in virtual time and checks the commands that the device receives.
 import { setImmediate } from 'node:timers/promises'
 
 import fc from 'fast-check'
@@ -13,7 +13,7 @@ const ROW_MS = 500
 const FAIL_SAFE_SECONDS = 4
 const sensor = sensorOf({})
 
-/** `broker` is the actuator's own: rows go on, and the device reconnects later than the collector. */
+/** `broker` affects only the actuator's broker: rows continue, and the device reconnects later than the collector. */
 const Phase = fc.record({
   away: fc.constantFrom('nothing', 'nothing', 'device', 'broker', 'collector', 'agent', 'acknowledgements'),
   level: fc.constantFrom(0, 5, 9),
@@ -103,7 +103,7 @@ class Plant {
   }
 }
 
-it('a device ends in the demanded state, and sees no change within the hold except to the fail-safe', async () => {
+it('brings a device to the desired state after any outage, and breaks the hold only for the fail-safe', async () => {
   const property = fc.asyncProperty(History, async (history) => {
     const { phases, holdSeconds, repeatSeconds, reconnectMs, last } = history
     const plant = new Plant(history)

@@ -1,6 +1,6 @@
-// What is known of each device, in a map whose last entry is the device that was heard last.
+// LRU helper for per-device maps, which are ordered from least to most recently seen.
 
-/** The device's entry, begun if it has none. When there is no room for it, the device that was silent for longest is forgotten. */
+/** Returns the entry, creating it if needed, and marks it most recent. A full map evicts its least recent entry. */
 export function lastHeard<Known>(
   devices: Map<string, Known>,
   name: string,

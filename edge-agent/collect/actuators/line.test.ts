@@ -4,7 +4,7 @@ import { expect, it } from 'vitest'
 
 import { Line } from './line.ts'
 
-it('does few things at once, one for each device, and the newest only', async () => {
+it('limits concurrency, runs one item per device at a time and keeps only the newest waiting item', async () => {
   const begun: string[] = []
   const ends: (() => void)[] = []
   const line = new Line<number>(async (device, item) => {

@@ -1,17 +1,17 @@
-// Work that waits for its turn: few at once, for each device one at a time, and only the newest of each.
+// A work queue with limited concurrency. Per device, one item runs at a time and only the newest one waits.
 export class Line<Item> {
   readonly #work: (device: string, item: Item) => Promise<void>
   readonly #most: number
   readonly #waiting = new Map<string, Item>()
   readonly #busy = new Set<string>()
 
-  /** @param work never rejects: that would end the process  @param most at once */
+  /** @param work must not reject: a rejection crashes the process */
   constructor(work: (device: string, item: Item) => Promise<void>, most: number) {
     this.#work = work
     this.#most = most
   }
 
-  /** Replaces what waits for the device, if anything does, and returns that. */
+  /** Queues the item. Returns the device's waiting item that it replaces, if any. */
   add(device: string, item: Item): Item | undefined {
     const replaced = this.#waiting.get(device)
     this.#waiting.set(device, item)

@@ -1,8 +1,8 @@
-// Whether a device was away, judged by when its rows arrive. Times are milliseconds of a monotonic clock.
+// Infers from the arrival times of a device's rows whether the device was offline. Times are monotonic milliseconds.
 
-/** Their median is the device's usual interval, so that one outage or one burst does not change it. */
+/** The usual interval is the median of this many intervals, so one outage or burst does not change it. */
 const INTERVALS = 5
-/** Less than one missing row, and more than ordinary jitter. */
+/** Low enough to detect one missing row, high enough to tolerate jitter. */
 const GAP_FACTOR = 1.5
 const JITTER_MS = 250
 
@@ -11,7 +11,7 @@ export class Presence {
   #usualMs: number
   #heardMs = -Infinity
 
-  /** @param usualMs assumed between two rows until that has been measured */
+  /** @param usualMs assumed interval between rows until one has been measured */
   constructor(usualMs: number) {
     this.#usualMs = usualMs
   }

@@ -21,7 +21,7 @@ afterEach(() => {
   rmSync(folder, { recursive: true })
 })
 
-/** Of the rows that are stored, by device and time. */
+/** Stores one row per character of `devices`, and returns the restored rows as device plus time. */
 function recalled(devices: string, reach: Partial<Reach>): string[] {
   const settings = {
     file,
@@ -41,23 +41,23 @@ function recalled(devices: string, reach: Partial<Reach>): string[] {
   return found.map(({ device, timeMs }) => `${device}${timeMs}`)
 }
 
-it('finds the last rows of each device, the oldest first', () => {
+it('returns the latest rows of each device, oldest first', () => {
   expect(recalled('abaabb', {})).toEqual(['a2', 'a3', 'b4', 'b5'])
 })
 
-it('finds devices that were silent for some time, with their last row', () => {
+it('returns the last row of devices that have been silent for a while', () => {
   expect(recalled('ccdaaa', { among: 3, beforeMs: 4 })).toEqual(['c1', 'd2', 'a4', 'a5'])
   expect(recalled('', { among: 3, beforeMs: 3 })).toEqual(['d2', 'a4', 'a5'])
 })
 
-it('finds nothing where there is no database, or a broken one', () => {
+it('returns no rows if the database is missing or corrupt', () => {
   const reach = { rows: 2, among: 100, beforeMs: 0 }
   expect(newestRows(file, sensor, reach)).toEqual([])
   writeFileSync(file, 'no database at all '.repeat(100))
   expect(newestRows(file, sensor, reach)).toEqual([])
 })
 
-it('reads no rows from a database of a newer release', () => {
+it('returns no rows from a database written by a newer release', () => {
   expect(recalled('a', {})).toEqual(['a0'])
   using database = new DatabaseSync(file)
   database.exec('PRAGMA user_version = 2')

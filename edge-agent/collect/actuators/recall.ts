@@ -1,4 +1,4 @@
-// What a collector still knows after a restart: the newest rows that a sensor had before.
+// Reads a sensor's most recent stored rows, to restore actuator state after a restart.
 import { existsSync } from 'node:fs'
 import { DatabaseSync } from 'node:sqlite'
 
@@ -7,20 +7,17 @@ import type { Sensor } from '../configuration.ts'
 import type { Row } from '../row.ts'
 
 export interface Reach {
-  /** Of a device at most. */
+  /** Maximum rows per device. */
   readonly rows: number
-  /** Among the last so many of all devices; what is older gives one row to each device that has none yet. */
+  /** Number of newest rows to scan in full. Older rows only supply one row for each device not yet seen. */
   readonly among: number
-  /** How long before the newest row every device is found. */
+  /** Every device seen within this time before the newest row is found. */
   readonly beforeMs: number
 }
 
 const MOST_ROWS = 1_000_000
 
-/**
- * The oldest first. None when there is no database yet, or it is broken or of a newer release: the writer reports both.
- * @param file of the sensor
- */
+/** Returns rows oldest first, or none if the database is missing, corrupt or too new (the writer reports errors). */
 export function newestRows(file: string, { name, properties }: Sensor, reach: Reach): Row[] {
   if (!existsSync(file)) return []
   const found: Row[] = []

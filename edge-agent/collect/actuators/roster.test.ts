@@ -22,6 +22,6 @@ it.each([
   const roster = new Roster(folder, 'valves', pino({}, { write: (line) => lines.push(line) }))
   expect(roster.restored).toEqual(restored)
   expect(lines).toHaveLength(warnings)
-  // Device names are data, and stay out of logs.
+  // Device names are user data and must not be logged.
   expect(lines.join()).not.toContain('"a1')
 })

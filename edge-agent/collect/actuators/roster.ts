@@ -1,4 +1,4 @@
-// The devices whose fail-safe is still to come, in a file of the actuator's own. A renamed sensor or a replaced database does not know them.
+// Persists an actuator's devices with a pending fail-safe. The file survives a sensor rename or a replaced database.
 import { readFileSync } from 'node:fs'
 import { rename, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -10,24 +10,24 @@ const Names = z.array(z.string())
 const SAVE_MS = 1_000
 
 export class Roster {
-  /** Of the previous process. */
+  /** Device names saved by the previous process. */
   readonly restored: readonly string[]
   readonly #file: string
   #saved: ReadonlySet<string>
   #nextMs = 0
 
-  /** @param folder of the DeviceProfile on the node */
+  /** @param dir the DeviceProfile's directory on the node */
   constructor(folder: string, actuator: string, log: Logger) {
     this.#file = join(folder, `${actuator}.devices-v1.json`)
     this.restored = readNames(this.#file, log.child({ actuator }))
     this.#saved = new Set(this.restored)
   }
 
-  /** Call it often: it writes only changes, and never waits for the disk. */
+  /** Safe to call often: writes only changes, and never blocks on the disk. */
   update(currentNames: () => readonly string[]): void {
     if (performance.now() < this.#nextMs) return
     this.#nextMs = Infinity
-    // The sensors report a disk that fails, and the next update tries again.
+    // Ignore errors: the sensors already report disk failures, and the next update retries.
     this.#save(currentNames()).catch(() => {})
   }
 
@@ -43,7 +43,7 @@ export class Roster {
   }
 }
 
-/** Empty if the file is missing or damaged. The sensor's database usually knows the devices too. */
+/** Returns an empty list if the file is missing or corrupt. The sensor's database usually has the devices too. */
 function readNames(file: string, log: Logger): string[] {
   try {
     return Names.parse(JSON.parse(readFileSync(file, 'utf8')))
@@ -51,7 +51,7 @@ function readNames(file: string, log: Logger): string[] {
     if ((error as NodeJS.ErrnoException).code !== 'ENOENT')
       log.warn(
         { file },
-        "cannot read the actuator's device list: only devices in the sensor's database get the fail-safe",
+        "failed to read actuator device list; only devices in the sensor's database get the fail-safe",
       )
     return []
   }

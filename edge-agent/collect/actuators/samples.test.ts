@@ -18,7 +18,7 @@ import { type SampleRow, Samples } from './samples.ts'
 
 const MINUTE = 60_000
 
-describe('the newest rows of a device', () => {
+describe('SampleBuffer', () => {
   const rowAt = (minute: number, device = 'a'): Row => ({
     sensor: 'segments',
     device,
@@ -27,13 +27,17 @@ describe('the newest rows of a device', () => {
   })
 
   it.each([
-    { name: 'are a sample when there are enough', minutes: [1, 2, 3, 4], want: ['1 2 3', '2 3 4'] },
-    { name: 'are none across a gap', minutes: [1, 2, 4, 5, 6], want: ['4 5 6'] },
-    { name: 'are none with two rows of one time', minutes: [1, 2, 2, 3, 4], want: ['2 3 4'] },
-    { name: 'take in one that comes late', minutes: [1, 2, 4, 3], want: ['2 3 4'] },
-    { name: 'take in none that is older than all', minutes: [2, 3, 4, 1], want: ['2 3 4'] },
+    { name: 'returns a sample once there are enough rows', minutes: [1, 2, 3, 4], want: ['1 2 3', '2 3 4'] },
+    { name: 'returns no sample that spans a gap', minutes: [1, 2, 4, 5, 6], want: ['4 5 6'] },
     {
-      name: 'keep the first row of a step, as the store does',
+      name: 'returns no sample with two rows of the same timestamp',
+      minutes: [1, 2, 2, 3, 4],
+      want: ['2 3 4'],
+    },
+    { name: 'inserts a late row in time order', minutes: [1, 2, 4, 3], want: ['2 3 4'] },
+    { name: 'ignores a row that is older than the whole window', minutes: [2, 3, 4, 1], want: ['2 3 4'] },
+    {
+      name: 'keeps the first row of a step, as the store does',
       minutes: [1, 2, 2, 3],
       isStepped: true,
       want: ['1 2 3'],
@@ -45,13 +49,13 @@ describe('the newest rows of a device', () => {
     expect(shown.filter((sample) => sample !== undefined)).toEqual(want)
   })
 
-  it('are those that come when the clock of the node was ahead, and is right again', () => {
+  it("uses new rows after the node's clock is corrected backward", () => {
     const samples = new Samples({ rows: 1, places: [0], isStepped: false })
     const found = [9_000_000, 1, 2].map((minute) => samples.add(rowAt(minute), minute * MINUTE))
     expect(found.map((sample) => sample?.[0]?.values[0])).toEqual([9_000_000, 1, 2])
   })
 
-  it('are those of one device', () => {
+  it('keeps the rows of different devices separate', () => {
     const samples = new Samples({ rows: 2, places: [0], isStepped: false })
     const found = [rowAt(1), rowAt(2, 'b'), rowAt(3), rowAt(4, 'b')].map((row) => samples.add(row))
     expect(found.map((sample) => sample?.map(({ timeMs }) => timeMs / MINUTE))).toEqual([
@@ -63,7 +67,7 @@ describe('the newest rows of a device', () => {
   })
 })
 
-describe('what the agent is asked', () => {
+describe('inference input', () => {
   const sensor = sensorOf({ properties: [{ name: 'speed' }, { name: 'count' }, { name: 'other' }] })
   const columns = ['count', 'speed']
   const window = { rows: 4, order: 'ColumnsFirst', maximumGapSeconds: 60 } as const
@@ -77,7 +81,7 @@ describe('what the agent is asked', () => {
     rmSync(folder, { recursive: true })
   })
 
-  /** Of three devices that miss a row now and then, or a value. */
+  /** Rows for three devices, with occasional missing rows and values. */
   function manyRows(): Row[] {
     const numbers = someNumbers(4000)
     return numbers.flatMap((number, place) => {
@@ -101,7 +105,7 @@ describe('what the agent is asked', () => {
     return file
   }
 
-  /** As the model gets it, in hexadecimal digits. */
+  /** Returns the model's input tensor as hex. */
   function bitsOf(sample: readonly SampleRow[]): string {
     const tensors = JSON.parse(JSON.stringify(tensorsOf(columns, sample))) as ReturnType<typeof tensorsOf>
     const described = columns.map((name) => ({ name, optional: true }))
@@ -117,7 +121,7 @@ describe('what the agent is asked', () => {
     })
   }
 
-  it('is the training row, bit for bit, for 1,000 windows and more', async () => {
+  it('matches the training sample bit for bit, for more than 1,000 windows', async () => {
     const rows = manyRows()
     const samples = new Samples(form)
     const asked = askedOf(samples, rows)
@@ -135,7 +139,7 @@ describe('what the agent is asked', () => {
     expect(asked.toSorted()).toEqual(trained.toSorted())
   })
 
-  it('is the same after a restart in between', () => {
+  it('is unaffected by a collector restart', () => {
     const rows = manyRows().slice(0, 100)
     const [before, after] = [new Samples(form), new Samples(form)]
     for (const row of rows.slice(0, 60)) before.add(row)

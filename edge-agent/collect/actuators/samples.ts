@@ -1,16 +1,16 @@
-// The newest rows of each device, and the sample that they make: the one that training cuts from the stored rows.
+// Buffers each device's newest rows and builds from them the same sample that training would cut from the stored rows.
 import { cutWindows } from '../../train/windows/cut.ts'
 import { FUTURE_MS, MAXIMUM_DEVICES } from '../devices.ts'
 import type { Row } from '../row.ts'
 import { lastHeard } from './last-heard.ts'
 
 export interface SampleForm {
-  /** Of a sample, the newest last. */
+  /** Rows per sample. */
   readonly rows: number
   readonly maximumGapSeconds?: number | undefined
-  /** Places of the model's columns among the values of a row. */
+  /** Indexes of the model's columns in a row's values. */
   readonly places: readonly number[]
-  /** A device has one row for each time: the first. */
+  /** If set, only the first row for each timestamp is kept. */
   readonly isStepped: boolean
 }
 
@@ -20,17 +20,17 @@ export interface SampleRow {
   readonly values: readonly (number | null)[]
 }
 
-/** Numbers that all devices may take together. */
+/** Memory budget for all devices, counted in numbers. */
 const MOST_VALUES = 8_000_000
-/** Of a row, beside its numbers: what its objects take, counted as numbers. */
+/** Object overhead per row, counted in numbers. */
 const ROW_ITSELF = 10
-/** A device that was silent for so long gives up its place. */
+/** A device that is silent for this long can be evicted. */
 const SILENT_MS = 3_600_000
 
 export class Samples {
   readonly #form: SampleForm
   readonly #maximumDevices: number
-  /** The rows of each device in the order of their times. The device that was heard last is the last. */
+  /** Each device's rows in time order. Devices are ordered from least to most recently seen. */
   readonly #devices = new Map<string, SampleRow[]>()
   #newestMs = -Infinity
   #turnedAwayMs = -Infinity
@@ -41,7 +41,7 @@ export class Samples {
     this.#maximumDevices = Math.max(1, Math.min(MAXIMUM_DEVICES, Math.floor(MOST_VALUES / values)))
   }
 
-  /** How many devices fit, if a further one was turned away lately. */
+  /** The device limit, if a device was recently rejected because of it. */
   get crowdedAt(): number | undefined {
     return this.#newestMs - this.#turnedAwayMs < SILENT_MS ? this.#maximumDevices : undefined
   }
@@ -51,14 +51,14 @@ export class Samples {
   }
 
   /**
-   * The oldest row first. Undefined when the newest rows of the device are no whole sample, or the same as before.
-   * @param nowMs by the clock of the node
+   * Adds a row and returns the sample, oldest row first. Returns undefined if the sample is incomplete or unchanged.
+   * @param nowMs the node's wall clock
    */
   add({ device, timeMs, values }: Row, nowMs = Infinity): readonly SampleRow[] | undefined {
     const { rows: length, places, isStepped, maximumGapSeconds = Infinity } = this.#form
     if (!this.#admits(device, timeMs)) return undefined
     const rows = lastHeard(this.#devices, device, { most: this.#maximumDevices, begin: () => [] })
-    // The clock of the node was ahead, and is right now: all that comes would be older.
+    // Drop rows dated before a backward clock correction; otherwise every new row would look older than them.
     while ((rows.at(-1)?.timeMs ?? -Infinity) > nowMs + FUTURE_MS) rows.pop()
     const place = rows.findLastIndex((row) => row.timeMs <= timeMs) + 1
     const isOlderThanAll = place === 0 && rows.length === length
@@ -70,7 +70,7 @@ export class Samples {
     return cutWindows(times, form).length > 0 ? [...rows] : undefined
   }
 
-  /** Devices that send in turn would push each other out before any window is whole. */
+  /** Rejects new devices when full. With plain LRU, devices would evict each other before any window is complete. */
   #admits(device: string, timeMs: number): boolean {
     this.#newestMs = timeMs
     if (this.#devices.has(device) || this.#devices.size < this.#maximumDevices) return true

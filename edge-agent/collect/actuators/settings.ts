@@ -1,4 +1,4 @@
-// An actuator in TRIBUTARY_COLLECTION.
+// Schema of an actuator in TRIBUTARY_COLLECTION.
 import { z } from 'zod'
 
 import { MqttSettings } from '../sources/mqtt-settings.ts'
@@ -10,27 +10,27 @@ export const Actuator = z.strictObject({
   name: z.string().min(1).max(63),
   mqtt: MqttSettings.optional(),
   opcua: OpcUaTargetSettings.optional(),
-  /** As the agent knows it: <namespace>.<name>. */
+  /** The model's name at the agent: <namespace>.<name>. */
   model: z.string().min(1).max(512),
-  /** Whose rows it sees. */
+  /** The sensor whose rows are the model's input. */
   sensor: z.string().min(1).max(63),
-  /** Absent: there is no such EdgeModel yet, so that it cannot be asked. */
+  /** Absent while the EdgeModel does not exist; no inference runs until then. */
   input: z
     .strictObject({
       columns: z.array(z.string().min(1).max(256)).min(1).max(4096),
-      /** Rows of one sample, the newest last. */
+      /** Rows per sample. */
       rows: z.int().min(1).max(10_000).default(1),
-      /** No sample spans a longer time between two rows. */
+      /** Largest allowed gap between consecutive rows of a sample. */
       maximumGapSeconds: z.number().gt(0).optional(),
     })
     .optional(),
-  /** From this level on. */
+  /** Sent at or above this level. */
   on: Level.optional(),
-  /** Below this level. */
+  /** Sent below this level. */
   off: Level.optional(),
   setPoint: z.strictObject({ minimum: z.number().optional(), maximum: z.number().optional() }).optional(),
   holdSeconds: z.int().min(0).default(0),
-  /** 0: never. */
+  /** 0 disables repeats. */
   repeatSeconds: z.int().min(0).default(30),
   failSafe: z.strictObject({ afterSeconds: z.int().min(1), payload: z.string() }).optional(),
 })

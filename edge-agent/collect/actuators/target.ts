@@ -1,16 +1,16 @@
-// What an actuator sends its messages over: a connection that comes and goes.
+// The destination of an actuator's commands, over a connection that may drop and reconnect.
 import type { Trouble } from '../problems.ts'
 
 export interface Target {
-  /** Each is another object; undefined while there is none. */
+  /** Identifies the current connection: a new object after each reconnect, undefined while disconnected. */
   readonly connection: object | undefined
-  /** Why there is none. */
+  /** Why the target is unavailable. */
   readonly trouble: Trouble | undefined
   /**
-   * Resolves when the other side has it.
-   * @param expirySeconds how long a broker may queue it for an absent device
+   * Resolves when the peer has acknowledged the payload.
+   * @param expirySeconds how long a broker may queue the payload for an offline device
    */
   readonly send: (device: string, payload: string, expirySeconds?: number) => Promise<void>
-  /** Why the payload can never be sent, if the target knows that. */
+  /** Returns why the payload can never be sent, if the target can tell. */
   readonly mismatchOf?: (payload: string) => Trouble | undefined
 }

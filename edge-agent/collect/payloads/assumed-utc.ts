@@ -1,17 +1,17 @@
-// Tracks times that have no offset and are read as UTC. The guess is always counted, but doubted only where arrivals contradict it.
+// Counts timestamps without an offset that are read as UTC, and detects when arrival times suggest another time zone.
 import { RecentMap } from './recent-map.ts'
 
 const MINUTE_MS = 60_000
-/** Zones differ from UTC by multiples of a quarter of an hour, and by 1 to 14 hours. */
+/** Time zones differ from UTC by 1 to 14 hours, in multiples of 15 minutes. */
 const [QUARTER_MS, SMALLEST_MS, LARGEST_MS] = [15 * MINUTE_MS, 60 * MINUTE_MS, 14 * 60 * MINUTE_MS]
 const TOLERANCE_MS = 3 * MINUTE_MS
 
 export class AssumedUtc {
   count = 0
-  /** Devices whose clock has agreed with UTC. Their old times are backlogs. */
+  /** Devices whose clock has matched UTC before. Old timestamps from them indicate a backlog, not a time zone. */
   readonly #confirmed = new RecentMap<true>()
 
-  /** @returns whether the time seems to be that of another zone */
+  /** @returns whether the timestamp appears to be in another time zone */
   add(device: string, timeMs: number, arrivedMs: number): boolean {
     this.count += 1
     const distanceMs = Math.abs(timeMs - arrivedMs)

@@ -1,39 +1,39 @@
-// The seam between payload formats and readings. A decoder splits a message into entries; reading.ts finds device, time and values in them.
+// Payload format interface. A decoder splits a message into entries; read.ts turns each entry into a reading.
 import type { Sensor } from '../configuration.ts'
 
 export interface Message {
   readonly topic: string
   readonly payload: Uint8Array
-  /** Unix time by the clock of the node. */
+  /** Unix milliseconds on the node's clock. */
   readonly arrivedMs: number
   /** Publishes on the connection that received the message. */
   readonly reply?: (topic: string, payload: Uint8Array) => void
 }
 
-/** The part of a message that makes at most one reading. */
+/** A part of a message that yields at most one reading. */
 export interface Entry {
   /** An object or list in which the sensor's fields are looked up, or a single value. */
   readonly content: unknown
-  /** The message around a batch. It supplies device and timestamp if the entry has none. */
+  /** The enclosing batch message. It supplies the device and timestamp if the entry has none. */
   readonly envelope?: unknown
   /** Unix time, in formats that define one. */
   readonly timeMs?: number | undefined
   /** See Reading.isRelative. */
   readonly isRelative?: boolean | undefined
-  /** The message ends the validity of the fields in `content`, and is no reading. */
+  /** A Sparkplug death message: it invalidates the fields in `content` and is not a reading. */
   readonly isDeath?: boolean
-  /** What sent a field's value, if the format tells. A property of one device should always have the same origin. */
+  /** Identifies a field's sender, if the format has one. A device's property should always have the same origin. */
   readonly originOf?: (field: string) => Origin | undefined
 }
 
 export interface Origin {
-  /** Chosen by devices, so it is never reported. */
+  /** Device-supplied, so it must never be reported. */
   readonly id: string
-  /** Completes "property X receives values from", with a remedy. */
+  /** Completes the warning "property X receives values from …", including a remedy. */
   readonly conflict: string
 }
 
-/** Throws Refused if the whole message is unusable. Unusable parts go to `skip`. */
+/** Throws PayloadError if the whole message is unusable. Unusable parts are reported to `skip`. */
 export type Decoder = (message: Message) => Entry[]
 
 export interface DecoderContext {
@@ -42,5 +42,5 @@ export interface DecoderContext {
   readonly skip: (reason: string, detail: string) => void
 }
 
-/** Of a payload, also after decompression. */
+/** Payload size limit, which also applies after decompression. */
 export const MAXIMUM_BYTES = 1024 * 1024

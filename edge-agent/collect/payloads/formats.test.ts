@@ -13,9 +13,9 @@ const one = { properties: [{ name: 't' }] }
 interface Case {
   readonly name: string
   readonly payload: unknown
-  /** Of the sensor. */
+  /** Sensor settings. */
   readonly fields?: object
-  /** Device, seconds after the arrival, values. */
+  /** Each row is: device, seconds after arrival, values. */
   readonly want: (string | number | undefined)[][]
   readonly reasons?: string[]
 }
@@ -29,7 +29,7 @@ function check({ payload, fields, want, reasons = [] }: Case): void {
 
 describe('JSON', () => {
   it.each<Case>([
-    { name: 'a C string', payload: '{"t":1}\0\0', want: [['edge-a', 0, 1, _]] },
+    { name: 'a NUL-terminated string', payload: '{"t":1}\0\0', want: [['edge-a', 0, 1, _]] },
     ...[
       { payload: [{ length: 35.5 }], length: 35.5 },
       { payload: [{ n: 'length', v: 35.5 }], length: 35.5 },
@@ -45,7 +45,7 @@ describe('JSON', () => {
       reasons: ['invalidValue'],
     })),
     {
-      name: 'NaN in an unused field',
+      name: 'a message with NaN in an unused field',
       payload: '{"t":21.5,"h":40,"unused":NaN}',
       want: [['edge-a', 0, 21.5, 40]],
     },
@@ -55,9 +55,14 @@ describe('JSON', () => {
       fields: { device: 'id' },
       want: [['a " nan', 0, 1, _]],
     },
-    { name: 'no row from nulls', payload: { t: null }, want: [], reasons: ['invalidValue'] },
     {
-      name: 'a top-level list, oldest first, without its bad entries',
+      name: 'no row from a message with only nulls',
+      payload: { t: null },
+      want: [],
+      reasons: ['invalidValue'],
+    },
+    {
+      name: 'a top-level list, oldest first, skipping invalid entries',
       payload: [{ ts: ARRIVED, t: 2 }, { ts: ARRIVED - 1000, t: 1 }, { t: 3 }, { status: 'ok' }],
       fields: { timestamp: 'ts' },
       want: [
@@ -78,7 +83,7 @@ describe('JSON', () => {
       want: [['edge-a', 0, 1, 2]],
     },
     {
-      name: 'a batch, with device and time of the message as defaults',
+      name: "a batch whose entries default to the message's device and timestamp",
       payload: {
         id: 'a',
         ts: ARRIVED,
@@ -96,13 +101,13 @@ describe('JSON', () => {
       ],
     },
     {
-      name: 'a single reading despite batch',
+      name: 'a single reading even if batch is set',
       payload: { t: 1 },
       fields: { batch: 'rows' },
       want: [['edge-a', 0, 1, _]],
     },
     {
-      name: 'no batch that is no list',
+      name: 'nothing from a batch field that is not a list',
       payload: { rows: 1 },
       fields: { batch: 'rows' },
       want: [],
@@ -186,7 +191,7 @@ describe('JSON', () => {
       want: [['edge-a', 0, 1]],
     },
     {
-      name: 'a list that looks like SenML, with format JSON',
+      name: 'a SenML-like list as plain JSON if format is JSON',
       payload: [{ n: 'a', v: 1 }],
       fields: { format: 'JSON', device: 'n', properties: [{ name: 'v' }] },
       want: [['a', 0, 1]],
@@ -211,7 +216,7 @@ describe('single values', () => {
     { name: 'nothing from Offline', payload: 'Offline', want: [], reasons: ['unrelatedMessage'] },
   ])('reads $name', check)
 
-  it('does not take a command under a wildcard for a value', () => {
+  it('does not treat a command on a wildcard topic as a value', () => {
     const { send, reasons } = readerOf(one, 'plant/{device}/#')
     expect([send('plant/a/set', 'ON'), reasons]).toEqual([[], ['unrelatedMessage']])
   })
@@ -221,7 +226,7 @@ describe('SenML', () => {
   it.each<Case>([
     { name: 'records by name', payload: [{ n: 'h', v: 64 }], want: [['edge-a', 0, _, 64]] },
     {
-      name: 'base time and base value, until they change',
+      name: 'records with the base time and base value in effect',
       payload: [
         { bt: SECONDS - 10, bv: 20, n: 't', v: 1.5 },
         { n: 'h', v: 43 },
@@ -272,7 +277,7 @@ describe('SenML', () => {
       want: [['edge-a', 0, 1, 11]],
     },
     {
-      name: 'a repeated record twice',
+      name: 'a repeated record as two readings',
       payload: [
         { n: 't', v: 1 },
         { n: 't', v: 2 },
@@ -287,7 +292,7 @@ describe('SenML', () => {
       ...{ payload: [{ n: 't', v: 1, ...more }], want: [], reasons: ['invalidPayload'] },
     })),
     {
-      name: 'no object',
+      name: 'nothing from a JSON object',
       payload: { t: 1 },
       fields: { format: 'SenML' },
       want: [],
@@ -298,7 +303,7 @@ describe('SenML', () => {
   it.each([
     { t: -5, isQueued: true },
     { t: SECONDS - 5, isQueued: undefined },
-  ])('knows the age of a queued record only from an absolute time: $t', ({ t, isQueued }) => {
+  ])('marks a queued record as undated unless its time is absolute: $t', ({ t, isQueued }) => {
     const rows: SensorRow[] = []
     const intake = new Intake(sensorOf(one), 'edge-a', (row) => rows.push(row))
     const payload = bytesOf([{ n: 't', t, v: 1 }])
@@ -311,7 +316,7 @@ describe('line protocol', () => {
   it.each<Case>([
     { name: 'integers', payload: 'm t=-3i,h=4u', want: [['edge-a', 0, -3, 4]] },
     {
-      name: 'a string of several lines',
+      name: 'a multi-line string',
       payload: 'm t=1,log="a\nm t=99\nb"\nm h=2',
       want: [
         ['edge-a', 0, 1, _],
@@ -320,7 +325,7 @@ describe('line protocol', () => {
     },
     { name: 'booleans', payload: 'm t=T,h=FALSE', want: [['edge-a', 0, 1, 0]] },
     ...['', '000', '000000', '000000000'].map((zeros) => ({
-      name: `a time with ${zeros.length} decimals`,
+      name: `a timestamp with ${zeros.length} sub-second digits`,
       payload: `m t=1e1 ${SECONDS - 5}${zeros}`,
       want: [['edge-a', -5, 10, _]],
     })),
@@ -334,7 +339,7 @@ describe('line protocol', () => {
       want: [['a b,c=d', 0, 1, 2]],
     },
     {
-      name: 'several lines, around comments and broken ones',
+      name: 'several lines, skipping comments and invalid lines',
       payload: 'm,id=a t="open\n# note\r\nm,id=a t=1,h=NaN\r\n\nm,id=b t=2 noon\nm,id=b t=3\ncpu idle=9\n',
       fields: { device: 'tags.id' },
       want: [
@@ -344,7 +349,7 @@ describe('line protocol', () => {
       reasons: ['invalidPayload', 'invalidPayload', 'invalidValue', 'unrelatedMessage'],
     },
     {
-      name: 'no JSON',
+      name: 'nothing from JSON if format is Influx',
       payload: { t: 1 },
       fields: { format: 'Influx' },
       want: [],
@@ -353,7 +358,7 @@ describe('line protocol', () => {
   ])('reads $name', check)
 })
 
-describe('times without an offset', () => {
+describe('timestamps without an offset', () => {
   const timeOf = (Time: string, timeZone?: string, arrivedMs = ARRIVED) => {
     const reader = readerOf({ ...one, timestamp: 'Time', timeZone }, 'plant')
     return { ...reader, timeMs: reader.send('plant', { Time, t: 1 }, { arrivedMs })[0]?.timeMs }
@@ -370,26 +375,26 @@ describe('times without an offset', () => {
     expect([timeMs, warning()]).toEqual([ARRIVED, undefined])
   })
 
-  it.each([0, 1])('tells the repeated hour apart by its arrival at %i:30 UTC', (hour) => {
+  it.each([0, 1])('resolves the repeated daylight saving hour from an arrival at %i:30 UTC', (hour) => {
     const timeMs = Date.UTC(2026, 9, 25, hour, 30)
     expect(timeOf('2026-10-25T02:30:00', 'Europe/Berlin', timeMs + 2000).timeMs).toBe(timeMs)
   })
 
-  it('assumes UTC and warns for an hour if that is off by a zone', () => {
+  it('assumes UTC, and warns for an hour if the timestamp suggests another time zone', () => {
     const { timeMs, warning } = timeOf('2026-12-22T05:00:00')
     expect(timeMs).toBe(ARRIVED - 7 * 3_600_000)
     expect(warning()).toBe('times in field Time have no offset and are read as UTC: set timeZone')
     expect(warning(ARRIVED + 3_600_000)).toBeUndefined()
   })
 
-  it('only counts the guess for a device in UTC, also in its backlog', () => {
+  it('counts assumed UTC without warning for a device in UTC, even in a backlog', () => {
     const intake = new Intake(sensorOf({ ...one, timestamp: 'Time' }), 'edge-a', () => {})
     for (const Time of ['2026-12-22T11:59:30', '2026-12-22T11:00:00'])
       intake.take({ topic: 'traffic/a/minute', payload: bytesOf({ Time, t: 1 }), arrivedMs: ARRIVED })
     expect([intake.guessed, intake.trouble(ARRIVED)?.message]).toEqual([{ assumedUtc: 2 }, undefined])
   })
 
-  it('reports an unknown zone', () => {
+  it('reports an unknown time zone', () => {
     expect(timeOf('2026-12-22T12:00:00', 'Europe/Atlantis').details).toEqual([
       'timeZone Europe/Atlantis is unknown: use an IANA name, such as Europe/Berlin',
     ])
@@ -407,18 +412,21 @@ describe('different quantities in one column', () => {
       want: 'set device to bn',
     },
     { field: 'value', payloads: ['t value=1', 'secret value=1'], want: '[name=MEASUREMENT]' },
-  ])('are reported for field $field', ({ field, payloads: [first, second], want }) => {
-    const { send, warning } = readerOf({ properties: [{ name: 't', field }] }, 'plant/{device}')
-    send('plant/a', first)
-    send('plant/a', first)
-    send('plant/b', second)
-    expect(warning()).toBeUndefined()
-    expect(send('plant/a', second)).toHaveLength(1)
-    expect(warning()).toContain(want)
-    expect(warning()).not.toContain('secret')
-  })
+  ])(
+    'warns when field $field receives values from different sources',
+    ({ field, payloads: [first, second], want }) => {
+      const { send, warning } = readerOf({ properties: [{ name: 't', field }] }, 'plant/{device}')
+      send('plant/a', first)
+      send('plant/a', first)
+      send('plant/b', second)
+      expect(warning()).toBeUndefined()
+      expect(send('plant/a', second)).toHaveLength(1)
+      expect(warning()).toContain(want)
+      expect(warning()).not.toContain('secret')
+    },
+  )
 
-  it('are reported for a wildcard over all entities', () => {
+  it('warns when a wildcard topic matches unrelated entities', () => {
     const { send, warning } = readerOf(
       { properties: [{ name: 'temperature' }] },
       'homeassistant/sensor/{device}/state',
@@ -439,7 +447,7 @@ describe('batches', () => {
     Influx: (rows) => rows.map(({ t, ms }) => `m t=${t ?? 'NaN'} ${ms}`).join('\n'),
   }
 
-  it.each(Object.entries(writers))('of %s are read or counted completely', (_name, write) => {
+  it.each(Object.entries(writers))('reads or counts every entry of a %s batch', (_name, write) => {
     const row = fc.record({ t: fc.option(fc.integer()), ms: fc.integer({ min: ARRIVED - 5, max: ARRIVED }) })
     const { send, reasons } = readerOf(one, 'plant')
     fc.assert(
@@ -451,7 +459,7 @@ describe('batches', () => {
     )
   })
 
-  it.each(Object.entries(writers))('of %s may exceed 64 KiB', (_name, write) => {
+  it.each(Object.entries(writers))('accepts a %s batch larger than 64 KiB', (_name, write) => {
     const rows = Array.from({ length: 6000 }, (_row, t) => ({ t: 1e6 + t, ms: ARRIVED - t }))
     expect(readerOf(one, 'plant').send('plant', write(rows))).toHaveLength(6000)
   })
@@ -467,7 +475,7 @@ describe('batches', () => {
     ['m', '\\'],
     ['', '1'],
     ['[', '{},'],
-  ])('are rejected if they are a megabyte of %s%s', (start, unit) => {
+  ])('rejects a megabyte of %s%s without a quadratic scan', (start, unit) => {
     const { send, reasons } = readerOf(one, 'plant')
     const payload = start + unit.repeat(1e6 / unit.length) + (unit === '{},' ? '{}]' : 'x')
     expect([send('plant', payload), reasons]).toEqual([[], ['invalidPayload']])

@@ -1,4 +1,4 @@
-// Chooses the decoder of each message: that of the sensor's format, or the one that fits. JSON is always tried first.
+// Selects the decoder for each message: the sensor's configured format, or else auto-detection, which tries JSON first.
 import { Refused, SWITCH_WORDS, isNumber } from '../fields.ts'
 import { type Decoder, type DecoderContext, type Entry, MAXIMUM_BYTES } from './decoder.ts'
 import { decodeInflux } from './influx.ts'
@@ -7,9 +7,9 @@ import { decodeSenml, isSenml } from './senml.ts'
 import { SparkplugDecoder, isSparkplugTopic } from './sparkplug.ts'
 
 const MAXIMUM_ENTRIES = 20_000
-/** What devices send in place of a number that they do not have. */
+/** Placeholders that devices send for a missing value. */
 const NO_VALUE = /^(?:|[+-]?(?:nan|inf|infinity)|unavailable|unknown|none)$/i
-/** How JSON and numbers begin. */
+/** Matches text that starts like JSON or a number. */
 const BROKEN_READING = /^[[{\d+.-]/
 const AVAILABILITY = /^(?:online|offline)$/i
 
@@ -33,41 +33,43 @@ export function createDecoder(context: DecoderContext): Decoder {
     },
     SenML: ({ payload, arrivedMs }) => decodeSenml(parseJson(textOf(payload)), arrivedMs, context),
     Influx: ({ payload }) =>
-      decodeInflux(textOf(payload), context) ?? refuse('it is not Influx line protocol'),
+      decodeInflux(textOf(payload), context) ?? refuse('payload is not Influx line protocol'),
     SparkplugB: (message) => sparkplug.decode(message),
   }
   const decode = sensor.format === undefined ? detect : decoders[sensor.format]
   return (message) => {
-    if (message.payload.byteLength > MAXIMUM_BYTES) refuse(`it has more than ${MAXIMUM_BYTES} bytes`)
+    if (message.payload.byteLength > MAXIMUM_BYTES) refuse(`payload exceeds ${MAXIMUM_BYTES} bytes`)
     const entries = decode(message)
-    return entries.length > MAXIMUM_ENTRIES ? refuse(`it has more than ${MAXIMUM_ENTRIES} readings`) : entries
+    return entries.length > MAXIMUM_ENTRIES
+      ? refuse(`payload has more than ${MAXIMUM_ENTRIES} readings`)
+      : entries
   }
 }
 
-/** A value without quotes that JSON does not allow, such as +5, ON or nan. */
+/** Decodes an unquoted value that is not valid JSON, such as +5, ON or nan. */
 function decodeBareValue(payload: string, { sensor }: DecoderContext): Entry[] {
   const text = payload.trim()
   const isMapped = sensor.properties.some(({ values }) => values?.some((entry) => entry.text === text))
   if (isMapped || isNumber(text) || NO_VALUE.test(text)) return [{ content: text }]
-  if (AVAILABILITY.test(text)) throw new Refused('it is an availability message', 'unrelatedMessage')
-  // Such a subscription also receives logs, commands and relay states, which must not become values of a numeric property.
+  if (AVAILABILITY.test(text)) throw new Refused('payload is an availability message', 'unrelatedMessage')
+  // A wildcard subscription also receives logs, commands and relay states, which must not become property values.
   const { topic = '' } = sensor.mqtt ?? {}
   const isWide = /[+#]$/.test(topic) && !topic.includes('{property}')
   if (!SWITCH_WORDS.has(text.toLowerCase()))
     throw new Refused(
-      'it is neither JSON nor a number, line protocol or a string listed in values',
+      'payload is neither JSON nor a number, line protocol or a string listed in values',
       isWide && !BROKEN_READING.test(text) ? 'unrelatedMessage' : 'invalidPayload',
     )
   if (isWide)
     throw new Refused(
-      'it is a word such as ON, and the topic ends in a wildcard: list the word in values',
+      'payload is a word such as ON, and the topic ends in a wildcard: list the word in values',
       'unrelatedMessage',
     )
   return [{ content: text }]
 }
 
 function textOf(payload: Uint8Array): string {
-  // Firmware in C often sends the terminator of its string, or its whole buffer.
+  // Strip trailing NULs: C firmware often sends the string terminator or its whole buffer.
   return new TextDecoder().decode(payload.subarray(0, payload.findLastIndex((byte) => byte !== 0) + 1))
 }
 

@@ -2,7 +2,7 @@
 import type { DecoderContext, Entry } from './decoder.ts'
 import { unixNumberMs } from './timestamps.ts'
 
-// All are sticky and have one way to match, so a line is scanned once. A backslash escapes the next character.
+// These patterns are sticky and unambiguous, so each line is scanned once. A backslash escapes the next character.
 const MEASUREMENT = /[^,\\ ]*(?:\\.[^,\\ ]*)*/y
 const TAG = /,([^,=\\ ]*(?:\\.[^,=\\ ]*)*)=([^,\\ ]*(?:\\.[^,\\ ]*)*)/y
 const FIELD = /([^,=\\ ]*(?:\\.[^,=\\ ]*)*)=("[^"\\]*(?:\\.[^"\\]*)*"|[^," ]*)/
@@ -16,14 +16,14 @@ const LINE = /(?:="[^"\\]*(?:\\.[^"\\]*)*"(?![^,\s])|[^\n=]+|=)+/g
 const CONFLICT =
   'several Influx measurements: select one with a field such as [name=MEASUREMENT].fields.FIELD'
 
-/** Undefined if no line is line protocol. */
+/** Returns undefined if no line is valid line protocol. */
 export function decodeInflux(text: string, { skip }: DecoderContext): Entry[] | undefined {
   const lines = (text.match(LINE) ?? []).map((line) => line.trim())
   const entries = lines.filter((line) => line !== '' && !line.startsWith('#')).map(parseLine)
   const valid = entries.filter((entry) => entry !== undefined)
   if (valid.length === 0) return undefined
   for (const entry of entries) {
-    if (!entry) skip('invalidPayload', 'one of its lines is not Influx line protocol')
+    if (!entry) skip('invalidPayload', 'a line of the payload is not Influx line protocol')
   }
   return valid
 }
@@ -62,7 +62,7 @@ function unescapeName(text: string): string {
   return text.replace(/\\([,= \\])/g, '$1')
 }
 
-/** Floats stay text: propertyValue parses them and counts the invalid ones. */
+/** Floats stay strings: toPropertyValue parses them and rejects invalid ones. */
 function parseValue(text: string): unknown {
   if (text.startsWith('"')) return text.slice(1, -1).replace(/\\(["\\])/g, '$1')
   if (/^-?\d+[iu]$/.test(text)) return Number(text.slice(0, -1))

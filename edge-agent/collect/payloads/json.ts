@@ -1,14 +1,14 @@
-// JSON: one reading, a list of readings, or a single value.
+// Decodes JSON payloads: one reading, a list of readings, or a single value.
 import type { Sensor } from '../configuration.ts'
 import { Refused, fieldIn, findFields, hasFields, hasPath } from '../fields.ts'
 import type { Entry } from './decoder.ts'
 
-/** Matches strings too, so that words inside them stay. The closing quote is optional to keep the scan linear. */
+/** Matches strings too, to leave words inside them alone. The closing quote is optional to keep the scan linear. */
 const STRING_OR_NON_FINITE = /"[^"\\]*(?:\\.[^"\\]*)*"?|[+-]?\b(?:nan|inf(?:inity)?)\b/gis
-/** Where Telegraf puts a batch. */
+/** The field in which Telegraf sends a batch. */
 const DEFAULT_BATCH = 'metrics'
 
-/** Undefined if it is not JSON. Accepts the bare nan and inf that printf and Python write. */
+/** Returns undefined for invalid JSON. Accepts the unquoted nan and inf that printf and Python write. */
 export function parseJson(text: string): unknown {
   const content = parseStrictly(text)
   if (content !== undefined || !/^\s*[[{]/.test(text)) return content
@@ -24,9 +24,9 @@ function parseStrictly(text: string): unknown {
   }
 }
 
-/** Whether the properties address the message as a whole, such as a list by index. It is then one reading. */
+/** Whether the message is a single reading because the properties address it as a whole, such as a list by index. */
 export function isOneReading(content: unknown, sensor: Sensor): boolean {
-  // Every list has a length. It is meant only if the entries have no quantity of that name.
+  // Every array has a `length`. The field refers to that only if the entries have no value named "length".
   const isOfEntries = (field: string) =>
     field === 'length' && Array.isArray(content) && content.some(hasLength)
   const fields = sensor.properties
@@ -34,7 +34,7 @@ export function isOneReading(content: unknown, sensor: Sensor): boolean {
     .filter((field) => !isOfEntries(field))
   if (sensor.batch !== undefined || !fields.some((field) => hasPath(content, field))) return false
   if (!Array.isArray(content) || !fields.every((field) => field.startsWith('['))) return true
-  // Selectors fit a list as well as its entries. It is a batch if names repeat, or if the entries hold device or time.
+  // Selectors match both a list and its entries. It is a batch if names repeat or the entries contain device or time.
   const hasShared = [sensor.device, sensor.timestamp].every(
     (path) => path === undefined || hasPath(content, path),
   )
@@ -51,6 +51,6 @@ export function splitJson(content: unknown, sensor: Sensor): Entry[] {
   const list = Array.isArray(content) ? content : fieldIn(content, batch ?? DEFAULT_BATCH)
   if (Array.isArray(list) && (batch !== undefined || list.some(hasFields)))
     return list.map((entry: unknown) => ({ content: entry, envelope: content }))
-  if (batch !== undefined && list !== undefined) throw new Refused(`its field ${batch} holds no list`)
+  if (batch !== undefined && list !== undefined) throw new Refused(`field ${batch} is not a list`)
   return [{ content }]
 }

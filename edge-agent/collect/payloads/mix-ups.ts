@@ -6,25 +6,25 @@ import { fieldIn } from '../fields.ts'
 import type { Entry, Origin } from './decoder.ts'
 import { RecentMap } from './recent-map.ts'
 
-/** The keys that name a list entry in EdgeX, SenML and most other JSON. */
+/** Keys that name a list entry in EdgeX, SenML and most other JSON formats. */
 const NAME_KEYS = ['resourceName', 'n', 'name']
-/** A path up to its last index. */
+/** Captures a field path up to its last numeric index. */
 const INDEXED = /^((?:.*\.)?\d+)\./
-/** Home Assistant and ESPHome publish every entity to such a topic. */
+/** Home Assistant and ESPHome publish every entity to a topic of this form. */
 const ENTITY_TOPIC = 'sensor/{device}/state'
 
 export class MixUps {
-  /** By property and device. */
+  /** Last origin id, keyed by property and device. */
   readonly #origins = new RecentMap<string>()
   readonly #hasEntityTopic: boolean
-  /** Whether entities with and without the property's name have been seen. */
+  /** Contains true and false once entities both with and without the property's name have been seen. */
   readonly #entityKinds = new Set<boolean>()
 
   constructor(topic: string) {
     this.#hasEntityTopic = topic.endsWith(ENTITY_TOPIC)
   }
 
-  /** Call it for each value that is kept. Returns a warning, which quotes nothing from the message. */
+  /** Call for each accepted value. Returns a warning that quotes nothing from the message. */
   check(property: Property, device: string, entry: Entry): string | undefined {
     const conflict = this.#checkEntity(property, device) ?? this.#checkOrigin(property, device, entry)
     return conflict && `property ${property.name} receives values from ${conflict}`
@@ -34,7 +34,7 @@ export class MixUps {
     if (!this.#hasEntityTopic) return undefined
     this.#entityKinds.add(device.toLowerCase().includes(name.toLowerCase()))
     return this.#entityKinds.size > 1
-      ? 'entities that seem to measure other things: put {property} in place of {device} in the topic, and the entity in field'
+      ? 'entities that seem to measure different quantities: put {property} in place of {device} in the topic, and the entity in field'
       : undefined
   }
 
@@ -50,7 +50,7 @@ export class MixUps {
   }
 }
 
-/** The name of the list entry that a field selects by index. */
+/** Returns the name of the list entry that a field selects by index. */
 function listOrigin(field: string, content: unknown): Origin | undefined {
   const [, path] = INDEXED.exec(field) ?? []
   const item = path === undefined ? undefined : fieldIn(content, path)

@@ -8,7 +8,7 @@ export interface NamedValue {
   readonly timeMs: number | undefined
   readonly isRelative?: boolean
   readonly origin: Origin
-  /** The device, if one message can be about several. */
+  /** The device, if one message can cover several devices. */
   readonly group?: string | undefined
 }
 
@@ -18,8 +18,8 @@ export function selectedNames({ properties }: Sensor): Set<string> {
 }
 
 /**
- * A name that repeats within one time starts another entry, so no value is overwritten.
- * @param groupField the field of each entry that holds its group
+ * A name that repeats at the same timestamp starts a new entry, so no value is overwritten.
+ * @param groupField the entry field that receives the group
  */
 export function groupByTime(values: readonly NamedValue[], groupField: string): Entry[] {
   const entries: Entry[] = []

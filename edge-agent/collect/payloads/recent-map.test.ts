@@ -2,7 +2,7 @@ import { expect, it } from 'vitest'
 
 import { RecentMap } from './recent-map.ts'
 
-it('evicts the key that was used least recently', () => {
+it('evicts the least recently used key', () => {
   const map = new RecentMap<number>()
   for (let key = 0; key < 10_000; key++) map.set(String(key), key)
   map.get('0')

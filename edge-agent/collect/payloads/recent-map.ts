@@ -1,7 +1,6 @@
-// A map whose keys come from devices, and whose size is therefore limited.
+// An LRU map. Its size is bounded because the keys come from devices.
 const MAXIMUM_KEYS = 10_000
 
-/** When full, it evicts the key that was used least recently. */
 export class RecentMap<Value> {
   readonly #values = new Map<string, Value>()
 

@@ -8,7 +8,7 @@ import { type NamedValue, groupByTime, selectedNames } from './named-values.ts'
 /** Section 4.5.3: smaller times are relative to now. */
 const FIRST_ABSOLUTE_SECONDS = 2 ** 28
 const VERSION = 10
-/** `device: bn` names the device after the base name. */
+/** With `device: bn`, the base name is the device name. */
 const BASE_NAME = 'bn'
 const CONFLICT = 'SenML records with different base names: set device to bn, or use the full name as field'
 
@@ -32,7 +32,7 @@ export function isSenml(content: unknown): boolean {
 }
 
 export function decodeSenml(content: unknown, arrivedMs: number, { sensor }: DecoderContext): Entry[] {
-  if (!Array.isArray(content)) throw new Refused('it is not a SenML pack, which is a JSON list')
+  if (!Array.isArray(content)) throw new Refused('payload is not a SenML pack (a JSON list)')
   const selected = selectedNames(sensor)
   const values: NamedValue[] = []
   let base = { bn: '', bt: 0, bv: 0, bs: 0 }
@@ -51,12 +51,12 @@ export function decodeSenml(content: unknown, arrivedMs: number, { sensor }: Dec
   return groupByTime(values, BASE_NAME)
 }
 
-/** A bad record rejects the pack, because its base fields would apply to the records after it. */
+/** An invalid record invalidates the whole pack, because its base fields would apply to later records. */
 function parseRecord(item: unknown): SenmlRecord {
   const { data } = SenmlRecord.safeParse(item)
   if (!data)
     throw new Refused(`a SenML record has an invalid name, time or base field, or a version above ${VERSION}`)
-  // Section 4.4: a receiver must understand such fields.
+  // Section 4.4: a receiver must reject fields ending in "_" that it does not understand.
   if (Object.keys(data).some((key) => key.endsWith('_')))
     throw new Refused('a SenML record has a mandatory extension, which is not supported')
   return data

@@ -1,4 +1,4 @@
-// The protobuf encoding of Sparkplug B: the few fields that a collector needs, by their numbers in the specification's schema.
+// Minimal protobuf codec for Sparkplug B. Field numbers follow the specification's schema.
 import { unzipSync } from 'node:zlib'
 
 import { BinaryReader, BinaryWriter, WireType } from '@bufbuild/protobuf/wire'
@@ -14,9 +14,9 @@ export interface Metric {
   isHistorical?: boolean
   isNull?: boolean
   hasBadQuality?: boolean
-  /** Integers are unsigned bigints until their datatype is known. NaN stands for types that hold no number. */
+  /** Integers stay unsigned bigints until their datatype is known. Non-numeric types become NaN. */
   value?: bigint | number | boolean | string
-  /** Of a template instance. */
+  /** Set for a template instance. */
   members?: Metric[]
 }
 
@@ -32,10 +32,10 @@ const { Varint, Bit32, Bit64, LengthDelimited } = WireType
 const COMPRESSED = 'SPBV1.0_COMPRESSED'
 const MAXIMUM_TEMPLATE_DEPTH = 8
 const BOOLEAN = 11
-/** The specification has 0 for bad, 192 for good and 500 for stale. As in OPC, the lowest six bits only add detail. */
+/** The specification defines 0 as bad, 192 as good and 500 as stale. As in OPC, the lowest six bits only add detail. */
 const isGoodQuality = (code: number) => code >> 6 === 3
 
-/** Throws Refused. */
+/** Throws PayloadError. */
 export function decodePayload(bytes: Uint8Array): Payload {
   try {
     const payload = readPayload(bytes)
@@ -43,7 +43,7 @@ export function decodePayload(bytes: Uint8Array): Payload {
     // Recognizes both DEFLATE and GZIP by their headers.
     return readPayload(unzipSync(payload.body, { maxOutputLength: MAXIMUM_BYTES }))
   } catch {
-    throw new Refused(`it is not a valid Sparkplug B payload of at most ${MAXIMUM_BYTES} bytes`)
+    throw new Refused(`payload is not valid Sparkplug B, or exceeds ${MAXIMUM_BYTES} bytes`)
   }
 }
 
@@ -54,7 +54,7 @@ export function encodeRebirthRequest(nowMs: number): Uint8Array {
   return writer.tag(4, Varint).uint32(BOOLEAN).tag(14, Varint).bool(true).join().finish()
 }
 
-/** By field number: the wire type and how to read the value into the message. */
+/** Maps a field number to its wire type and a function that reads the value into the target. */
 type Fields<Target> = Record<
   number,
   [WireType, (target: Target, reader: BinaryReader, depth: number) => unknown]

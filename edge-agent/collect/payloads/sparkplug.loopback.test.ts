@@ -1,4 +1,4 @@
-// A collector process, Mosquitto, and an edge node whose messages Eclipse Tahu encodes.
+// Runs a collector process against Mosquitto and an edge node whose messages are encoded by Eclipse Tahu.
 import { decodePayload } from 'sparkplug-payload/lib/sparkplugbpayload.js'
 import { afterEach, beforeEach, expect, it } from 'vitest'
 
@@ -14,7 +14,7 @@ afterEach(async () => {
   await stage.clear()
 })
 
-it('requests the birth that it missed, and then stores aliased data', async () => {
+it('requests a rebirth after missing the birth, then stores aliased data', async () => {
   const { device: edgeNode, broker, folder } = stage
   const publish = (topic: string, payload: Uint8Array) => {
     edgeNode.publish(`spBv1.0/plant/${topic}`, Buffer.from(payload))

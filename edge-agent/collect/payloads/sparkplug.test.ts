@@ -25,7 +25,7 @@ function host(fields: object = {}, filter = 'spBv1.0/plant/#') {
   return { ...reader, send, values, requests }
 }
 
-/** After the births of edge node gw and its device press. */
+/** A host that has received the births of edge node gw and its device press. */
 function onlineHost(fields: object = {}, filter?: string) {
   const online = host(fields, filter)
   online.send(topic('NBIRTH', 'gw'), encode([bdSeq(7)], { seq: 0 }))
@@ -56,21 +56,28 @@ describe('values', () => {
     ])
   })
 
-  it.each([2 ** 16 - 23, 2 ** 32 - 23])('takes name and sign of %i from the birth', (intValue) => {
-    expect(onlineHost().values(topic('DDATA'), raw([{ alias: 1, intValue }]))).toEqual([[-23, undefined]])
-  })
+  it.each([2 ** 16 - 23, 2 ** 32 - 23])(
+    'resolves the name and sign of %i from the birth message',
+    (intValue) => {
+      expect(onlineHost().values(topic('DDATA'), raw([{ alias: 1, intValue }]))).toEqual([[-23, undefined]])
+    },
+  )
 
   it.each<{ name: string; metric: Partial<UMetric>; reasons: string[] }>([
     { name: 'is_null', metric: { value: null }, reasons: [] },
     { name: 'NaN', metric: { value: NaN }, reasons: ['invalidValue'] },
     { name: 'bytes', metric: { type: 'Bytes', value: Uint8Array.of(1) }, reasons: ['invalidValue'] },
-    { name: 'history without a time', metric: { isHistorical: true }, reasons: ['invalidValue'] },
+    {
+      name: 'a historical metric without a timestamp',
+      metric: { isHistorical: true },
+      reasons: ['invalidValue'],
+    },
     ...[0, 500].map((value) => ({
       name: `quality ${value}`,
       metric: { properties: { Quality: { type: 'Int32' as const, value } } },
       reasons: ['invalidValue'],
     })),
-  ])('leaves one value missing for $name', ({ metric, reasons }) => {
+  ])('treats only the affected value as missing for $name', ({ metric, reasons }) => {
     const online = onlineHost()
     const good: UMetric = { ...TEMPERATURE, properties: { Quality: { type: 'Int32', value: 192 } } }
     expect(online.values(topic('DDATA'), encode([good, { ...SPEED, ...metric }]))).toEqual([[20, undefined]])
@@ -98,8 +105,8 @@ describe('values', () => {
   })
 })
 
-describe('times', () => {
-  it('makes one reading for each time, oldest first', () => {
+describe('timestamps', () => {
+  it('emits one reading per timestamp, oldest first', () => {
     const metrics = [
       { alias: 1, intValue: 3 },
       { alias: 2, doubleValue: 4, timestamp: SENT },
@@ -113,7 +120,7 @@ describe('times', () => {
     ])
   })
 
-  it('dates the values of a birth by the birth, not by their last change', () => {
+  it("dates a birth's values by the birth timestamp, not by their last change", () => {
     const birth = encode([{ ...TEMPERATURE, timestamp: SENT - 1e9 }, SPEED], { timestamp: SENT })
     expect(host().send(topic('NBIRTH', 'gw'), birth)).toEqual([
       { device: 'plant:gw', timeMs: SENT, values: [20, 1.5] },
@@ -155,7 +162,7 @@ describe('sessions', () => {
     expect([reasons, requests.length]).toEqual([['unknownAlias'], 1])
   })
 
-  it('keeps the aliases of edge nodes apart', () => {
+  it('keeps the aliases of different edge nodes separate', () => {
     const { values } = onlineHost()
     values(topic('DBIRTH', 'gw2/press'), encode([{ ...TEMPERATURE, alias: 2, type: 'Double' }]))
     expect(values(topic('DDATA', 'gw2/press'), data)).toEqual([[5, undefined]])
@@ -177,16 +184,19 @@ describe('sessions', () => {
   it.each([
     { filter: 'spBv1.0/plant/#', want: ['sequenceGap'] },
     { filter: 'spBv1.0/plant/+/gw/press', want: [] },
-  ])('detects lost messages only where it should see all: $filter', ({ filter, want }) => {
-    const { send, reasons, requests } = onlineHost({}, filter)
-    for (let seq = 2; seq < 300; seq++) {
-      if (seq !== 280) expect(send(topic('DDATA'), encode([SPEED], { seq: seq % 256 }))).toHaveLength(1)
-    }
-    expect(reasons).toEqual(want)
-    expect(requests).toHaveLength(want.length)
-  })
+  ])(
+    'detects sequence gaps only if the filter matches all messages of the edge node: $filter',
+    ({ filter, want }) => {
+      const { send, reasons, requests } = onlineHost({}, filter)
+      for (let seq = 2; seq < 300; seq++) {
+        if (seq !== 280) expect(send(topic('DDATA'), encode([SPEED], { seq: seq % 256 }))).toHaveLength(1)
+      }
+      expect(reasons).toEqual(want)
+      expect(requests).toHaveLength(want.length)
+    },
+  )
 
-  it('warns when several devices end up as one', () => {
+  it('warns when several Sparkplug devices map to one device name', () => {
     const { send, warning } = onlineHost({ device: undefined })
     expect(warning()).toBeUndefined()
     send(topic('DBIRTH', 'gw/oven'), encode([SPEED]))
@@ -200,13 +210,13 @@ describe.each([undefined, 'SparkplugB'])('other traffic, with format %s', (forma
     { to: topic('NCMD', 'gw'), payload: encode([SPEED]) },
     { to: topic('DDATA'), payload: raw([{ alias: 3, doubleValue: 1 }]) },
     { to: 'spBv1.0/STATE/scada', payload: { online: true, timestamp: SENT } },
-  ])('is unrelated: $to', ({ to, payload }) => {
+  ])('skips $to as unrelated', ({ to, payload }) => {
     const { send, reasons } = onlineHost({ format })
     expect([send(to, payload), reasons]).toEqual([[], ['unrelatedMessage']])
   })
 })
 
-it('reads or counts every damaged message', () => {
+it('reads or counts every corrupted message', () => {
   const bytes = encode([TEMPERATURE, SPEED, OTHER], { timestamp: SENT })
   const damage = fc.tuple(fc.nat(bytes.length - 1), fc.nat(255), fc.nat(bytes.length))
   const { send, reasons } = host()

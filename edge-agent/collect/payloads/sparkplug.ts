@@ -1,5 +1,5 @@
-// Sparkplug B. Births declare the aliases and datatypes that later data messages rely on. Data that cannot be interpreted without a birth
-// is counted, and the edge node is asked to send its births again.
+// Decodes Sparkplug B. Birth messages declare the aliases and datatypes that later data messages rely on. Data whose
+// birth is missing is counted as skipped and triggers a rebirth request.
 import { Refused } from '../fields.ts'
 import type { DecoderContext, Entry, Message } from './decoder.ts'
 import { type NamedValue, groupByTime, selectedNames } from './named-values.ts'
@@ -10,12 +10,12 @@ const NAMESPACE = 'spBv1.0'
 const TOPIC =
   /^spBv1\.0\/([^/]{1,256})\/(?:N(BIRTH|DATA|DEATH)\/([^/]{1,256})|D(BIRTH|DATA|DEATH)\/([^/]{1,256})\/([^/]{1,256}))$/
 const OTHER_TOPIC = /^spBv1\.0\/(?:STATE\/|[^/]+\/[ND]CMD\/)/
-/** A subscription that receives every message of an edge node. Any other sees gaps in the sequence numbers. */
+/** Matches subscriptions that receive every message of an edge node. Narrower ones always see sequence gaps. */
 const WHOLE_NODE = /^spBv1\.0\/(?:[^/]+\/(?:\+\/(?:[^/]+\/)?)?)?#$/
 /** `device: sparkplugId` names the device GROUP:NODE or GROUP:NODE:DEVICE. */
 const ID_FIELD = 'sparkplugId'
 const REBIRTH_INTERVAL_MS = 30_000
-/** By datatype, from Int8 to Int64. */
+/** Bit width by datatype code, Int8 to Int64. */
 const SIGNED_BITS: Record<number, number> = { 1: 8, 2: 16, 3: 32, 4: 64 }
 const CONFLICT = `several Sparkplug edge nodes or devices: set device to ${ID_FIELD}`
 
@@ -28,15 +28,15 @@ interface Address {
   readonly key: string
 }
 
-/** Of an edge node, from its NBIRTH to its NDEATH. */
+/** State of an edge node between its NBIRTH and NDEATH. */
 interface Session {
   readonly bdSeq: Metric['value']
   seq: number | undefined
-  /** The selected metrics that its births have declared, also those of its devices. */
+  /** Selected metrics declared by the births of the edge node and its devices. */
   readonly declared: Set<string>
 }
 
-/** Holds only what the sensor selects, so its size does not depend on the device. */
+/** Stores only the metrics that the sensor selects, so a device cannot inflate its size. */
 interface Birth {
   readonly session: Session
   readonly names: ReadonlyMap<bigint | undefined, string>
@@ -82,7 +82,7 @@ export class SparkplugDecoder {
     if (!values) {
       this.#requestRebirth(address, message)
       throw new Refused(
-        'it is Sparkplug data whose birth was not received: the topic must match births too, and the edge node must send them again',
+        'Sparkplug data arrived without its birth message: the topic must match births too, and the edge node must resend them',
         'unknownAlias',
       )
     }
@@ -91,7 +91,7 @@ export class SparkplugDecoder {
 
   #endSession(address: Address, payload: Payload): Entry[] {
     const session = this.#sessions.get(address.nodeKey)
-    // The broker may deliver the will of an old connection after the birth of the new one.
+    // The broker may deliver an old connection's will message after the new connection's birth.
     if (session?.bdSeq !== undefined && session.bdSeq !== bdSeqOf(payload)) return []
     this.#sessions.delete(address.nodeKey)
     return deathOf(address, session?.declared)
@@ -134,7 +134,7 @@ export class SparkplugDecoder {
     }
   }
 
-  /** The metric itself if it is selected, or the selected members of a template as TEMPLATE/MEMBER. */
+  /** Returns the metric if it is selected or, for a template, its selected members named TEMPLATE/MEMBER. */
   #select(metric: Metric, name: string | undefined): NamedMetric[] {
     if (name === undefined || !this.#prefixes.has(name)) return []
     const { members, value: _value, datatype: _datatype, ...inherited } = metric
@@ -144,9 +144,9 @@ export class SparkplugDecoder {
     )
   }
 
-  /** Undefined if it takes a birth to interpret them. */
+  /** Returns undefined if the values cannot be interpreted without a birth message. */
   #readValues(payload: Payload, address: Address, birth: Birth | undefined): NamedValue[] | undefined {
-    // Some encoders send an empty name beside an alias.
+    // Some encoders send an empty name along with an alias.
     const nameOf = ({ name = '', alias }: Metric) => (name === '' ? birth?.names.get(alias) : name)
     const metrics = payload.metrics.flatMap((metric) => this.#select(metric, nameOf(metric)))
     const lacksType = ({ name, value, datatype }: NamedMetric) =>
@@ -173,8 +173,8 @@ function parseTopic(topic: string): Address {
   const match = TOPIC.exec(topic)
   if (!match) {
     if (OTHER_TOPIC.test(topic))
-      throw new Refused('it is a Sparkplug command or host state', 'unrelatedMessage')
-    throw new Refused(`its topic is not ${NAMESPACE}/GROUP/TYPE/NODE or ${NAMESPACE}/GROUP/TYPE/NODE/DEVICE`)
+      throw new Refused('message is a Sparkplug command or host state', 'unrelatedMessage')
+    throw new Refused(`topic is not ${NAMESPACE}/GROUP/TYPE/NODE or ${NAMESPACE}/GROUP/TYPE/NODE/DEVICE`)
   }
   const [, group = '', nodeKind, ownNode, kind = nodeKind ?? '', node = ownNode ?? '', device] = match
   const nodeKey = `${group}/${node}`
@@ -185,7 +185,7 @@ function idOf({ key }: Address): string {
   return key.replaceAll('/', ':')
 }
 
-/** The specification has a host mark the metrics of the birth as stale. */
+/** On a death message, the specification requires a host to mark the birth's metrics as stale. */
 function deathOf(address: Address, names: Iterable<string> = []): Entry[] {
   const fields = Object.fromEntries([...names].map((name) => [name, null]))
   return [{ content: { ...fields, [ID_FIELD]: idOf(address) }, isDeath: true }]
@@ -197,13 +197,13 @@ function bdSeqOf({ metrics }: Payload): Metric['value'] {
 
 function valueOf({ value, isNull, hasBadQuality, isHistorical, timeMs }: Metric, datatype = 0): unknown {
   if (isNull) return null
-  // A historical value without its time would pass for a current one.
+  // A historical value without a timestamp would be mistaken for a current one.
   if (hasBadQuality || (isHistorical && !timeMs)) return NaN
   const bits = SIGNED_BITS[datatype]
   return typeof value === 'bigint' && bits !== undefined ? BigInt.asIntN(bits, value) : (value ?? NaN)
 }
 
-/** A birth states current values, though their timestamps may be those of changes long ago. Encoders write 0 for no time. */
+/** A birth reports current values, but their own timestamps may be old. Encoders write 0 for "no timestamp". */
 function timeOf(metric: Metric, payload: Payload, { kind }: Address): number | undefined {
   const times = kind === 'BIRTH' && !metric.isHistorical ? [payload.timeMs] : [metric.timeMs, payload.timeMs]
   return times.find((timeMs) => timeMs !== undefined && timeMs > 0)

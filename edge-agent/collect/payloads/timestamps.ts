@@ -2,7 +2,7 @@
 import { TimeReader } from '../../train/windows/time-reader.ts'
 import { Refused } from '../fields.ts'
 
-/** From here on a number counts the next smaller unit: the year 5138 in seconds, 1973 in milliseconds. */
+/** Larger numbers are read in the next finer unit. 1e11 is the year 5138 in seconds and 1973 in milliseconds. */
 const LARGEST_SECONDS = 1e11
 const UNITS_MS = [1000, 1, 1e-3, 1e-6]
 const MAXIMUM_CHARACTERS = 256
@@ -10,7 +10,7 @@ const HOUR_MS = 3_600_000
 
 export interface Timestamp {
   readonly timeMs: number
-  /** It has no offset and the sensor has no timeZone. */
+  /** The timestamp has no offset and the sensor has no timeZone. */
   readonly isAssumedUtc: boolean
 }
 
@@ -19,7 +19,7 @@ const readerIn = (timeZone: string) => new TimeReader({ column: '', format: 'Aut
 export class TimestampReader {
   readonly #timeZone: string | undefined
   readonly #utc = readerIn('UTC')
-  /** A text has no offset if this reader and that for UTC disagree. */
+  /** A string has no offset if this reader and the UTC reader parse it differently. */
   readonly #shifted = readerIn('Etc/GMT-1')
   /** Undefined without a valid timeZone. */
   readonly #local: { reader: TimeReader; clock: Intl.DateTimeFormat } | undefined
@@ -31,12 +31,12 @@ export class TimestampReader {
       const clock = new Intl.DateTimeFormat('en', { timeZone, timeStyle: 'medium' })
       this.#local = { reader: readerIn(timeZone), clock }
     } catch (error) {
-      // Reported by `read`, so that the other sensors keep running.
+      // `read` reports an unknown time zone later, so that the other sensors keep running.
       if (!(error instanceof RangeError)) throw error
     }
   }
 
-  /** Undefined if the value is no time. Throws Refused for an unknown timeZone. */
+  /** Returns undefined if the value is not a timestamp. Throws PayloadError for an unknown timeZone. */
   read(value: unknown, arrivedMs: number): Timestamp | undefined {
     if (typeof value === 'string' && !/^\d+(\.\d+)?$/.test(value)) return this.#readText(value, arrivedMs)
     const isNumeric = typeof value === 'string' || typeof value === 'number'
@@ -54,7 +54,7 @@ export class TimestampReader {
       throw new Refused(`timeZone ${this.#timeZone} is unknown: use an IANA name, such as Europe/Berlin`)
     const { reader, clock } = this.#local
     const firstMs = Math.round(reader.read(text) ?? utcMs)
-    // When daylight saving ends, an hour occurs twice. The arrival tells which one is meant.
+    // When daylight saving time ends, an hour occurs twice. The arrival time resolves the ambiguity.
     const secondMs = firstMs + HOUR_MS
     const isSecond =
       Math.abs(arrivedMs - secondMs) < HOUR_MS / 2 && clock.format(firstMs) === clock.format(secondMs)
@@ -62,7 +62,7 @@ export class TimestampReader {
   }
 }
 
-/** Of seconds, milliseconds, microseconds or nanoseconds, told apart by their size. */
+/** Converts a Unix time in s, ms, µs or ns to milliseconds, inferring the unit from the magnitude. */
 export function unixNumberMs(number: number): number | undefined {
   const unit = UNITS_MS.find((_, smaller) => Math.abs(number) < LARGEST_SECONDS * 1000 ** smaller)
   return unit === undefined ? undefined : Math.round(number * unit)

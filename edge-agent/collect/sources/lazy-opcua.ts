@@ -1,4 +1,4 @@
-// A connection to an OPC UA server whose code is loaded when there is one: collectors of MQTT sensors alone stay small.
+// Wraps an OPC UA connection whose module is loaded on demand, so that MQTT-only collectors use less memory.
 import type { Trouble } from '../problems.ts'
 import type { OpcUaConnection } from './opcua.ts'
 
@@ -6,7 +6,7 @@ export class LazyOpcUa<Connection extends OpcUaConnection> {
   #loaded: Connection | undefined
   #failure: Trouble | undefined
 
-  /** Keeps it open for as long as the signal allows. */
+  /** Once loaded, keeps the connection open until the signal aborts. */
   constructor(address: string, loading: Promise<Connection>, signal: AbortSignal) {
     loading.then(
       (connection) => {

@@ -1,10 +1,10 @@
-// From the address and the Secret of a broker to the options of MQTT.js.
+// Builds MQTT.js client options from a broker's address and Secret.
 import type { IClientOptions } from 'mqtt'
 
 import type { Secret } from './secret.ts'
 
 const PORTS = { mqtt: 1883, mqtts: 8883, ws: 80, wss: 443 }
-/** Of a WebSocket message, which may hold several packets. */
+/** Size limit of a WebSocket message, which may contain several MQTT packets. */
 const MAXIMUM_FRAME_BYTES = 16 * 1024 * 1024
 
 export function clientOptionsOf(address: string, secret: Secret): IClientOptions {
@@ -25,7 +25,7 @@ export function clientOptionsOf(address: string, secret: Secret): IClientOptions
       : { host: hostname.replace(/^\[(.+)\]$/, '$1') }),
     ...(username !== undefined && { username }),
     ...(password !== undefined && { password }),
-    // With a certificate the client would use TLS on any port.
+    // Only for TLS schemes: given a certificate, MQTT.js would use TLS regardless of the scheme.
     ...((protocol === 'mqtts' || protocol === 'wss') && forTls),
   }
 }

@@ -1,5 +1,5 @@
-// The collector's connections to brokers. Each sensor has its own: a message then arrives once for each, and a sensor that
-// cannot be heard does not stop fail-safe messages. Actuators share theirs where address, Secret and client id are the same.
+// Manages broker connections. Each sensor has its own, so it receives each message once and a failing subscription
+// cannot block fail-safe commands. Actuators with the same address, Secret and client id share one.
 import { createHash } from 'node:crypto'
 
 import type { SensorState } from '../store/state.ts'
@@ -17,16 +17,16 @@ export interface MqttConnectionsOptions extends ConnectionsOptions {
 }
 
 export interface Subscriber extends Pick<Subscription, 'wantsRetained' | 'sink' | 'persist' | 'now'> {
-  /** Of the sensor. */
+  /** Sensor name. */
   readonly name: string
   readonly state: SensorState
-  /** Of the sensor's database. */
+  /** Size limit of the sensor's database. */
   readonly maximumBytes: number
 }
 
 type Broker = Omit<MqttSettings, 'topic'>
 
-/** Enough for a restart of the node. */
+/** Long enough to survive a node reboot. */
 const SESSION_EXPIRY_SECONDS = 3_600
 /** Key in a sensor's state. */
 const FIRST_PROFILE = 'firstProfile'
@@ -50,12 +50,12 @@ export class MqttConnections {
   ): MqttConnection {
     const { address, topic, sessionExpirySeconds: expirySeconds = SESSION_EXPIRY_SECONDS } = settings
     const { filter } = topicOf(topic, this.#options.node)
-    // A DeviceProfile that is recreated has another UID. It continues the database, so it continues the session too.
+    // A recreated DeviceProfile has a new UID but the same database. Keep the first UID to resume the session.
     const profile = state.restore<string>(FIRST_PROFILE)[0]?.[1] ?? this.#options.profile
     state.set(FIRST_PROFILE, () => profile)
     const identity = this.#identify(settings, `sensor ${name}`, profile)
     const session = new MqttSession(state, { address, clientId: identity.clientId }, filter)
-    // Asked once connected: by then all connections have their ids, and one of them may have taken this one over.
+    // Evaluated after connecting: by then all connections have their ids, and another one may now be using the old id.
     const oldClientId = () =>
       this.#clients.has(`${address} ${session.oldClientId}`) ? undefined : session.oldClientId
     const subscription = {
@@ -69,7 +69,7 @@ export class MqttConnections {
     return this.#open(settings, { ...identity, oldClientId, subscription })
   }
 
-  /** For sending to a broker. */
+  /** Returns the shared publish-only connection to a broker. */
   to(broker: Broker): MqttConnection {
     const key = `${broker.address} ${broker.secret ?? ''} ${broker.clientId ?? ''}`
     const connection = this.#shared.get(key) ?? this.#open(broker, this.#identify(broker, `actuators ${key}`))
@@ -98,7 +98,7 @@ export class MqttConnections {
     own: Pick<MqttOptions, 'clientId' | 'oldClientId' | 'warning' | 'subscription'>,
   ): MqttConnection {
     const connection = new MqttConnection({ ...standingOptionsOf(broker, this.#options), ...own })
-    // It ends with the signal alone.
+    // Rejects only when the signal aborts.
     connection.run(this.#options.signal).catch(() => {})
     return connection
   }

@@ -1,4 +1,4 @@
-// Receives the messages of one MQTT connection. Each is passed on at once, but acknowledged only when it is on the disk.
+// Receives one MQTT connection's messages. Each is forwarded immediately but acknowledged only once persisted.
 import { ErrorWithReasonCode, type IPublishPacket, type MqttClient } from 'mqtt'
 
 import type { Receipts } from './mqtt-receipts.ts'
@@ -10,49 +10,49 @@ export interface Subscription {
   readonly wantsRetained: boolean
   /** 0 selects a clean session and QoS 0. */
   readonly expirySeconds: number
-  /** Whether a clean session will do if the broker refuses a persistent one. */
+  /** Whether to fall back to a clean session if the broker rejects a persistent one. */
   readonly mayFallBack?: boolean
   readonly session: MqttSession
   readonly receipts: Receipts
   readonly sink: Pick<SensorSink, 'take' | 'skip'>
-  /** Resolves when what the sink has taken so far is on the disk, or cannot be written for now. */
+  /** Resolves when everything passed to the sink so far is persisted, or cannot currently be written. */
   readonly persist: () => Promise<void>
   /** Unix milliseconds. */
   readonly now: () => number
 }
 
-/** The longest that a message waits for others to share its commit. */
+/** Maximum time a message waits to share a commit with later messages. */
 const BATCH_MS = 100
 /** Half of the 20 unacknowledged messages that Mosquitto allows an MQTT 3.1.1 client. */
 const SMALLEST_BATCH = 10
-/** The queue counts as empty after so many checks in a row, in case a broker is slow to start sending it. */
+/** The queue counts as drained after this many empty checks in a row, in case the broker is slow to start. */
 const [EMPTY_CHECKS, CHECK_MS] = [2, 150]
-/** A message that arrives so soon after an acknowledgement was probably waiting for it. */
+/** A message that arrives this soon after an acknowledgment was probably blocked by flow control. */
 const WAITED_MS = 50
-/** Retain Handling of a subscription. */
+/** Values of the Retain Handling subscription option. */
 const [SEND_RETAINED, NO_RETAINED] = [0, 2]
-/** Makes MQTT.js continue with the next packet without acknowledging this one. Delaying the callback would block the connection. */
+/** Makes MQTT.js move on without acknowledging the packet. Delaying the callback would block the connection. */
 const NOT_YET = new Error('acknowledged later')
 
 export class MqttInbox {
   readonly #client: MqttClient
   readonly #subscription: Subscription
-  /** Packet identifiers that wait for a commit to be requested. */
+  /** Packet identifiers for which no commit has been requested yet. */
   #batch: number[] = []
   #timer: NodeJS.Timeout | undefined
-  /** Acknowledgements must keep the order of the messages (MQTT 5, section 4.6). */
+  /** Acknowledgments must be sent in message order (MQTT 5, section 4.6). */
   #acknowledging = Promise.resolve()
   #received = 0
   #acknowledged = 0
-  /** By the monotonic clock. */
+  /** Time of the last acknowledgment, on the monotonic clock. */
   #acknowledgedMs = -Infinity
-  /** The most messages that were unacknowledged at once. The broker allows at least as many. */
+  /** Peak number of unacknowledged messages: a lower bound on the broker's in-flight window. */
   #window = 0
-  /** Undefined when the broker has no queue from before this connection any more. */
+  /** Undefined once the broker has delivered all messages queued before this connection. */
   #queuedSinceMs: number | undefined
   #hasOldFilters = false
 
-  /** Create it before the client connects: queued messages follow the CONNACK immediately. */
+  /** Construct before the client connects: queued messages follow the CONNACK immediately. */
   constructor(client: MqttClient, subscription: Subscription) {
     this.#client = client
     this.#subscription = subscription
@@ -74,14 +74,14 @@ export class MqttInbox {
     await this.#client.subscribeAsync(filter, { qos: expirySeconds > 0 ? 1 : 0, rh })
     if (expirySeconds > 0) session.markPersistent()
     if (session.oldFilters.length === 0) return
-    // An ACL may refuse it. Messages of the old topics are then skipped, and the next connection tries again.
+    // An ACL may reject the unsubscribe. Messages on the old topics are then skipped, and the next connection retries.
     await this.#client.unsubscribeAsync([...session.oldFilters]).catch((error: unknown) => {
       if (!(error instanceof ErrorWithReasonCode)) throw error
       this.#hasOldFilters = true
     })
   }
 
-  /** Waits until the broker has delivered its queue. It may stay pending if the connection ends first. */
+  /** Waits until the broker has delivered its queue. May never settle if the connection ends first. */
   async drain(): Promise<void> {
     for (let empty = 0; this.#queuedSinceMs !== undefined && empty < EMPTY_CHECKS;) {
       if (!this.#client.connected) return
@@ -93,16 +93,16 @@ export class MqttInbox {
     if (!this.#hasOldFilters) this.#subscription.session.forgetOldFilters()
   }
 
-  /** Records that the connection works now. */
+  /** Records the current time as online, unless queued messages are still arriving. */
   markOnline(): void {
     const { session, now } = this.#subscription
     if (this.#queuedSinceMs === undefined) session.onlineMs = now()
   }
 
-  /** MQTT does not mark queued messages. But a broker that answers a ping while it could have sent more has none left. */
+  /** MQTT does not mark queued messages, but a ping response with the in-flight window not full means none remain. */
   async #isQueueEmpty(): Promise<boolean> {
     const client = this.#client
-    // Otherwise steady live traffic always has a message that waits for its commit.
+    // Commit first; otherwise steady live traffic would always leave a message unacknowledged.
     if (this.#batch.length > 0) this.#commit()
     await this.#acknowledging
     if (!client.connected) return false
@@ -123,8 +123,9 @@ export class MqttInbox {
     const { session, receipts, sink, now } = this.#subscription
     const { topic, payload, retain, qos, messageId = 0 } = packet
     if (qos === 1 && !receipts.record(packet, this.#window))
-      sink.skip('duplicate', 'the broker delivered it again')
-    else if (session.isOfOldFilter(topic)) sink.skip('oldSubscription', 'it matches only the previous topic')
+      sink.skip('duplicate', 'the broker redelivered the message')
+    else if (session.isOfOldFilter(topic))
+      sink.skip('oldSubscription', "message matches only the sensor's previous topic")
     else if (!retain || this.#subscription.wantsRetained) {
       sink.take({
         ...{ topic, arrivedMs: now(), isRetained: retain, queuedSinceMs: this.#queuedSinceMs },
@@ -137,7 +138,7 @@ export class MqttInbox {
   }
 
   readonly #reply = (topic: string, payload: Uint8Array): void => {
-    // Whoever replies asks again if nothing follows.
+    // QoS 0 is enough: the caller repeats its request if it has no effect.
     this.#client.publish(topic, Buffer.from(payload), { qos: 0 }, () => {})
   }
 

@@ -6,7 +6,7 @@ export interface PublishOptions {
   readonly expirySeconds?: number | undefined
 }
 
-/** The most that MQTT allows, and the default. */
+/** The protocol's upper limit and default. */
 export const RECEIVE_MAXIMUM = 65_535
 
 export class MqttPublisher {
@@ -16,7 +16,7 @@ export class MqttPublisher {
   #quota = RECEIVE_MAXIMUM
   readonly #waiting: (() => void)[] = []
 
-  /** Create it before the client connects. */
+  /** Construct before the client connects. */
   constructor(client: MqttClient) {
     this.#client = client
     client.on('packetreceive', (packet) => {
@@ -26,7 +26,7 @@ export class MqttPublisher {
     })
   }
 
-  /** Messages keep their order. Rejects when the connection ends first. */
+  /** Preserves message order. Rejects if the connection ends first. */
   async publish(topic: string, payload: string, { expirySeconds }: PublishOptions): Promise<void> {
     await this.#acquire()
     try {

@@ -1,5 +1,5 @@
-// The last QoS 1 messages that a sensor has taken. They are stored together with the rows, so a message that the broker delivers again
-// after a crash is recognized.
+// Deduplicates QoS 1 messages. Receipts of a sensor's recent messages are persisted together with the rows, so a
+// redelivery after a crash is recognized.
 import { crc32 } from 'node:zlib'
 
 import type { SensorState } from '../store/state.ts'
@@ -22,20 +22,20 @@ const KEYS = 2_048
 const keyOf = (chunk: number) => `${PREFIX}${chunk % KEYS}`
 /** Receipts are stored in numbered chunks, so that a commit writes only the newest. */
 const CHUNK_LENGTH = 64
-/** A broker cannot have more unacknowledged messages than there are packet identifiers. */
+/** Bounds on the receipts kept. A broker cannot have more unacknowledged messages than there are packet identifiers. */
 const [FEWEST, MOST] = [2_048, 65_535]
-/** So that receipts take about a tenth of the database at most. */
+/** Limits receipts to about a tenth of the database. */
 const BYTES_PER_RECEIPT = 160
 
 export class Receipts {
   readonly #state: SensorState
   readonly #most: number
-  /** Oldest first. A receipt is a message's packet identifier and checksum in one number. */
+  /** Oldest first. A receipt packs a message's packet identifier and checksum into one number. */
   readonly #chunks: Chunk[]
-  /** The newest chunk of each receipt. */
+  /** Maps each receipt to the newest chunk that contains it. */
   readonly #chunkOf = new Map<number, number>()
 
-  /** @param maximumBytes of the sensor's database */
+  /** @param maximumBytes size limit of the sensor's database */
   constructor(state: SensorState, maximumBytes: number) {
     this.#state = state
     this.#most = Math.min(MOST, maximumBytes / BYTES_PER_RECEIPT)
@@ -48,10 +48,10 @@ export class Receipts {
   }
 
   /**
-   * A redelivery has the DUP flag and the packet identifier of the original (MQTT 5, section 4.4), so equal readings that a device sends
-   * on purpose are not mistaken for one.
-   * @param window the most messages that were unacknowledged at once. As many acknowledgements again may be lost on their way.
-   * @returns false if the message was taken before
+   * A redelivery has the DUP flag and the original packet identifier (MQTT 5, section 4.4), so identical readings that
+   * a device sends on purpose are not treated as duplicates.
+   * @param window peak unacknowledged messages; twice as many receipts are kept, as acknowledgments may be lost
+   * @returns false if the message is a duplicate
    */
   record({ topic, payload, messageId = 0, dup }: Packet, window: number): boolean {
     const receipt = messageId * 2 ** 32 + crc32(payload, crc32(topic))

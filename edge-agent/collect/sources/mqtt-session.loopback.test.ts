@@ -1,4 +1,4 @@
-// A sensor's persistent session with a real broker. Each `start` stands for a new collector process with the same stored state.
+// Tests persistent sessions against a real broker. Each `start` simulates a collector restart with the same state.
 import { type MqttClient, connectAsync } from 'mqtt'
 import { pino } from 'pino'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
@@ -33,9 +33,9 @@ interface Process {
   readonly node?: string
   readonly profile?: string
   readonly wantsRetained?: boolean
-  /** What is logged when it has started. */
+  /** Log text that signals that startup has finished. */
   readonly logs?: string
-  /** Replaces the commit, which it gets as its argument. */
+  /** Overrides persistence. Receives the real commit function as its argument. */
   readonly persist?: (commit: () => void) => Promise<void>
 }
 
@@ -97,7 +97,7 @@ async function send(text: string, topic = 'plant/a', retain = false): Promise<vo
 
 const forever = new Promise<void>(() => {})
 
-it("takes a burst beyond the broker's queue limit during one slow commit, and none of it twice after a crash", async () => {
+it("receives a burst beyond the broker's queue limit during a slow commit, and deduplicates it after a crash", async () => {
   let commitNow = () => {}
   const persist = async (commit: () => void) => {
     commitNow = commit
@@ -118,7 +118,7 @@ it("takes a burst beyond the broker's queue limit during one slow commit, and no
 })
 
 it.each(['5', '3.1.1'])(
-  'marks a queue as queued and later messages as live, with MQTT %s',
+  'marks backlog messages as queued and later messages as live, with MQTT %s',
   async (version) => {
     if (version !== '5') address = await proxyOf(broker.port, withoutVersion5)
     ;(await start()).stop()
@@ -143,14 +143,14 @@ it.each(['5', '3.1.1'])(
 )
 
 it.each([
-  { name: 'again if it was not on the disk', isStored: false, texts: ['1', '1'], skipped: [] },
+  { name: 'again if it was not persisted', isStored: false, texts: ['1', '1'], skipped: [] },
   {
-    name: 'once if it was on the disk, and an equal one too',
+    name: 'only once if it was persisted, but accepts an identical new message',
     isStored: true,
     texts: ['1'],
     skipped: ['duplicate'],
   },
-])('takes an unacknowledged message $name', async ({ isStored, texts, skipped }) => {
+])('accepts an unacknowledged message $name', async ({ isStored, texts, skipped }) => {
   const asked = Promise.withResolvers<undefined>()
   const persist = async (commit: () => void) => {
     if (isStored) commit()
@@ -168,7 +168,7 @@ it.each([
   expect(second.skipped).toEqual(skipped)
 })
 
-it('removes the subscription of the previous topic, and counts what was queued for it', async () => {
+it('unsubscribes from the previous topic and counts its queued messages as skipped', async () => {
   ;(await start()).stop()
   await send('queued')
   const { texts, skipped } = await start({ topic: 'hall/{device}' })
@@ -186,7 +186,7 @@ it('removes the session of the previous client id', async () => {
   await old.endAsync(true)
 })
 
-it('continues the session of a DeviceProfile that was recreated', async () => {
+it('resumes the session after the DeviceProfile is recreated', async () => {
   ;(await start()).stop()
   await send('queued')
   const { texts } = await start({}, { profile: 'another' })
@@ -205,12 +205,15 @@ it('queues nothing with sessionExpirySeconds 0', async () => {
 it.each([
   { wantsRetained: false, retained: [false] },
   { wantsRetained: true, retained: [true, false] },
-])('passes retained messages on only if asked: $wantsRetained', async ({ wantsRetained, retained }) => {
-  await send('old', 'plant/a', true)
-  const { messages } = await start({}, { wantsRetained })
-  await send('new', 'plant/a', true)
-  await expect.poll(() => messages.map(({ isRetained }) => isRetained)).toEqual(retained)
-})
+])(
+  'forwards retained messages only on request (wantsRetained: $wantsRetained)',
+  async ({ wantsRetained, retained }) => {
+    await send('old', 'plant/a', true)
+    const { messages } = await start({}, { wantsRetained })
+    await send('new', 'plant/a', true)
+    await expect.poll(() => messages.map(({ isRetained }) => isRetained)).toEqual(retained)
+  },
+)
 
 it('gives each node its own session, and shares a $share subscription between them', async () => {
   const settings = { topic: '$share/collectors/plant/{device}' }
@@ -222,7 +225,7 @@ it('gives each node its own session, and shares a $share subscription between th
   expect(one.messages[0]?.topic).toBe('plant/a')
 })
 
-it('keeps two connections of a profile with one clientId working, and reports it', async () => {
+it('keeps two connections with the same clientId working, and reports the conflict', async () => {
   const { brokers, connection, texts } = await start({ clientId: 'same' })
   const actuator = brokers.to({ address, clientId: 'same' })
   await expect.poll(() => actuator.connection).toBeDefined()
@@ -232,14 +235,14 @@ it('keeps two connections of a profile with one clientId working, and reports it
   expect(connection.trouble).toBeUndefined()
 })
 
-it('reports that another client keeps taking its session over', async () => {
+it('reports repeated session takeovers by another client', async () => {
   const { connection } = await start({ clientId: 'same' })
   const other = await connectAsync(address, { clientId: 'same', reconnectPeriod: 10 })
   await expect.poll(() => connection.trouble?.message).toContain('the same client id')
   await other.endAsync(true)
 })
 
-it("keeps to the broker's Receive Maximum when it publishes, and to the order", async () => {
+it("publishes in order and within the broker's Receive Maximum", async () => {
   await broker.remove()
   broker = await Mosquitto.start({ settings: ['max_inflight_messages 2', 'set_tcp_nodelay true'] })
   let [unacknowledged, most] = [0, 0]
@@ -262,13 +265,13 @@ it("keeps to the broker's Receive Maximum when it publishes, and to the order", 
   await Promise.all(publishAll())
   await expect.poll(texts).toEqual(commands)
   expect(most).toBe(2)
-  // Those that wait must fail when the connection ends.
+  // Queued publishes must fail when the connection ends.
   await broker.goAway()
   const outcomes = await Promise.allSettled(publishAll())
   expect(outcomes.filter(({ status }) => status === 'fulfilled')).toEqual([])
 })
 
-it('recognizes live messages although one is always waiting for its commit', async () => {
+it('detects the end of the backlog even if a message is always awaiting its commit', async () => {
   ;(await start()).stop()
   // The next message is sent as soon as the previous one is about to be acknowledged.
   const persist = async () => {
@@ -279,13 +282,13 @@ it('recognizes live messages although one is always waiting for its commit', asy
   await expect.poll(() => messages.some(({ queuedSinceMs }) => queuedSinceMs === undefined)).toBe(true)
 })
 
-it('passes on a message that is too large for a reading, so that it is counted', async () => {
+it('forwards an oversized message so that it can be counted', async () => {
   const { messages } = await start()
   await send('1'.repeat(2 ** 21))
   await expect.poll(() => messages[0]?.payload.byteLength).toBe(2 ** 21)
 })
 
-it('goes on if the broker refuses to remove the old subscription, and keeps skipping its topic', async () => {
+it('keeps running and skips the old topic if the broker rejects the unsubscribe', async () => {
   address = await proxyOf(broker.port, ({ type, bytes }) =>
     type === PACKET.unsubscribe ? { reply: [0xb0, 4, ...bytes.subarray(2, 4), 0, 0x87] } : undefined,
   )
@@ -330,13 +333,13 @@ describe.each<{ name: string; rule: PacketRule }>([
     expect(connection.guessed).toEqual({ cleanSession: 1 })
   })
 
-  it('is reported if sessionExpirySeconds is set', async () => {
+  it('is reported as a problem if sessionExpirySeconds is set', async () => {
     address = await proxyOf(broker.port, rule)
-    const { connection } = await start({ sessionExpirySeconds: 60 }, { logs: 'no connection' })
+    const { connection } = await start({ sessionExpirySeconds: 60 }, { logs: 'connection failed' })
     expect(connection.trouble?.reason).toBe('SourceUnreachable')
   })
 
-  it('for a while does not cost the session that it had', async () => {
+  it('does not cause the loss of an existing session if the rejection is temporary', async () => {
     let isRefusing = false
     address = await proxyOf(broker.port, (packet) => (isRefusing ? rule(packet) : undefined))
     const first = await start()
@@ -344,7 +347,7 @@ describe.each<{ name: string; rule: PacketRule }>([
     first.stop()
     isRefusing = true
     await send('queued')
-    const { texts } = await start({}, { logs: 'no connection' })
+    const { texts } = await start({}, { logs: 'connection failed' })
     isRefusing = false
     await expect.poll(texts).toContain('queued')
   })
@@ -356,7 +359,7 @@ it('does not wait for a batch when the broker allows one unacknowledged message'
   address = await proxyOf(broker.port, withoutVersion5)
   const { messages } = await start()
   const publisher = await connectAsync(address)
-  // At one message for each batch interval these would outlast the test.
+  // At one message per batch interval, these would exceed the test timeout.
   for (let sent = 0; sent < 950; sent++) publisher.publish('plant/a', '1', { qos: 1 })
   await expect.poll(() => messages.length).toBe(950)
   await publisher.endAsync(true)

@@ -1,4 +1,4 @@
-// What the collector remembers of a sensor's persistent MQTT session across restarts: its name, its subscriptions and when it was online.
+// Persisted state of a sensor's MQTT session: its identity, its subscriptions and when it was last online.
 import type { SensorState } from '../store/state.ts'
 import { matchesFilter } from '../topic.ts'
 
@@ -15,9 +15,9 @@ export class MqttSession {
   readonly #state: SensorState
   readonly #name: SessionName
   readonly #filter: string
-  /** Of the previous process. */
+  /** Filters that the previous process subscribed to and this one does not. */
   readonly #oldFilters: readonly string[] = []
-  /** Of the previous process, if it used another one on the same broker. */
+  /** The previous process's client id, if it used a different one on the same broker. */
   readonly oldClientId: string | undefined
   #onlineMs: number
   /** The address that last granted a persistent session with QoS 1. */
@@ -29,7 +29,7 @@ export class MqttSession {
     this.#filter = filter
     const restored = new Map(state.restore('mqtt/'))
     const saved = restored.get('mqtt/session') as SavedSession | undefined
-    // The address may be another name of the same broker.
+    // Compare only the client id: a changed address may still refer to the same broker.
     if (saved?.clientId === name.clientId) this.#oldFilters = saved.filters.filter((old) => old !== filter)
     else if (saved?.address === name.address) this.oldClientId = saved.clientId
     this.#onlineMs = (restored.get('mqtt/online') as number | undefined) ?? 0
@@ -41,7 +41,7 @@ export class MqttSession {
     return this.#oldFilters
   }
 
-  /** The last time at which the broker is known to have had no queue for this session. */
+  /** The last time the broker was known to have no queued messages for this session. */
   get onlineMs(): number {
     return this.#onlineMs
   }
@@ -62,7 +62,7 @@ export class MqttSession {
     this.#state.set('mqtt/persistent', () => address)
   }
 
-  /** Call it when the broker has neither the old subscriptions nor messages of them. */
+  /** Call once the old subscriptions are removed and their queued messages are drained. */
   forgetOldFilters(): void {
     if (this.#oldFilters.length > 0) this.#saveFilters([this.#filter])
   }

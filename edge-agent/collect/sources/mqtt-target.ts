@@ -1,11 +1,11 @@
-// An actuator that publishes to an MQTT broker.
+// Actuator target that publishes to an MQTT broker.
 import type { Echoes } from '../actuators/echoes.ts'
 import type { Actuator } from '../actuators/settings.ts'
 import type { Target } from '../actuators/target.ts'
 import type { MqttConnections } from './mqtt-connections.ts'
 import type { MqttSettings } from './mqtt-settings.ts'
 
-/** @param node its name */
+/** @param node Kubernetes node name */
 export function mqttTarget(
   { mqtt }: Actuator & { readonly mqtt: MqttSettings },
   node: string,

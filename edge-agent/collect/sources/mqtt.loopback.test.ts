@@ -1,4 +1,4 @@
-// Against a real broker, which goes away and comes back.
+// Tests MqttConnection against a real broker, including broker restarts.
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { createServer as createWebServer } from 'node:http'
 import { createServer } from 'node:net'
@@ -62,7 +62,7 @@ function connectTo(port: number, more: Partial<MqttOptions> = {}): MqttConnectio
   return connection
 }
 
-/** Sends until it arrives: nothing else tells that a subscription stands. */
+/** Publishes until the message is received, which is the only sign that the subscription is active. */
 async function hears(connection: MqttConnection, text: string): Promise<void> {
   await expect
     .poll(async () => {
@@ -77,7 +77,7 @@ async function writeSecret(keys: Record<string, string>): Promise<void> {
   for (const [key, text] of Object.entries(keys)) await writeFile(join(folder, key), text)
 }
 
-it('hears messages again when the broker is back, and says meanwhile that it is away', async () => {
+it('reports a broker outage, and receives messages again after the broker restarts', async () => {
   const { port } = await startBroker()
   const connection = connectTo(port)
   await hears(connection, 'one')
@@ -94,7 +94,7 @@ it('hears messages again when the broker is back, and says meanwhile that it is 
   expect(connection.trouble).toBeUndefined()
 })
 
-it('logs in with what the Secret holds by then, over TLS that it verifies', async () => {
+it("authenticates with the Secret's current contents over verified TLS", async () => {
   const authority = await CertificateAuthority.create('authority of the plant')
   const server = await authority.server('broker', { dns: [], addresses: ['127.0.0.1'] })
   const client = await authority.user('collector', [])
@@ -102,7 +102,7 @@ it('logs in with what the Secret holds by then, over TLS that it verifies', asyn
   const { port } = await startBroker({ tls, user: { name: 'edge', password: 'good' } })
   const connection = connectTo(port, { address: `mqtts://127.0.0.1:${port}`, secretFolder: folder })
   const message = async () => connection.trouble?.message
-  await expect.poll(message).toContain('its Secret is not there')
+  await expect.poll(message).toContain('its Secret is missing')
   await writeSecret({
     username: 'edge\n',
     password: 'bad\n',
@@ -116,7 +116,7 @@ it('logs in with what the Secret holds by then, over TLS that it verifies', asyn
   await hears(connection, 'one')
 })
 
-it('tries again after a Secret that holds no certificates', async () => {
+it('retries after the Secret contained invalid certificates', async () => {
   const authority = await CertificateAuthority.create('authority of the plant')
   const server = await authority.server('broker', { dns: [], addresses: ['127.0.0.1'] })
   const { port } = await startBroker({ tls: server })
@@ -129,7 +129,7 @@ it('tries again after a Secret that holds no certificates', async () => {
   await hears(connection, 'one')
 })
 
-it('does not take what a broker kept from before', async () => {
+it('ignores retained messages by default', async () => {
   const { port } = await startBroker()
   const device = await connectAsync(`mqtt://127.0.0.1:${port}`)
   await device.publishAsync('plant/a', 'old', { qos: 1, retain: true })
@@ -148,7 +148,7 @@ it.each(['ws', 'wss'])('connects over %s with a path', async (scheme) => {
   await hears(connectTo(webSocketPort, { address, secretFolder: folder }), 'one')
 })
 
-it('reports the status of a web server that has no WebSocket at the path', async () => {
+it('reports the HTTP status of a server that has no WebSocket endpoint at the path', async () => {
   const paths: (string | undefined)[] = []
   const server = createWebServer((request, response) => {
     paths.push(request.url)
@@ -167,7 +167,7 @@ it('publishes and subscribes with a broker whose Maximum QoS is 0', async () => 
   await hears(connectTo(port), 'one')
 })
 
-it('publishes with an expiry', async () => {
+it('publishes with a message expiry interval', async () => {
   const { port } = await startBroker()
   const connection = connectTo(port)
   await hears(connection, 'one')
@@ -180,15 +180,15 @@ it('publishes with an expiry', async () => {
   await device.endAsync()
 })
 
-describe('a broker that knows version 3.1.1 alone', () => {
+describe('a broker that supports only MQTT 3.1.1', () => {
   it.each([
-    { name: 'says so', answer: Uint8Array.of(0x20, 2, 0, 1) },
+    { name: 'rejects the protocol version', answer: Uint8Array.of(0x20, 2, 0, 1) },
     { name: 'closes the connection', answer: new Uint8Array() },
-  ])('is asked in its own version when it $name', async ({ answer }) => {
+  ])('is retried with MQTT 3.1.1 when it $name', async ({ answer }) => {
     const versions: (number | undefined)[] = []
     const server = createServer((socket) => {
       socket.once('data', (data) => {
-        // Behind the name of the protocol.
+        // The protocol version follows the protocol name.
         versions.push(data.at(8))
         socket.end(answer)
       })

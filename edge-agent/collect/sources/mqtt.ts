@@ -1,5 +1,5 @@
-// A connection to an MQTT broker. With a subscription it has a persistent session; one that only publishes has a clean session, so old
-// commands are never sent again.
+// A connection to an MQTT broker. Subscribers use a persistent session. Publish-only connections use a clean session,
+// so old commands are never resent.
 import { Socket } from 'node:net'
 
 import { ErrorWithSubackPacket, type IClientOptions, type MqttClient, connect } from 'mqtt'
@@ -13,47 +13,47 @@ import { StandingConnection, type StandingOptions } from './standing.ts'
 
 export interface MqttOptions extends StandingOptions {
   readonly clientId: string
-  /** Gives an id whose session is to be removed from the broker. */
+  /** Returns a previous client id whose session should be removed from the broker. */
   readonly oldClientId?: () => string | undefined
-  /** Reported while nothing else is wrong. */
+  /** Reported as the problem when there is no other. */
   readonly warning?: string | undefined
   readonly subscription?: Subscription | undefined
 }
 
 const CONNECT_MS = 15_000
 const KEEPALIVE_SECONDS = 30
-/** A broker of version 5 keeps larger messages to itself. Those that are too large for a reading, but not for this, are counted. */
+/** An MQTT 5 broker discards larger messages. Smaller ones above the payload limit are received and counted. */
 const MAXIMUM_PACKET_BYTES = 8 * 1024 * 1024
 const COMMON: IClientOptions = {
-  // This class opens the next one itself, with what the Secret holds then.
+  // ReconnectingClient handles reconnects, so that each attempt uses the current Secret.
   reconnectPeriod: 0,
   connectTimeout: CONNECT_MS,
   keepalive: KEEPALIVE_SECONDS,
-  // It would log what messages hold.
+  // The library's debug log would include message contents.
   log: () => {},
 }
-/** Of a broker that does not know version 5 of the protocol. */
+/** CONNACK codes of a broker that does not support MQTT 5. */
 const WRONG_VERSION = new Set<unknown>([1, 132])
 /** Reason codes of a broker that is unavailable, busy or shutting down, or limits the connection rate. */
 const TEMPORARY = new Set<unknown>([3, 136, 137, 139, 159])
 const SESSION_TAKEN_OVER = 142
-/** Many brokers give no reason for a takeover. So many lost connections within the time look like one. */
+/** Many brokers give no reason code for a session takeover, so this many disconnects within this time count as one. */
 const [SUSPICIOUS_LOSSES, SUSPICIOUS_MS] = [4, 120_000]
 const TAKEN_OVER =
   'another client may be using the same client id: give each connection its own clientId, with {node}'
 
 const FALLEN_BACK =
-  'the broker refuses a persistent session or QoS 1: using a clean session, so messages are lost while disconnected'
+  'broker rejected a persistent session or QoS 1; using a clean session, so messages are lost while disconnected'
 
 type Version = 4 | 5
 
 export class MqttConnection extends StandingConnection<MqttOptions> {
   #client: MqttClient | undefined
-  /** Of the last connection that the broker accepted. */
+  /** Protocol version of the last accepted connection. */
   #version: Version | undefined
   #publisher: MqttPublisher | undefined
   #isOldSessionRemoved = false
-  /** When the broker last closed connections that it had accepted, unless it was unreachable since. */
+  /** Times at which the broker recently closed an accepted connection. Cleared by any other kind of failure. */
   #lossesMs: number[] = []
   #takenOverMs = -Infinity
   #cleanSessions = 0
@@ -62,12 +62,12 @@ export class MqttConnection extends StandingConnection<MqttOptions> {
     return this.#cleanSessions > 0 ? { cleanSession: this.#cleanSessions } : {}
   }
 
-  /** Each is another object; undefined while there is none. */
+  /** Identifies the current connection: a new object after each reconnect, undefined while disconnected. */
   get connection(): object | undefined {
     return this.#client?.connected ? this.#client : undefined
   }
 
-  /** A takeover stays visible after reconnecting, because two clients with one id take turns. */
+  /** A takeover is still reported after reconnecting, because two clients with the same id keep evicting each other. */
   override get trouble(): Trouble | undefined {
     const { address, warning } = this.options
     const isTakenOver = performance.now() - this.#takenOverMs < SUSPICIOUS_MS
@@ -77,12 +77,12 @@ export class MqttConnection extends StandingConnection<MqttOptions> {
   }
 
   /**
-   * Resolves when the broker has the message, or when it is sent if the broker supports only QoS 0. Rejects when there is no connection
-   * or it ends first. The message is never sent again on a later connection.
+   * Resolves when the broker acknowledges the message, or once it is sent if the broker supports only QoS 0. Rejects if
+   * the client is or becomes disconnected. The message is never resent on a later connection.
    */
   async publish(topic: string, payload: string, options: PublishOptions = {}): Promise<void> {
     if (!this.#client?.connected || !this.#publisher)
-      throw new Error(this.trouble?.message ?? 'there is no connection to the broker yet')
+      throw new Error(this.trouble?.message ?? 'not connected to the broker yet')
     await this.#publisher.publish(topic, payload, options)
   }
 
@@ -90,7 +90,7 @@ export class MqttConnection extends StandingConnection<MqttOptions> {
     const options = { ...COMMON, ...clientOptionsOf(this.options.address, secret) }
     const { subscription } = this.options
     let end = await this.#negotiate(options, subscription, signal)
-    // A clean session discards the stored one, so a broker that has granted one before is only retried.
+    // A clean session discards the stored one, so never fall back if the broker has granted persistence before.
     if (subscription?.mayFallBack && !subscription.session.wasPersistent && isRefusal(end) && !signal.aborted)
       end = await this.#negotiate(options, { ...subscription, expirySeconds: 0 }, signal)
     this.#noteEnd(end)
@@ -102,7 +102,7 @@ export class MqttConnection extends StandingConnection<MqttOptions> {
     subscription: Subscription | undefined,
     signal: AbortSignal,
   ): Promise<End> {
-    // Version 5 comes first each time: a broker that restarts closes connections just as one that lacks it.
+    // Always try MQTT 5 first: a restarting broker closes connections just like one that lacks MQTT 5.
     const end = await this.#connect({ ...options, protocolVersion: 5 }, subscription, signal)
     const isWrongVersion = end.cause ? WRONG_VERSION.has(end.cause.code) || isReset(end.cause) : true
     const mayLackVersion5 = this.#version !== 5 || WRONG_VERSION.has(end.cause?.code)
@@ -121,7 +121,7 @@ export class MqttConnection extends StandingConnection<MqttOptions> {
       ...{ ...options, clientId, clean: sessionExpiryInterval === 0 },
       properties: {
         maximumPacketSize: MAXIMUM_PACKET_BYTES,
-        // Mosquitto queues only 1,000 messages beyond it, and drops the rest of a burst.
+        // Mosquitto queues only 1,000 messages beyond this window and drops the rest of a burst.
         receiveMaximum: RECEIVE_MAXIMUM,
         sessionExpiryInterval,
       },
@@ -130,7 +130,7 @@ export class MqttConnection extends StandingConnection<MqttOptions> {
     const inbox = subscription && new MqttInbox(client, subscription)
     this.#publisher = new MqttPublisher(client)
     const end = await endOf(client, signal, async () => {
-      // What an actuator is told does not wait until there is more to send.
+      // Disable Nagle's algorithm so that actuator commands are sent immediately.
       if (client.stream instanceof Socket) client.stream.setNoDelay(true)
       this.#noteVersion(options.protocolVersion === 5 ? 5 : 4, sessionExpiryInterval > 0)
       await inbox?.subscribe()
@@ -146,7 +146,7 @@ export class MqttConnection extends StandingConnection<MqttOptions> {
     return end
   }
 
-  /** Connecting with a clean session discards the stored one. If that fails, it is left to expire. */
+  /** Discards the old session with a clean connect under its id. On failure the session is left to expire. */
   async #removeOldSession(options: IClientOptions, signal: AbortSignal): Promise<void> {
     const clientId = this.options.oldClientId?.()
     if (clientId === undefined || this.#isOldSessionRemoved) return
@@ -163,7 +163,7 @@ export class MqttConnection extends StandingConnection<MqttOptions> {
     if (version === 4 && this.#version !== 4 && isPersistent)
       log.warn(
         { address, clientId },
-        'the broker supports only MQTT 3.1.1: the session expires only if the broker is configured so',
+        'broker supports only MQTT 3.1.1; session expiry depends on the broker configuration',
       )
     this.#version = version
   }
@@ -183,12 +183,12 @@ export class MqttConnection extends StandingConnection<MqttOptions> {
 type Cause = Error & { readonly code?: unknown }
 
 interface End {
-  /** Undefined when the broker closed it without a word. */
+  /** Undefined if the broker closed the connection without a reason. */
   readonly cause: Cause | undefined
   readonly wasConnected: boolean
 }
 
-/** Resolves when the connection is over. */
+/** Resolves when the connection ends. */
 async function endOf(client: MqttClient, signal: AbortSignal, onConnect: () => Promise<void>): Promise<End> {
   let wasConnected = false
   const { promise, resolve } = Promise.withResolvers<Cause | undefined>()
@@ -203,7 +203,7 @@ async function endOf(client: MqttClient, signal: AbortSignal, onConnect: () => P
     resolve(Object.assign(new Error(`the broker closed the connection with reason code ${code}`), { code }))
   })
   client.on('error', resolve)
-  // Errors of a WebSocket handshake have no code, and MQTT.js passes on only those that have one.
+  // WebSocket handshake errors have no code, and MQTT.js forwards only errors that have one.
   client.stream.on('error', resolve)
   client.on('close', abort)
   signal.addEventListener('abort', abort, { once: true })
@@ -215,7 +215,7 @@ async function endOf(client: MqttClient, signal: AbortSignal, onConnect: () => P
   }
 }
 
-/** The broker was reached, and closed the connection or answered with a reason code. */
+/** Whether the broker was reachable but closed the connection or returned a permanent error code. */
 function isRefusal({ cause }: End): boolean {
   if (!cause || isReset(cause) || cause instanceof ErrorWithSubackPacket) return true
   return typeof cause.code === 'number' && !TEMPORARY.has(cause.code)
@@ -225,7 +225,7 @@ function isReset({ code }: Cause): boolean {
   return code === 'ECONNRESET' || code === 'EPIPE'
 }
 
-/** Errors of several addresses have no message of their own. */
+/** Falls back to the code, because an AggregateError from trying several addresses has no message. */
 function wordsOf(error: Cause | undefined): string {
   if (!error) return 'the broker closed the connection'
   return error.message || String(error.code)

@@ -1,4 +1,4 @@
-// Against the server of another maker, which also hangs and renumbers its namespaces.
+// Interoperability tests against asyncua, an independent server, including hangs and renumbered namespaces.
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -57,7 +57,7 @@ function createTarget(nodeId: string, failSafe?: string) {
   return opcUaTarget({ opcua, ...settings }, servers)
 }
 
-it('reads all types and Good statuses, and reports the nodes without a value until they have one', async () => {
+it('reads all types and Good statuses, and reports nodes without a value until they have one', async () => {
   const array = await plc.add('Array', { value: [1.5, 2.5], type: 'Double' })
   const cases: [property: object, value: number | undefined][] = [
     [{ field: await plc.add('Uncertain', SEVEN) }, undefined],
@@ -91,11 +91,11 @@ it('reads all types and Good statuses, and reports the nodes without a value unt
   expect(sink.skipped).toEqual(['badStatus', 'queueOverflow'])
 })
 
-it('finds a pulse that is over before the server publishes', async () => {
+it('detects a pulse that ends before the server publishes', async () => {
   const field = await plc.add('Pulse', { value: false, type: 'Boolean' })
   const { sink } = watch([{ field, aggregate: 'Maximum' }], 1)
   await expect.poll(() => sink.newest).toEqual([0])
-  // A stalled machine discards the unfinished second, so it is repeated.
+  // Repeat the pulse: on a stalled machine the unfinished second is discarded.
   await expect
     .poll(
       async () => {
@@ -112,7 +112,7 @@ it.each(['SignAndEncrypt', 'Sign'] as const)('connects with %s and an Aes policy
   await expect.poll(() => sink.newest).toEqual([6])
 })
 
-it('writes values of the type of each node, and reports at connect what does not fit', async () => {
+it("writes values in each node's data type, and reports mismatched payloads on connect", async () => {
   const int16 = { value: 0, type: 'Int16' }
   const fitting: [variable: Variable, payload: string, written: string][] = [
     [int16, '2.7', '3'],
@@ -124,9 +124,9 @@ it('writes values of the type of each node, and reports at connect what does not
     [{ value: 0, type: 'Int32', declared: 'ServerState' }, '4', '4'],
   ]
   const unfitting: [nodeId: string, failSafe: string, message: string][] = [
-    [await plc.add('Whole', int16), '2.7', 'failSafe.payload "2.7" does not fit: Int16 takes a whole number'],
-    ['ns=2;s=Whole', '70000', 'Int16 takes -32768 to 32767'],
-    [await plc.add('Locked', { ...int16, writable: false }), '0', 'it is read-only'],
+    [await plc.add('Whole', int16), '2.7', 'failSafe.payload "2.7" does not fit: Int16 requires an integer'],
+    ['ns=2;s=Whole', '70000', 'Int16 requires -32768 to 32767'],
+    [await plc.add('Locked', { ...int16, writable: false }), '0', 'node is read-only'],
     ['ns=2;s=Absent', '0', 'BadNodeIdUnknown'],
     ['nsu=urn:none;i=1', '0', 'the server has no such namespace'],
   ]
@@ -142,7 +142,7 @@ it('writes values of the type of each node, and reports at connect what does not
   expect(await plc.get('Whole')).toBe('0')
   await expect(good[0]?.send('a', '40000.5')).rejects.toThrow("the model's output does not fit")
   expect(good[0]?.trouble?.message).toMatch(
-    /Out0: the model's output does not fit: Int16 takes -32768 to 32767$/,
+    /Out0: the model's output does not fit: Int16 requires -32768 to 32767$/,
   )
   for (const [place, [, payload, written]] of fitting.entries()) {
     await good[place]?.send('a', payload)
@@ -150,7 +150,7 @@ it('writes values of the type of each node, and reports at connect what does not
   }
 })
 
-it('makes no reading while the server is frozen, reports it, and lets no old write win afterwards', async () => {
+it('reports a frozen server, emits no readings for it, and never applies a stale write afterward', async () => {
   const target = createTarget(await plc.add('Valve', { value: 0, type: 'Int16' }))
   const stepped = watch([{ field: PRESS }], 1)
   const onChange = watch([{ field: PRESS }])
@@ -160,7 +160,7 @@ it('makes no reading while the server is frozen, reports it, and lets no old wri
   const { connection } = target
 
   plc.freeze()
-  // Receives a message that was already under way.
+  // Let a message that is already in flight arrive.
   await delay(50)
   const frozenMs = Date.now()
   const writes = Promise.allSettled([target.send('a', '1'), target.send('a', '2')])
@@ -168,7 +168,7 @@ it('makes no reading while the server is frozen, reports it, and lets no old wri
     await expect.poll(() => source.trouble?.message).toContain('the server has confirmed no values')
   const { confirmations } = onChange.sink
   expect((await writes).map(({ status }) => status)).toEqual(['rejected', 'rejected'])
-  await expect.poll(() => target.trouble?.message).toContain('the server did not answer within 5 s')
+  await expect.poll(() => target.trouble?.message).toContain('the server did not respond within 5 s')
   expect(onChange.sink.confirmations).toBe(confirmations)
 
   const thawedMs = Date.now()
@@ -176,7 +176,7 @@ it('makes no reading while the server is frozen, reports it, and lets no old wri
   await expect.poll(() => ![undefined, connection].includes(target.connection)).toBe(true)
   await target.send('a', '3')
   await expect.poll(() => stepped.sink.readings.at(-1)?.timeMs).toBeGreaterThan(thawedMs)
-  // The seconds that lie wholly in the freeze.
+  // Readings for seconds that fall entirely within the freeze.
   const invented = stepped.sink.readings.filter(
     ({ timeMs }) => timeMs > frozenMs && timeMs + 1000 <= thawedMs,
   )
@@ -184,7 +184,7 @@ it('makes no reading while the server is frozen, reports it, and lets no old wri
   expect(await plc.get('Valve')).toBe('3')
 })
 
-it('resets the socket, which is private to the library', async () => {
+it("resets the connection through the library's private socket", async () => {
   const options = { security: 'None', certificatesFolder: join(folder, 'own'), node: 'edge-a' } as const
   const client = await createClient(options, {}, SecurityPolicy.None)
   await client.connect(plc.address)
@@ -193,7 +193,7 @@ it('resets the socket, which is private to the library', async () => {
   await client.disconnect()
 })
 
-it('follows a namespace to its new index, and keeps confirming if keep-alives are rare', async () => {
+it('follows a namespace to its new index, and keeps confirming values when keep-alives are infrequent', async () => {
   const { sink } = watch([{ field: PRESS }, { field: 'ns=2;i=1001' }])
   const target = createTarget(PRESS)
   await expect.poll(() => sink.newest).toEqual([6, 6])

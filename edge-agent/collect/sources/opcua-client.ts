@@ -22,9 +22,9 @@ type Security = OpcUaSettings['security']
 
 export interface ClientOptions {
   readonly security: Security
-  /** Keeps the collector's own certificate, and those of servers. */
+  /** Stores the collector's own certificate and server certificates. */
   readonly certificatesFolder: string
-  /** Name of the node, for the certificate. */
+  /** Kubernetes node name, used in the certificate. */
   readonly node: string
 }
 
@@ -38,10 +38,10 @@ const POLICIES = [
   SecurityPolicy.Aes128_Sha256_RsaOaep,
 ]
 
-// It prints lines of its own, with certificates in them.
+// The library prints its own log lines, which include certificates.
 setLogLevel(LogLevel.Emergency)
 
-/** Trusts what the Secret has: the server's certificate, or that of the authority that signed it. Without any, all. */
+/** Trusts the server or CA certificates in the Secret's ca.crt. Without a ca.crt, trusts every server. */
 class Certificates extends OPCUACertificateManager {
   readonly #trusted: readonly X509Certificate[] | undefined
 
@@ -63,7 +63,7 @@ class Certificates extends OPCUACertificateManager {
   }
 }
 
-/** @param policy None creates the unsecured client that asks for a server's endpoints */
+/** @param policy None creates the unsecured client used for endpoint discovery */
 export async function createClient(
   { security, certificatesFolder, node }: ClientOptions,
   { authority }: Secret,
@@ -74,14 +74,14 @@ export async function createClient(
   return OPCUAClient.create({
     applicationName: NAME,
     clientName: NAME,
-    // By itself it has the name of the pod, which the certificate outlives.
+    // The default URI contains the pod name, but the certificate outlives the pod.
     applicationUri: `urn:tributary:${node}`,
     clientCertificateManager: certificates,
     securityMode: MessageSecurityMode[policy === SecurityPolicy.None ? 'None' : security],
     securityPolicy: policy,
-    // Its address may be another one inside the plant.
+    // The server may advertise a different, plant-internal address.
     endpointMustExist: false,
-    // The connection retries by itself, with what the Secret holds then.
+    // ReconnectingClient handles retries, so that each attempt uses the current Secret.
     connectionStrategy: { maxRetry: 0, initialDelay: 1000, maxDelay: 1000 },
     keepSessionAlive: true,
     keepAliveInterval: KEEPALIVE_MS,
@@ -108,7 +108,7 @@ function findPolicy(security: Security, endpoints: readonly Endpoint[]): Securit
   return (security === 'None' ? [SecurityPolicy.None] : POLICIES).find((policy) => uris.includes(policy))
 }
 
-/** Uses only names that the library knows: the message leaves the node. */
+/** Prints only names known to the library, never server-supplied text, because the message leaves the node. */
 function describeEndpoint({ securityMode, securityPolicyUri }: Endpoint): string {
   if (securityMode === MessageSecurityMode.None) return 'None'
   const policy = Object.values(SecurityPolicy).find((uri: string) => uri === securityPolicyUri)
@@ -120,8 +120,8 @@ function nameOf(policy: SecurityPolicy): string {
 }
 
 /**
- * Discards what the kernel has not delivered yet. After an orderly close it would keep retransmitting, and an old write could reach the
- * server after a newer one on the next connection. The library has no public call for this.
+ * Resets the socket to discard undelivered data. After an orderly close the kernel would keep retransmitting, and an
+ * old write could reach the server after a newer one on the next connection. The library has no public API for this.
  */
 export function resetConnection(client: OPCUAClient): void {
   const channel = (client as { _secureChannel?: ClientSecureChannelLayer | null })._secureChannel

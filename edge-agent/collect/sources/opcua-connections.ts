@@ -1,4 +1,4 @@
-// The collector's connections to OPC UA servers. Each sensor has its own; actuators share one per server.
+// Manages the collector's OPC UA connections. Each sensor has its own; actuators share one per server.
 import { LazyOpcUa } from './lazy-opcua.ts'
 import type { OpcUaSettings } from './opcua-settings.ts'
 import type { SensorValues } from './opcua-values.ts'
@@ -26,7 +26,7 @@ export class OpcUaConnections {
     return new LazyOpcUa(server.address, loading, this.#options.signal)
   }
 
-  /** Returns the connection that writes the output. */
+  /** Registers an actuator's node and returns the connection that writes it. */
   addOutput(server: OpcUaSettings, output: Output): LazyOpcUa<OpcUaWriter> {
     const key = JSON.stringify([server.address, server.secret, server.security])
     const shared = this.#shared.get(key)

@@ -14,27 +14,27 @@ import {
 /** OPC 10000-6, 5.1.12: a semicolon in the URI is percent-encoded, so the first one ends it. */
 const WITH_URI = /^nsu=([^;]+);([isgb]=.+)$/
 
-/** Read it for each session: a server may number its namespaces differently after a restart. */
+/** Call for each session: a server may renumber its namespaces after a restart. */
 export async function readNamespaces(session: ClientSession): Promise<readonly unknown[]> {
   const nodeId = coerceNodeId(VariableIds.Server_NamespaceArray)
   const { value } = await session.read({ nodeId, attributeId: AttributeIds.Value })
   return Array.isArray(value.value) ? (value.value as unknown[]) : []
 }
 
-/** A string is the reason why there is no such id. */
+/** Returns the node id, or a string that explains why it cannot be resolved. */
 export function resolveNode(text: string, namespaces: readonly unknown[]): NodeId | string {
   const [, uri, identifier] = WITH_URI.exec(text) ?? []
   try {
     if (uri === undefined) return resolveNodeId(text)
-    // Tools also show URIs without encoding them.
+    // Accept unencoded URIs too, because some tools display them that way.
     const index = namespaces.indexOf(namespaces.includes(uri) ? uri : decodeURIComponent(uri))
     return index < 0 ? 'the server has no such namespace' : coerceNodeId(identifier, index)
   } catch {
-    return 'it is not a node id such as ns=2;s=Speed or nsu=urn:press;i=1001'
+    return 'not a valid node id: expected a form such as ns=2;s=Speed or nsu=urn:press;i=1001'
   }
 }
 
-/** Arrays of any dimension become flat lists, and 64-bit integers numbers. */
+/** Flattens arrays of any dimension and converts 64-bit integers to numbers. */
 export function decodeVariant({ dataType, arrayType, value }: Variant): unknown {
   if (value === null || value === undefined) return undefined
   const decode = (element: unknown) => {

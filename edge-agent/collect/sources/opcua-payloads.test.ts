@@ -19,13 +19,13 @@ it.each([
 })
 
 it.each([
-  ['ON', 'Boolean', 'Boolean takes a number, true or false'],
-  [' ', 'Double', 'Double takes a number'],
-  ['2.7', 'Int16', 'Int16 takes a whole number'],
-  ['70000', 'Int16', 'Int16 takes -32768 to 32767'],
-  ['-1', 'UInt32', 'UInt32 takes 0 to 4294967295'],
+  ['ON', 'Boolean', 'Boolean requires a number, true or false'],
+  [' ', 'Double', 'Double requires a number'],
+  ['2.7', 'Int16', 'Int16 requires an integer'],
+  ['70000', 'Int16', 'Int16 requires -32768 to 32767'],
+  ['-1', 'UInt32', 'UInt32 requires 0 to 4294967295'],
   ['9223372036854775808', 'Int64', 'to 9223372036854775807'],
-  ['1e39', 'Float', 'Float takes -3.4e38 to 3.4e38'],
+  ['1e39', 'Float', 'Float requires -3.4e38 to 3.4e38'],
 ])('rejects the payload %s for %s', (payload, type, message) => {
   expect(() => encodePayload(payload, type)).toThrow(message)
 })
@@ -42,9 +42,9 @@ it.each([
 })
 
 it.each([
-  ['255.5', 'Byte', 'Byte takes 0 to 255'],
-  ['{"value":2}', 'Boolean', 'Boolean takes 0 to 1'],
-  ['{"value":null}', 'Double', 'it is not a finite number'],
+  ['255.5', 'Byte', 'Byte requires 0 to 255'],
+  ['{"value":2}', 'Boolean', 'Boolean requires 0 to 1'],
+  ['{"value":null}', 'Double', 'value is not a finite number'],
 ])('rejects the output %s for %s', (payload, type, message) => {
   expect(() => encodeOutput(payload, type)).toThrow(message)
 })

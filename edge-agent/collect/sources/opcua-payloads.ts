@@ -1,9 +1,9 @@
 // Converts an actuator's payloads to values of an OPC UA node's type. A payload from the manifest must fit exactly; a model's output is
 // rounded. Nothing is truncated, wrapped around or clamped.
 
-/** The node cannot take a payload, or is not there. */
+/** The node does not exist or cannot accept the payload. */
 export class Mismatch extends Error {
-  override readonly name = 'Mismatch'
+  override readonly name = 'MismatchError'
 }
 
 const signed = (bits: bigint) => [-(2n ** (bits - 1n)), 2n ** (bits - 1n) - 1n] as const
@@ -26,39 +26,41 @@ export function isWritableType(type: string): boolean {
   return type in INTEGERS || ['Float', 'Double', 'String'].includes(type)
 }
 
-/** A payload from the manifest. Throws a Mismatch. */
+/** Encodes a payload from the manifest. Throws MismatchError. */
 export function encodePayload(payload: string, type: string): unknown {
   if (type === 'String') return payload
   const number = WORDS.get(payload) ?? (payload.trim() === '' ? NaN : Number(payload))
-  if (!Number.isFinite(number)) throw new Mismatch(`${type} takes a number, true or false`)
+  if (!Number.isFinite(number)) throw new Mismatch(`${type} requires a number, true or false`)
   if (type === 'Boolean') return number !== 0
   if (!(type in INTEGERS)) return encodeFloat(number, type)
-  if (!Number.isInteger(number)) throw new Mismatch(`${type} takes a whole number`)
-  // A number has only 53 bits.
+  if (!Number.isInteger(number)) throw new Mismatch(`${type} requires an integer`)
+  // Parse digit strings directly, because a number has only 53 bits of precision.
   return encodeInteger(BigInt(/^[+-]?\d+$/.test(payload.trim()) ? payload : number), type)
 }
 
-/** A set point, which is a bare number, or an answer in JSON. Throws a Mismatch. */
+/** Encodes a model output: a set point (a plain number) or a JSON prediction. Throws MismatchError. */
 export function encodeOutput(payload: string, type: string): unknown {
   if (type === 'String') return payload
   const number = payload.startsWith('{')
     ? (JSON.parse(payload) as { value?: unknown }).value
     : Number(payload)
-  if (typeof number !== 'number' || !Number.isFinite(number)) throw new Mismatch('it is not a finite number')
+  if (typeof number !== 'number' || !Number.isFinite(number))
+    throw new Mismatch('value is not a finite number')
   return type in INTEGERS ? encodeInteger(BigInt(Math.round(number)), type) : encodeFloat(number, type)
 }
 
 function encodeFloat(number: number, type: string): number {
   if (type === 'Float' && !Number.isFinite(Math.fround(number)))
-    throw new Mismatch('Float takes -3.4e38 to 3.4e38')
+    throw new Mismatch('Float requires -3.4e38 to 3.4e38')
   return number
 }
 
 function encodeInteger(integer: bigint, type: string): unknown {
   const [smallest = 0n, largest = 0n] = INTEGERS[type] ?? []
-  if (integer < smallest || integer > largest) throw new Mismatch(`${type} takes ${smallest} to ${largest}`)
+  if (integer < smallest || integer > largest)
+    throw new Mismatch(`${type} requires ${smallest} to ${largest}`)
   if (type === 'Boolean') return integer === 1n
   if (!type.endsWith('64')) return Number(integer)
-  // The library takes two halves.
+  // The library represents a 64-bit integer as [high, low] 32-bit halves.
   return [integer >> 32n, integer].map((half) => Number(BigInt.asUintN(32, half)))
 }

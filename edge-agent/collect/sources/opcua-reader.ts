@@ -1,5 +1,5 @@
-// Subscribes to a sensor's nodes and passes on every message of the subscription as a confirmation. A keep-alive is one, too: it means
-// that nothing has changed.
+// Subscribes to a sensor's nodes. Every subscription message confirms the current values, including a keep-alive, which
+// means that nothing has changed.
 import {
   AttributeIds,
   type ClientSession,
@@ -26,14 +26,14 @@ const LIFETIME_MS = 60_000
 /** The queue holds ten seconds of samples, for servers that publish less often than requested. */
 const EVERY_CHANGE = { samplingInterval: 100, queueSize: 100, discardOldest: true }
 const NEWEST_CHANGE = { samplingInterval: PUBLISHING_MS, queueSize: 1, discardOldest: true }
-/** Of a server whose keep-alives are rarer than this, a read is the confirmation. */
+/** If the server's keep-alive period is longer than this, periodic reads confirm the values instead. */
 const PROBE_MS = 1_000
-/** A subscription that is silent for this long, beyond its keep-alive period, is dead. */
+/** A subscription is considered dead after this much silence beyond its keep-alive period. */
 const DEAD_MS = 10_000
 
 export class OpcUaReader extends OpcUaConnection {
   readonly #values: SensorValues
-  /** By the monotonic clock; undefined without a subscription. */
+  /** Time of the last confirmation, on the monotonic clock. Undefined without a subscription. */
   #confirmedMs: number | undefined
 
   constructor(options: OpcUaOptions, values: SensorValues) {
@@ -63,7 +63,7 @@ export class OpcUaReader extends OpcUaConnection {
       }),
       SETUP_MS,
     )
-    // The server may have revised both.
+    // The server may have revised both requested values.
     const periodMs = subscription.publishingInterval * subscription.maxKeepAliveCount
     const deadMs = Math.min(DEAD_MS + periodMs, 2 ** 31 - 1)
     const watchdog = setTimeout(() => {
@@ -102,7 +102,7 @@ export class OpcUaReader extends OpcUaConnection {
     }
   }
 
-  /** Retries refused nodes: they may appear when a program is downloaded to the controller. */
+  /** Retries rejected nodes, which may appear later when a program is downloaded to the PLC. */
   async #monitor(session: ClientSession, subscription: ClientSubscription, link: Link): Promise<never> {
     const add = async (nodes: number[]) =>
       await link.wait(this.#addItems(session, subscription, nodes), SETUP_MS)
@@ -114,7 +114,7 @@ export class OpcUaReader extends OpcUaConnection {
     }
   }
 
-  /** Returns the nodes that cannot be monitored. A node's position is its client handle. */
+  /** Returns the nodes that cannot be monitored. A node's index is its client handle. */
   async #addItems(
     session: ClientSession,
     { subscriptionId }: ClientSubscription,
@@ -138,7 +138,7 @@ export class OpcUaReader extends OpcUaConnection {
       return [{ itemToMonitor, requestedParameters, monitoringMode: MonitoringMode.Reporting }]
     })
     if (itemsToCreate.length === 0) return refused
-    // The library's monitored items would report changes one by one, and later than their message.
+    // Call the service directly: the library's monitored items report changes one by one, after their message.
     const service = session as ClientSession & Parameters<typeof createMonitoredItemsLimit>[1]
     const timestampsToReturn = TimestampsToReturn.Both
     const request = new CreateMonitoredItemsRequest({ subscriptionId, timestampsToReturn, itemsToCreate })
@@ -151,7 +151,7 @@ export class OpcUaReader extends OpcUaConnection {
   }
 }
 
-/** 0 if the server states no limit. */
+/** Returns 0 if the server declares no limit. */
 async function readItemsPerCall(session: ClientSession): Promise<number> {
   const nodeId = 'Server_ServerCapabilities_OperationLimits_MaxMonitoredItemsPerCall'
   const { value } = await session.read({ nodeId, attributeId: AttributeIds.Value })
@@ -163,7 +163,7 @@ function changesOf({ notificationData, publishTime }: NotificationMessage): Chan
     data instanceof DataChangeNotification ? (data.monitoredItems ?? []) : [],
   )
   return items.map(({ clientHandle, value: { value, statusCode, serverTimestamp, sourceTimestamp } }) => {
-    // Only a difference is used, so the server's clock need not be right.
+    // Only the difference is used, so the server's clock need not be accurate.
     const changeTime = serverTimestamp ?? sourceTimestamp
     return {
       node: clientHandle,

@@ -1,10 +1,10 @@
-// Turns the changes of a stepped sensor into one reading for each second of the clock. Steps are whole seconds, so their Minimum, Maximum
-// and Last see every change, and Mean and Sum weigh a value by how long it held, however often the server reports.
+// Resamples a stepped sensor's value changes into one reading per wall-clock second. Minimum, Maximum and Last see
+// every change, and Mean and Sum weight each value by its duration, regardless of how often the server reports.
 import type { Property } from '../configuration.ts'
 
 type Values = readonly (number | undefined)[]
 
-/** What one property has done in the current second. */
+/** Statistics of one property over the current second. */
 interface Summary {
   smallest: number
   largest: number
@@ -30,24 +30,24 @@ export class Seconds {
     this.#onSecond = onSecond
   }
 
-  /** Whether an unfinished second has values. */
+  /** Whether the unfinished second has any values. */
   get hasValues(): boolean {
     return this.#summaries.some((summary) => summary !== undefined)
   }
 
-  /** Discards the unfinished second, and claims nothing about the time before `timeMs`. */
+  /** Discards the unfinished second and restarts at `timeMs`. */
   restart(timeMs: number): void {
     this.#summaries = []
     this.#atMs = timeMs
   }
 
-  /** From now on the property has this value. */
+  /** Sets the property's value from the current time on. */
   set(place: number, value: number | undefined): void {
     this.#current[place] = value
     this.#hold(place, 0)
   }
 
-  /** The current values have held until this time. Time never runs backwards. */
+  /** Extends the current values up to `timeMs`. Earlier times are ignored. */
   advance(timeMs: number): void {
     while (this.#atMs < timeMs) {
       const endMs = (Math.floor(this.#atMs / SECOND_MS) + 1) * SECOND_MS
@@ -66,7 +66,7 @@ export class Seconds {
     summary.smallest = Math.min(summary.smallest, value)
     summary.largest = Math.max(summary.largest, value)
     summary.last = value
-    // In this form the mean of a constant is exact.
+    // This incremental form keeps the mean of a constant exact.
     const share = durationMs / (summary.heldMs + durationMs)
     summary.mean = summary.heldMs === 0 ? value : summary.mean + (value - summary.mean) * share
     summary.heldMs += durationMs

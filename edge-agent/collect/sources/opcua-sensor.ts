@@ -1,4 +1,4 @@
-// A sensor whose values come from an OPC UA server.
+// Opens the source of a sensor that reads from an OPC UA server.
 import type { Sensor } from '../configuration.ts'
 import type { OpcUaConnections } from './opcua-connections.ts'
 import type { OpcUaSettings } from './opcua-settings.ts'

@@ -1,4 +1,4 @@
-// An OPC UA connection in TRIBUTARY_COLLECTION.
+// Schema of an OPC UA connection in TRIBUTARY_COLLECTION.
 import { z } from 'zod'
 
 import { Connection } from './settings.ts'

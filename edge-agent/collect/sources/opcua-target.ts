@@ -1,4 +1,4 @@
-// An actuator that writes a node of an OPC UA server.
+// Actuator target that writes a node of an OPC UA server.
 import type { Actuator } from '../actuators/settings.ts'
 import type { Target } from '../actuators/target.ts'
 import type { OpcUaConnections } from './opcua-connections.ts'
@@ -24,7 +24,7 @@ export function opcUaTarget({ opcua, on, off, failSafe }: Settings, servers: Opc
     },
     mismatchOf: (payload) => writer.loaded?.mismatchOf(output, payload),
     send: async (_device, payload) => {
-      if (!writer.loaded) throw new Error('there is no connection to the server yet')
+      if (!writer.loaded) throw new Error('not connected to the server yet')
       await writer.loaded.write(output, payload)
     },
   }

@@ -32,15 +32,15 @@ function createSensor(properties: readonly object[], stepSeconds?: number) {
 
 const AGGREGATES = ['Mean', 'Sum', 'Minimum', 'Maximum', 'Last'].map((aggregate) => ({ aggregate }))
 
-describe('with steps', () => {
-  it('gives a constant exactly, and counts it once a second in a Sum', () => {
+describe('an OPC UA sensor with steps', () => {
+  it('reports a constant exactly, and counts it once per second in a Sum', () => {
     const { confirm, rows } = createSensor(AGGREGATES, 2)
     confirm(0, { value: 0.1 })
     for (let ms = 370; ms < 4400; ms += 370) confirm(ms)
     expect(rows()).toEqual([0, 2000].map((ms) => [ms, 0.1, 0.2, 0.1, 0.1, 0.1]))
   })
 
-  it('finds a pulse of 400 ms in every step, and weighs it by its duration', () => {
+  it('detects a 400 ms pulse in every step, and weights it by its duration', () => {
     const { confirm, rows } = createSensor(AGGREGATES, 2)
     confirm(0, { value: false })
     for (let step = 0; step < 20; step++) {
@@ -52,7 +52,7 @@ describe('with steps', () => {
     expect(rows()).toEqual(Array.from({ length: 20 }, (_, step) => expected(step)))
   })
 
-  it('does not weigh a value by how often other nodes change', () => {
+  it('does not weight a value by how often other nodes change', () => {
     const { confirm, rows } = createSensor([{}, { field: 'ns=2;s=Busy', aggregate: 'Last' }], 1)
     confirm(0, { value: 0 })
     const busy = [900, 800, 700, 600].map((ageMs) => ({ node: 1, value: ageMs, ageMs }))
@@ -60,7 +60,7 @@ describe('with steps', () => {
     expect(rows()).toEqual([[0, 2, 600]])
   })
 
-  it('keeps the order of a node whose timestamps run backwards', () => {
+  it("preserves the order of a node's changes when their timestamps run backward", () => {
     const { confirm, rows } = createSensor([{ aggregate: 'Last' }], 1)
     confirm(0, { value: 1 })
     confirm(1000, { value: 2, ageMs: 100 }, { value: 3, ageMs: 9e9 })
@@ -68,17 +68,20 @@ describe('with steps', () => {
   })
 
   it.each([
-    { name: 'a silence', resumeMs: 20_000, expected: [0, 20_000] },
-    { name: 'a clock that is set back', resumeMs: -20_000, expected: [0, -20_000] },
-  ])('invents no reading across $name, and counts the unfinished second', ({ resumeMs, expected }) => {
-    const { confirm, sink } = createSensor([{}], 1)
-    confirm(0, { value: 9 })
-    for (const ms of [1500, resumeMs, resumeMs + 1000]) confirm(ms)
-    expect(sink.readings.map(({ timeMs }) => timeMs - START_MS)).toEqual(expected)
-    expect(sink.skipped).toEqual(['unconfirmed'])
-  })
+    { name: 'a server silence', resumeMs: 20_000, expected: [0, 20_000] },
+    { name: 'a backward clock jump', resumeMs: -20_000, expected: [0, -20_000] },
+  ])(
+    'emits no readings across $name, and counts the unfinished second as skipped',
+    ({ resumeMs, expected }) => {
+      const { confirm, sink } = createSensor([{}], 1)
+      confirm(0, { value: 9 })
+      for (const ms of [1500, resumeMs, resumeMs + 1000]) confirm(ms)
+      expect(sink.readings.map(({ timeMs }) => timeMs - START_MS)).toEqual(expected)
+      expect(sink.skipped).toEqual(['unconfirmed'])
+    },
+  )
 
-  it('forgets the values of a connection that has ended', () => {
+  it('discards current values when the connection ends', () => {
     const { confirm, values, rows } = createSensor([{}], 1)
     confirm(0, { value: 9 })
     confirm(1000)
@@ -88,8 +91,8 @@ describe('with steps', () => {
   })
 })
 
-describe('without steps', () => {
-  it('gives a row on change, and confirms it while a value is good', () => {
+describe('an OPC UA sensor without steps', () => {
+  it('emits a row on each change, and confirms the row while its value is good', () => {
     const { confirm, sink, rows, values } = createSensor([{ scale: 2, offset: 1 }])
     confirm(0)
     confirm(100, { value: 3 })
@@ -98,23 +101,21 @@ describe('without steps', () => {
     confirm(1600)
     expect(rows()).toEqual([[100, 7]])
     expect(sink).toMatchObject({ confirmations: 2, skipped: ['badStatus'] })
-    expect(values.problem).toBe(
-      'no value for 1 of 1 properties: v0 (ns=2;s=P): its status is BadSensorFailure',
-    )
+    expect(values.problem).toBe('no value for 1 of 1 properties: v0 (ns=2;s=P): status is BadSensorFailure')
     confirm(2100, { value: 3, isOverflow: true })
     expect(sink).toMatchObject({ confirmations: 3, skipped: ['badStatus', 'queueOverflow'] })
     expect(values.problem).toBeUndefined()
   })
 
   it.each([
-    { property: {}, value: 'secret', cause: 'it holds text: map it with values' },
-    { property: {}, value: NaN, cause: 'it holds no finite number' },
-    { property: {}, value: new Date(0), cause: 'it holds no finite number' },
-    { property: {}, value: undefined, cause: 'it is empty' },
-    { property: {}, value: [1], cause: 'it holds an array: set index' },
-    { property: { index: 1 }, value: [1], cause: 'its array has no element 1' },
-    { property: { index: 0 }, value: 1, cause: 'it holds no array: remove index' },
-  ])('makes one value missing if $cause', ({ property, value, cause }) => {
+    { property: {}, value: 'secret', cause: 'value is a string: map it with values' },
+    { property: {}, value: NaN, cause: 'value is not a finite number' },
+    { property: {}, value: new Date(0), cause: 'value is not a finite number' },
+    { property: {}, value: undefined, cause: 'value is empty' },
+    { property: {}, value: [1], cause: 'value is an array: set index' },
+    { property: { index: 1 }, value: [1], cause: 'array has no element 1' },
+    { property: { index: 0 }, value: 1, cause: 'value is not an array: remove index' },
+  ])('records only the affected property as missing, and reports $cause', ({ property, value, cause }) => {
     const { confirm, sink, values } = createSensor([property, { field: 'i=7' }])
     confirm(0, { value }, { node: 1, value: 5 })
     expect(sink).toMatchObject({ newest: [undefined, 5], skipped: ['invalidValue'] })

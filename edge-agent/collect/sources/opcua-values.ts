@@ -1,19 +1,19 @@
-// Makes a sensor's readings from what an OPC UA server confirms. Nothing but a confirmation produces a reading, so a hung server gives
-// none. A node without a usable value makes that value missing and is reported; the others go on.
+// Builds a sensor's readings from OPC UA notifications. Only a server confirmation produces a reading, so a hung server
+// produces none. An unusable value is reported and recorded as missing; other nodes are unaffected.
 import type { Property, Sensor } from '../configuration.ts'
 import { Refused, propertyValue } from '../fields.ts'
 import type { Reading } from '../reading.ts'
 import { Seconds } from './opcua-seconds.ts'
 import type { SensorSink } from './source.ts'
 
-/** One notification. */
+/** One data change notification. */
 export interface Change {
-  /** Position in `nodeIds`. */
+  /** Index into `nodeIds`. */
   readonly node: number
-  /** How long before its message it happened. */
+  /** How long before the message's publish time the change occurred. */
   readonly ageMs: number
   readonly value: unknown
-  /** Name of the status, unless it is Good. */
+  /** Status code name, unless the status is Good. */
   readonly badStatus?: string | undefined
   /** The server has discarded changes before this one. */
   readonly isOverflow?: boolean
@@ -21,27 +21,27 @@ export interface Change {
 
 export interface ValuesContext {
   readonly sink: SensorSink
-  /** Name of the node. */
+  /** Kubernetes node name. */
   readonly node: string
   /** Unix milliseconds. */
   readonly now: () => number
 }
 
-/** Nothing is known about a longer time between two confirmations. */
+/** Values are treated as unknown during a longer gap between two confirmations. */
 export const SILENT_MS = 3_000
 const MOST_NAMED = 3
 
 export class SensorValues {
-  /** Each once, also if several properties take elements of one array. */
+  /** Distinct node ids. Several properties may read elements of the same array node. */
   readonly nodeIds: readonly string[]
   readonly #properties: readonly Property[]
-  /** For each node, the positions of its properties. */
+  /** For each node, the indexes of its properties. */
   readonly #places: readonly (readonly number[])[]
   readonly #device: string
   readonly #context: ValuesContext
   readonly #seconds: Seconds | undefined
   readonly #values: (number | undefined)[]
-  /** Why a property has no value, by its position. */
+  /** Why a property has no value, keyed by property index. */
   readonly #problems = new Map<number, string>()
   #confirmedMs = -Infinity
 
@@ -71,14 +71,14 @@ export class SensorValues {
     return `no value for ${this.#problems.size} of ${this.#properties.length} properties: ${named}`
   }
 
-  /** The server has sent these changes, and nothing else has changed. */
+  /** Applies the changes in a server message, and confirms that all other values are unchanged. */
   confirm(changes: readonly Change[]): void {
     const nowMs = this.#context.now()
     const gapMs = nowMs - this.#confirmedMs
     // Negative if the clock was set back.
     if (gapMs > SILENT_MS || gapMs < 0) this.#interrupt(nowMs)
     this.#confirmedMs = nowMs
-    // A message lists the changes node by node.
+    // A message groups changes by node, so sort them by time.
     for (const change of this.#inOrder(changes)) {
       this.#seconds?.advance(nowMs - change.ageMs)
       this.#apply(change)
@@ -89,12 +89,12 @@ export class SensorValues {
     this.#context.sink.confirm(this.#device)
   }
 
-  /** The node cannot be monitored. */
+  /** Records that the node cannot be monitored. */
   refuse(node: number, cause: string): void {
     for (const place of this.#places[node] ?? []) this.#noteProblem(place, cause)
   }
 
-  /** The connection has ended. */
+  /** Clears all values after the connection ends. */
   reset(): void {
     this.#interrupt(this.#context.now())
     this.#confirmedMs = -Infinity
@@ -102,7 +102,7 @@ export class SensorValues {
     for (const place of this.#properties.keys()) this.#set(place, undefined)
   }
 
-  /** Sorted by time. The changes of one node keep their order, whatever their timestamps are. */
+  /** Sorts by time, but preserves the order of each node's changes regardless of their timestamps. */
   #inOrder(changes: readonly Change[]): Change[] {
     const ages = new Map<number, number>()
     const monotonic = changes.map((change) => {
@@ -125,7 +125,7 @@ export class SensorValues {
     for (const place of this.#places[node] ?? []) {
       const property = this.#properties[place]
       if (!property) continue
-      const number = badStatus === undefined ? readNumber(property, value) : `its status is ${badStatus}`
+      const number = badStatus === undefined ? readNumber(property, value) : `status is ${badStatus}`
       this.#set(place, typeof number === 'number' ? number : undefined)
       if (typeof number === 'number') this.#problems.delete(place)
       else sink.skip(badStatus === undefined ? 'invalidValue' : 'badStatus', this.#noteProblem(place, number))
@@ -149,17 +149,19 @@ export class SensorValues {
   }
 }
 
-/** Scaled. A string is the reason why there is no number. */
+/** Returns the scaled value, or a string that explains why there is none. */
 function readNumber(property: Property, value: unknown): number | string {
   const { index } = property
-  if (value === undefined) return 'it is empty'
+  if (value === undefined) return 'value is empty'
   if (Array.isArray(value) === (index === undefined))
-    return index === undefined ? 'it holds an array: set index' : 'it holds no array: remove index'
+    return index === undefined ? 'value is an array: set index' : 'value is not an array: remove index'
   const element: unknown = index === undefined ? value : (value as unknown[])[index]
   try {
-    return propertyValue(property, element) ?? `its array has no element ${index ?? 0}`
+    return propertyValue(property, element) ?? `array has no element ${index ?? 0}`
   } catch (error) {
     if (!(error instanceof Refused)) throw error
-    return typeof element === 'string' ? 'it holds text: map it with values' : 'it holds no finite number'
+    return typeof element === 'string'
+      ? 'value is a string: map it with values'
+      : 'value is not a finite number'
   }
 }

@@ -1,5 +1,5 @@
-// Writes the nodes of a server's actuators. Their payloads are checked at connect, long before a fail-safe is needed. A node has one write
-// in flight, and a write that times out ends the connection, so an old value never overtakes a newer one.
+// Writes actuator nodes on one server. Payloads are validated on connect, before a fail-safe is needed. A node has one
+// write in flight, and a write timeout ends the connection, so an old value never overwrites a newer one.
 import {
   AccessLevelFlag,
   AttributeIds,
@@ -18,21 +18,21 @@ import { type Link, OpcUaConnection, type OpcUaOptions, firstLineOf } from './op
 /** One actuator's node. */
 export interface Output {
   readonly nodeId: string
-  /** From the manifest, by field. Any other payload is a model's output. */
+  /** Payloads from the manifest, keyed by field name. Any other payload is a model output. */
   readonly payloads: Readonly<Record<string, string>>
 }
 
 interface Connected {
   readonly session: ClientSession
   readonly link: Link
-  /** A string is the reason why the node cannot be written. */
+  /** A string value explains why the node cannot be written. */
   readonly nodes: Map<Output, Node | string>
 }
 
 interface Node {
   readonly nodeId: NodeId
   readonly dataType: DataType
-  /** Why writes will probably fail. They are still tried: the server has the last word. */
+  /** Why writes will probably fail. They are still attempted, because only the server can decide. */
   readonly obstacle: string | undefined
 }
 
@@ -45,17 +45,17 @@ export class OpcUaWriter extends OpcUaConnection {
   readonly #outputs: readonly Output[]
   /** Why the last write of an output failed. */
   readonly #refusals = new Map<Output, string>()
-  /** By node id: the newest write, and when it will have settled. */
+  /** Keyed by node id: the newest write, and a promise that resolves when it has settled. */
   readonly #queues = new Map<string, { readonly newest: Write; readonly settled: Promise<void> }>()
   #connected: Connected | undefined
 
-  /** @param outputs complete by the time the connection is open */
+  /** @param outputs may still grow, but must be complete before the connection opens */
   constructor(options: OpcUaOptions, outputs: readonly Output[]) {
     super(options)
     this.#outputs = outputs
   }
 
-  /** Each is another object; undefined while there is none. */
+  /** Identifies the current connection: a new object after each reconnect, undefined while disconnected. */
   get connection(): object | undefined {
     return this.#connected
   }
@@ -68,7 +68,7 @@ export class OpcUaWriter extends OpcUaConnection {
     return problem === undefined ? undefined : this.#mismatch(output, problem)
   }
 
-  /** Why the node's type cannot hold the payload. Undefined also while the type is unknown. */
+  /** Returns why the node's type cannot represent the payload. Returns undefined while the type is unknown. */
   mismatchOf(output: Output, payload: string): Trouble | undefined {
     const node = this.#connected?.nodes.get(output)
     try {
@@ -79,14 +79,14 @@ export class OpcUaWriter extends OpcUaConnection {
     }
   }
 
-  /** Resolves when the server has accepted the value. Rejects if a newer write replaces it while it waits. */
+  /** Resolves when the server accepts the value. Rejects if a newer write supersedes this one while it is queued. */
   async write(output: Output, payload: string): Promise<void> {
     const connected = this.#connected
-    if (!connected) throw new Error(this.trouble?.message ?? 'there is no connection to the server yet')
+    if (!connected) throw new Error(this.trouble?.message ?? 'not connected to the server yet')
     const newest = { output, payload }
     const before = this.#queues.get(output.nodeId)?.settled ?? Promise.resolve()
     const written = before.then(async () => {
-      if (this.#queues.get(output.nodeId)?.newest !== newest) throw new Error('a newer value replaced it')
+      if (this.#queues.get(output.nodeId)?.newest !== newest) throw new Error('superseded by a newer value')
       await this.#send(connected, newest)
     })
     this.#queues.set(output.nodeId, { newest, settled: written.catch(() => {}) })
@@ -99,7 +99,7 @@ export class OpcUaWriter extends OpcUaConnection {
       await this.#inspect(connected)
       this.#connected = connected
       this.works()
-      // Nodes change when a program is downloaded. This also reveals a hung server before a write does.
+      // A PLC program download can change nodes. Polling also detects a hung server before a write does.
       for (;;) {
         await this.waitForRetry(link)
         await this.#inspect(connected)
@@ -125,49 +125,50 @@ export class OpcUaWriter extends OpcUaConnection {
     link.signal.throwIfAborted()
     const { output } = write
     try {
-      const node = nodes.get(output) ?? 'it has not been inspected yet'
+      const node = nodes.get(output) ?? 'node has not been inspected yet'
       if (typeof node === 'string') throw new Mismatch(node)
       const { nodeId, dataType } = node
       const value = new Variant({ dataType, arrayType: VariantArrayType.Scalar, value: encode(write, node) })
       const status = await link.wait(
         session.write({ nodeId, attributeId: AttributeIds.Value, value: { value } }),
       )
-      if (!status.isGoodish()) throw new Mismatch(`the server refused a write: ${status.name}`)
+      if (!status.isGoodish()) throw new Mismatch(`the server rejected a write: ${status.name}`)
       this.#refusals.delete(output)
     } catch (error) {
       if (error instanceof Mismatch) this.#refusals.set(output, error.message)
-      // The write may still be under way.
+      // End the connection, because the write may still be in flight.
       else link.end(firstLineOf(error))
       throw error
     }
   }
 }
 
-/** A string is the reason why the node cannot be written. */
+/** Returns the node's type, or a string that explains why the node cannot be written. */
 async function describeNode(session: ClientSession, nodeId: NodeId): Promise<Node | string> {
   const { DataType: typeId, Value, ValueRank, UserAccessLevel } = AttributeIds
   const [type, current, rank, access] = await session.read(
     [typeId, Value, ValueRank, UserAccessLevel].map((attributeId) => ({ nodeId, attributeId })),
   )
-  if (!type?.statusCode.isGoodish()) return `it is no variable of the server: ${type?.statusCode.name ?? ''}`
-  // A type that cannot be traced is treated like an abstract one.
+  if (!type?.statusCode.isGoodish())
+    return `node is not a variable on the server: ${type?.statusCode.name ?? ''}`
+  // A type that cannot be resolved is treated as abstract.
   const declared = await session.getBuiltInDataType(nodeId).catch(() => DataType.Variant)
   const dataType = concreteType(declared, current?.value.dataType)
   if (!isWritableType(DataType[dataType]))
-    return `its type is ${DataType[dataType]}: choose a node with a number, a Boolean or a String`
+    return `node has type ${DataType[dataType]}: choose a node with a number, a Boolean or a String`
   return { nodeId, dataType, obstacle: findObstacle(rank?.value.value, access?.value.value) }
 }
 
-/** Abstract types, such as Number, resolve to Variant. Servers expect the type of the current value then. */
+/** Abstract types such as Number resolve to Variant. Servers then expect the type of the current value. */
 function concreteType(declared: DataType, current = DataType.Null): DataType {
   if (declared !== DataType.Variant && declared !== DataType.Null) return declared
   return current === DataType.Null ? DataType.Double : current
 }
 
 function findObstacle(rank: unknown, access: unknown): string | undefined {
-  if (typeof rank === 'number' && rank >= 0) return 'it holds an array: choose a node with a single value'
+  if (typeof rank === 'number' && rank >= 0) return 'node is an array: choose a node with a single value'
   if (typeof access === 'number' && (access & AccessLevelFlag.CurrentWrite) === 0)
-    return 'it is read-only: allow this user to write it'
+    return 'node is read-only: grant this user write access'
   return undefined
 }
 
@@ -180,7 +181,7 @@ function findMismatch(output: Output, node: Node): string | undefined {
   }
 }
 
-/** The error quotes payloads of the manifest, but no output of a model. */
+/** Errors may quote manifest payloads, but never a model's output. */
 function encode({ output, payload }: Write, { dataType }: Node): unknown {
   const field = Object.keys(output.payloads).find((name) => output.payloads[name] === payload)
   try {

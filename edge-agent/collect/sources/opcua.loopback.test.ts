@@ -1,4 +1,4 @@
-// Against a real server, which goes away and comes back.
+// Tests OPC UA sensors and actuators against a real server, including server restarts.
 import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -63,7 +63,7 @@ function watch(security?: OpcUaSettings['security'], fields = [SPEED, VALVE]): S
 
 const problem = (source: Source) => () => source.trouble?.message
 
-it('receives changes, and writes values of the type of the node', async () => {
+it("receives value changes, and writes values in the node's data type", async () => {
   watch()
   await expect.poll(() => sink.newest).toEqual([0, 0])
   plc.turn(2.5)
@@ -79,7 +79,7 @@ it('receives changes, and writes values of the type of the node', async () => {
   await expect.poll(() => sink.newest).toEqual([2.5, -7])
 })
 
-it('reports a server that is away, and receives values again when it is back', async () => {
+it('reports a server outage, and receives values again after the server restarts', async () => {
   const source = watch()
   await expect.poll(() => sink.newest).toBeDefined()
   await plc.goAway()
@@ -96,13 +96,17 @@ it.each([
     keys: { password: 'bad' },
     want: /BadIdentityTokenRejected|BadUserAccessDenied/,
   },
-  { name: 'a server that the Secret does not know', keys: { 'ca.crt': 'none' }, want: /Untrusted/ },
-])('says what is wrong: $name', async ({ keys, want }) => {
+  {
+    name: 'a server certificate that the Secret does not trust',
+    keys: { 'ca.crt': 'none' },
+    want: /Untrusted/,
+  },
+])('reports $name', async ({ keys, want }) => {
   await writeSecret(keys)
   await expect.poll(problem(watch())).toMatch(want)
 })
 
-it('tries again after a Secret whose certificate is damaged', async () => {
+it('retries after the Secret contained a corrupt certificate', async () => {
   await writeSecret({ 'ca.crt': '-----BEGIN CERTIFICATE-----\nbm9uZQ==\n-----END CERTIFICATE-----\n' })
   const source = watch()
   await expect.poll(() => source.trouble?.reason).toBe('SourceUnreachable')
@@ -110,13 +114,13 @@ it('tries again after a Secret whose certificate is damaged', async () => {
   await expect.poll(() => sink.readings.length).toBeGreaterThan(0)
 })
 
-it('names the endpoints of a server that lacks the security mode', async () => {
+it('lists the offered endpoints when the server lacks the configured security mode', async () => {
   await expect
     .poll(problem(watch('Sign')))
     .toMatch(/offers SignAndEncrypt \(Basic256Sha256\): enable Sign .* or set security: SignAndEncrypt/)
 })
 
-it('reports a node that the server does not have, and reads the others', async () => {
+it('reports an unknown node and still reads the other nodes', async () => {
   const source = watch('SignAndEncrypt', [VALVE, 'ns=1;s=None'])
   await expect.poll(problem(source)).toContain('v1 (ns=1;s=None): BadNodeIdUnknown')
   await expect.poll(() => sink.newest).toEqual([0, undefined])

@@ -1,5 +1,5 @@
-// A session with an OPC UA server, such as a PLC, that is reopened when it ends or the server stops answering. Load this file lazily: the
-// library is as large as the rest of the collector.
+// A session with an OPC UA server, such as a PLC, that reconnects when it ends or the server stops responding. Import
+// this file lazily: the library is as large as the rest of the collector.
 import { type ClientSession, type OPCUAClient, SecurityPolicy, UserTokenType } from 'node-opcua-client'
 
 import { sleep } from '#federation/wire/backoff.ts'
@@ -10,17 +10,17 @@ import type { Secret } from './secret.ts'
 import { StandingConnection, type StandingOptions } from './standing.ts'
 
 export interface OpcUaOptions extends StandingOptions, ClientOptions {
-  /** Between two attempts to use a node that the server has refused. */
+  /** Retry interval for a node that the server rejected. */
   readonly retryMs?: number | undefined
 }
 
 const TIMEOUT_MS = 5_000
-/** Small controllers need many seconds for a handshake, or to subscribe to hundreds of nodes. */
+/** Small PLCs need many seconds for a handshake, or to subscribe to hundreds of nodes. */
 export const SETUP_MS = 60_000
 const CLOSE_MS = 2_000
 const RETRY_MS = 5_000
 
-/** The lifetime of one connection. */
+/** Tracks the lifetime of one connection and applies request timeouts. */
 export class Link {
   readonly #over = new AbortController()
 
@@ -32,12 +32,12 @@ export class Link {
     this.#over.abort(new Error(cause))
   }
 
-  /** Rejects when the connection ends, and ends it if the server does not answer in time. */
+  /** Awaits a request. Rejects if the connection ends, and ends the connection if the request times out. */
   async wait<Result>(request: Promise<Result>, timeoutMs = TIMEOUT_MS): Promise<Result> {
     const settled = new AbortController()
     const timeout = async (): Promise<never> => {
       await sleep(timeoutMs, AbortSignal.any([this.signal, settled.signal]))
-      this.end(`the server did not answer within ${timeoutMs / 1000} s`)
+      this.end(`the server did not respond within ${timeoutMs / 1000} s`)
       throw this.signal.reason
     }
     try {
@@ -49,7 +49,7 @@ export class Link {
 }
 
 export abstract class OpcUaConnection extends StandingConnection<OpcUaOptions> {
-  /** Why the last connection ended. Known before it is closed, which takes a while if the server hangs. */
+  /** Why the connection is closing. Reported right away, because closing is slow if the server hangs. */
   #ending: Trouble | undefined
 
   override get trouble(): Trouble | undefined {
@@ -107,7 +107,7 @@ async function logIn(client: OPCUAClient, { username, password = '' }: Secret): 
   )
 }
 
-/** Closes the session if the server answers: controllers allow few of them. */
+/** Tries to close the session cleanly, because PLCs allow only a few. Resets the socket on timeout. */
 async function close(client: OPCUAClient): Promise<void> {
   try {
     await new Link().wait(client.disconnect(), CLOSE_MS)

@@ -1,4 +1,4 @@
-// What connections of either protocol need from the collector.
+// Options shared by MQTT and OPC UA connections.
 import { join } from 'node:path'
 
 import type { Logger } from 'pino'
@@ -7,11 +7,11 @@ import type { Connection } from './settings.ts'
 import type { StandingOptions } from './standing.ts'
 
 export interface ConnectionsOptions {
-  /** Name of the node. */
+  /** Kubernetes node name. */
   readonly node: string
-  /** Keeps the collector's own certificate, and its key. */
+  /** Stores the collector's own certificate and key. */
   readonly certificatesFolder: string
-  /** Holds a folder for each Secret. */
+  /** Contains one directory per mounted Secret. */
   readonly secretsFolder: string
   readonly log: Logger
   /** Uniform in [0, 1). */

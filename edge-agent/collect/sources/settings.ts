@@ -1,9 +1,9 @@
-// What MQTT and OPC UA connections have in common in TRIBUTARY_COLLECTION.
+// Schema of the TRIBUTARY_COLLECTION fields shared by MQTT and OPC UA connections.
 import { z } from 'zod'
 
 export const Connection = z.strictObject({
   address: z.string().min(1).max(512),
-  /** A folder below that of the secrets, with the keys of the Secret as files. Without any there is no such Secret yet. */
+  /** Subdirectory of the secrets directory in which the Secret is mounted. It is empty until the Secret exists. */
   secret: z.string().min(1).max(253).optional(),
 })
 export type Connection = z.infer<typeof Connection>

@@ -1,33 +1,33 @@
-// The seam between a sensor's protocol and the rest of the collector.
+// Interfaces between a sensor's protocol and the rest of the collector.
 import type { Trouble } from '../problems.ts'
 import type { Message, Reading } from '../reading.ts'
 
 export interface Delivery extends Message {
-  /** The broker kept the message from before the subscription. */
+  /** The broker retained the message from before the subscription. */
   readonly isRetained?: boolean
-  /** Given if the message may have waited in the broker's queue: it was sent between this time and its arrival. */
+  /** Set if the broker may have queued the message: it was sent between this time and its arrival. */
   readonly queuedSinceMs?: number | undefined
 }
 
 /** Receives what one sensor's source delivers. */
 export interface SensorSink {
-  /** A payload that has to be decoded. */
+  /** Accepts a raw payload to decode. */
   readonly take: (message: Delivery) => void
-  /** Values that need no decoding, already scaled. */
+  /** Accepts values that are already decoded and scaled. */
   readonly takeReading: (reading: Reading, arrivedMs: number) => void
   /**
-   * Counts something that was dropped.
-   * @param reason camelCase; it becomes the label of a metric
-   * @param detail for the condition; it names fields, never values
+   * Counts dropped data.
+   * @param reason camelCase; becomes a metric label
+   * @param detail shown in the condition; may name fields, never values
    */
   readonly skip: (reason: string, detail: string) => void
-  /** The source has confirmed that the device's newest row still holds. */
+  /** The source confirmed that the device's newest row is still valid. */
   readonly confirm: (device: string) => void
 }
 
 export interface Source {
-  /** Undefined while it works. */
+  /** Undefined while the source is healthy. */
   readonly trouble: Trouble | undefined
-  /** What makes the stored rows uncertain, counted by kind. */
+  /** Counts of events that make the stored rows less reliable, by kind. */
   readonly guessed?: Readonly<Record<string, number>>
 }

@@ -1,4 +1,4 @@
-// A connection that is opened again for as long as the signal allows, and knows why there is none.
+// Base class for clients that reconnect with backoff until aborted, and report why they are disconnected.
 import type { Logger } from 'pino'
 
 import { Backoff, sleep } from '#federation/wire/backoff.ts'
@@ -10,7 +10,7 @@ import { type Secret, readSecret } from './secret.ts'
 
 export interface StandingOptions {
   readonly address: string
-  /** Of the files of the Secret; none is needed unless given. */
+  /** The Secret's mount point. Omit it to connect without credentials. */
   readonly secretFolder?: string | undefined
   readonly log: Logger
   /** Uniform in [0, 1). */
@@ -25,12 +25,12 @@ export abstract class StandingConnection<Options extends StandingOptions = Stand
     this.options = options
   }
 
-  /** Why there is no connection. */
+  /** Why the client is disconnected. */
   get trouble(): Trouble | undefined {
     return this.#trouble
   }
 
-  /** Rejects with the signal's reason, and never otherwise. */
+  /** Runs until the signal aborts, then rejects with its reason. */
   async run(signal: AbortSignal): Promise<never> {
     const { address, log, random } = this.options
     const backoff = new Backoff(random)
@@ -41,15 +41,15 @@ export abstract class StandingConnection<Options extends StandingOptions = Stand
       signal.throwIfAborted()
       if (performance.now() - startMs > GOOD_STREAM_MS) backoff.reset()
       const waitMs = backoff.next()
-      log.warn({ address, problem: this.#trouble.message, waitMs }, 'no connection: trying again')
+      log.warn({ address, problem: this.#trouble.message, waitMs }, 'source connection failed; retrying')
       await sleep(waitMs, signal)
     }
   }
 
-  /** Resolves when the connection is over, with what ended it. @param secret as it is now */
+  /** Resolves with the cause when the connection ends. @param secret the Secret's current contents */
   protected abstract connectOnce(secret: Secret, signal: AbortSignal): Promise<string>
 
-  /** Call it when everything works. */
+  /** Call once the connection is fully working. */
   protected works(): void {
     this.#trouble = undefined
     this.options.log.info({ address: this.options.address }, 'connected')
@@ -59,13 +59,13 @@ export abstract class StandingConnection<Options extends StandingOptions = Stand
     const { address, secretFolder } = this.options
     const secret = secretFolder === undefined ? {} : await readSecret(secretFolder)
     if (secret) {
-      // Libraries throw what a Secret holds in place of a certificate or a key. The next one may be good.
+      // Libraries throw on an invalid certificate or key and may quote it. Redact the error, then retry.
       const cause = await this.connectOnce(secret, signal).catch(causeWithoutData)
       return { reason: 'SourceUnreachable', message: `${address}: ${cause}` }
     }
     return {
       reason: 'SecretNotFound',
-      message: `${address}: its Secret is not there, or has none of the keys`,
+      message: `${address}: its Secret is missing or has none of the expected keys`,
     }
   }
 }

@@ -1,5 +1,5 @@
-// The rows of one sensor in an SQLite database, which training reads while this one writes. A row that was committed stays until it is
-// too old or the room is used up; the oldest go first. A step of a device has one row, whatever restarts and clocks do.
+// Stores one sensor's rows in SQLite, where training reads them concurrently. Only the retention and size limits delete
+// rows, oldest first. Each device has one row per step, regardless of restarts and clock changes.
 import { existsSync, renameSync, rmSync } from 'node:fs'
 import { DatabaseSync, type StatementSync } from 'node:sqlite'
 
@@ -13,22 +13,22 @@ export interface DatabaseSettings {
   readonly file: string
   /** Names of the sensor's properties. */
   readonly columns: readonly string[]
-  /** A device has one row a step. */
+  /** Whether each device has at most one row per timestamp. */
   readonly isStepped: boolean
   readonly retentionMs: number
   readonly maximumBytes: number
 }
 
-/** For a checkpoint that waits for a reader. */
+/** Busy timeout, for a checkpoint that waits for a reader. */
 const BUSY_MS = 10_000
 const PAGE_BYTES = 4096
-/** Of the pages that there may be, so that max_page_count is never reached. */
+/** Largest share of the page limit in use, so that max_page_count is never reached. */
 const MOST_USED = 0.9
-/** Of the room, in one transaction. */
+/** Largest share of the size limit written in one transaction. */
 const MOST_AT_ONCE = 0.05
-/** Rows and pages that go at once, so that new rows do not wait for long. */
+/** Limits on rows deleted and pages freed at a time, so that new rows are not delayed for long. */
 const [DELETED_AT_ONCE, FREED_AT_ONCE] = [100_000, 10_000]
-/** SQLite's codes for a database that is none, or is damaged. */
+/** SQLITE_CORRUPT and SQLITE_NOTADB. */
 const BROKEN = new Set([11, 26])
 
 export class SensorDatabase {
@@ -40,7 +40,7 @@ export class SensorDatabase {
   readonly #deleteState: StatementSync
   readonly #pages: number
 
-  /** Throws SQLite's error when the file cannot be used; isBroken tells whether it ever can. */
+  /** Throws the SQLite error if the file is unusable. Use isCorrupt to check whether the error is permanent. */
   constructor(settings: DatabaseSettings) {
     this.#settings = settings
     this.#pages = Math.floor(settings.maximumBytes / PAGE_BYTES)
@@ -58,7 +58,7 @@ export class SensorDatabase {
     }
   }
 
-  /** Rows that may be appended at once. */
+  /** Maximum number of rows per `append` call. */
   get mostAtOnce(): number {
     const { columns, isStepped, maximumBytes } = this.#settings
     const rowBytes = 9 * columns.length + (isStepped ? 128 : 64)
@@ -66,8 +66,8 @@ export class SensorDatabase {
   }
 
   /**
-   * Writes the rows and the state in one transaction, or throws SQLite's error.
-   * @returns how many rows are new, and how many readings were left out because their step has another row already
+   * Writes the rows and the state in one transaction, or throws the SQLite error.
+   * @returns the number of new rows, and of readings dropped because their step already has a different row
    */
   append(rows: readonly StoredRow[], state: readonly StateChange[] = []): { stored: number; late: number } {
     this.#makeRoom()
@@ -81,13 +81,13 @@ export class SensorDatabase {
       this.#database.exec('COMMIT')
       return counts
     } catch (error) {
-      // SQLite ends the transaction itself after some errors.
+      // SQLite rolls back automatically after some errors.
       if (this.#database.isTransaction) this.#database.exec('ROLLBACK')
       throw error
     }
   }
 
-  /** Rows lie in the order in which they came, which is nearly that of their times. */
+  /** Deletes expired rows by rowid. Rows are stored in arrival order, which is close to timestamp order. */
   deleteOld(nowMs: number): void {
     const oldestMs = nowMs - this.#settings.retentionMs
     const kept = this.#number(`SELECT rowid FROM readings WHERE time >= ${oldestMs} ORDER BY rowid LIMIT 1`)
@@ -174,21 +174,21 @@ function insertion({ columns, isStepped }: DatabaseSettings): string {
   return `INSERT INTO readings (${names.join(', ')}) SELECT ${values}${once}`
 }
 
-/** It matches the old values too: if the step's first row was left out, the stored row has readings that the revision lacks. */
+/** Matches the old values too: if the step's first row was dropped, the stored row has readings this one lacks. */
 function revision({ columns }: DatabaseSettings): string {
   const assignments = columns.map((column) => `"${column}" = ?`).join(', ')
   const unchanged = columns.map((column) => `"${column}" IS ?`).join(' AND ')
   return `UPDATE readings SET ${assignments} WHERE time = ? AND device = ? AND ${unchanged}`
 }
 
-/** Whether SQLite will never read it again. */
+/** Whether the error means that the database is permanently unreadable. */
 export function isBroken(error: unknown): boolean {
   const { errcode } = error as { errcode?: number }
-  // The low byte is the code, the others tell more.
+  // The low byte of an extended result code is the primary code.
   return errcode !== undefined && BROKEN.has(errcode & 0xff)
 }
 
-/** Beside its place, in place of one that was set aside before. */
+/** Renames the database to FILE.broken, replacing any previously quarantined file. */
 export function setAside(file: string): void {
   const aside = `${file}.broken`
   for (const end of ['', '-wal']) {

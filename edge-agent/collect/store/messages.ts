@@ -1,16 +1,16 @@
-// What the collector and the thread that writes its rows say to each other: one batch at a time, and what came of it for each sensor.
+// Messages between the collector and its writer thread: one batch at a time, answered with one result per sensor.
 import type { DatabaseSettings, StoredRow } from './database.ts'
 import type { StateChange } from './state.ts'
 
 export interface StoreThreadSettings {
   readonly role: 'readings'
-  /** One a sensor. */
+  /** One per sensor. */
   readonly databases: readonly DatabaseSettings[]
 }
 
 export interface Batch {
   readonly nowMs: number
-  /** Of each sensor, in the order of the settings. A sensor without an entry is left alone. */
+  /** One entry per sensor, in settings order. Sensors with an undefined entry are skipped. */
   readonly changes: readonly (Changes | undefined)[]
 }
 
@@ -20,14 +20,14 @@ export interface Changes {
 }
 
 export interface Written {
-  /** Rows that need not come again, from the first on. */
+  /** Number of leading rows that were processed and need no retry. */
   readonly taken: number
-  /** Of them, those that are new on the disk. */
+  /** How many of the processed rows were newly inserted. */
   readonly stored: number
-  /** Readings in the rows that were left out because their step has another row already. */
+  /** Readings dropped because their step already has a different row. */
   readonly late: number
-  /** The database was broken, and a new one has begun. */
+  /** The database was corrupt and has been replaced with a new one. */
   readonly isReplaced: boolean
-  /** Why the other rows and the state are not on the disk. */
+  /** Why the remaining rows and the state were not written. */
   readonly failure?: { readonly isFull: boolean; readonly message: string } | undefined
 }

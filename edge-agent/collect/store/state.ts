@@ -1,5 +1,5 @@
-// What the collector needs to continue after a restart, such as open steps. It is stored in the sensor's database, in the same
-// transaction as the rows, so the two always agree.
+// Key-value state that the collector needs to resume after a restart, such as open steps. It is written to the sensor's
+// database in the same transaction as the rows, so the two are always consistent.
 import { existsSync } from 'node:fs'
 import { DatabaseSync } from 'node:sqlite'
 
@@ -16,7 +16,7 @@ export class SensorState {
     this.#restored = new Map(restored)
   }
 
-  /** The entries of the previous process whose keys start with the prefix. Each is returned only once. */
+  /** Returns the previous process's entries whose keys start with the prefix. Each entry is returned only once. */
   restore<Value>(prefix: string): [key: string, value: Value][] {
     const entries = [...this.#restored].filter(([key]) => key.startsWith(prefix))
     for (const [key] of entries) this.#restored.delete(key)
@@ -38,7 +38,7 @@ export class SensorState {
     return Array.from(changes, ([key, value]) => [key, value ? JSON.stringify(value()) : null])
   }
 
-  /** Changes that could not be written. Newer ones take precedence. */
+  /** Requeues changes that failed to write. Newer changes take precedence. */
   putBack(changes: readonly StateChange[]): void {
     for (const [key, json] of changes) {
       if (!this.#changes.has(key)) this.#changes.set(key, json === null ? undefined : () => parse(json))
@@ -46,7 +46,7 @@ export class SensorState {
   }
 }
 
-/** Empty if the database is missing, broken or has no state yet. The writer reports a database that cannot be used. */
+/** Returns an empty state if the database is missing, corrupt or new. The writer reports unusable databases. */
 export function readState(file: string): SensorState {
   if (!existsSync(file)) return new SensorState()
   try {

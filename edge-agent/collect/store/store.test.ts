@@ -49,7 +49,7 @@ it('writes the rows of each sensor to its own database', async () => {
   ).toEqual([2, 3, 4])
 })
 
-it('keeps the rows that the disk does not take, until it does', async () => {
+it('buffers rows and state until the disk accepts them', async () => {
   const place = join(folder, 'later')
   const waiting = storeIn(place)
   waiting.add(0, row(1))
@@ -63,15 +63,15 @@ it('keeps the rows that the disk does not take, until it does', async () => {
   expect(readState(join(place, 'a.sqlite')).restore('')).toEqual([['key', 7]])
 })
 
-it('says so when its thread has ended', async () => {
+it('rejects commits after the writer thread exits', async () => {
   const script =
     "import { parentPort } from 'node:worker_threads'; parentPort.on('message', () => process.exit(0))"
   const ending = storeIn(folder, new URL(`data:text/javascript,${encodeURIComponent(script)}`))
-  await expect(ending.commit(0)).rejects.toThrow('the thread that writes readings: it ended')
-  await expect(ending.commit(0)).rejects.toThrow('it ended')
+  await expect(ending.commit(0)).rejects.toThrow('readings writer thread failed: exited')
+  await expect(ending.commit(0)).rejects.toThrow('failed: exited')
 })
 
-it('rows wait in a line that drops the oldest and counts them', () => {
+it('drops and counts the oldest rows when the buffer is full', () => {
   const waiting = new Waiting(20)
   for (let time = 0; time < 20; time++) waiting.add(row(time))
   const first = waiting.takeAll()

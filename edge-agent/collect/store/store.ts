@@ -1,5 +1,5 @@
-// Rows and state on their way to the disk. What the disk does not take waits in a bounded line, whose oldest rows are dropped
-// and counted.
+// Passes rows and state to the writer thread. Unwritten rows wait in a bounded buffer, which drops and counts the
+// oldest rows when full.
 import { Worker } from 'node:worker_threads'
 
 import { causeOf } from '../../train/causes.ts'
@@ -7,11 +7,11 @@ import type { DatabaseSettings, StoredRow } from './database.ts'
 import type { Batch, StoreThreadSettings, Written } from './messages.ts'
 import { SensorState, readState } from './state.ts'
 
-/** Numbers that may wait, of all sensors together: some ten seconds of ten thousand small rows each. */
+/** Buffer budget for all sensors, counted in numbers: about ten seconds at 10,000 small rows per second. */
 const MAXIMUM_WAITING = 2_000_000
-/** Of a row, beside its numbers: what its objects take, counted as numbers. */
+/** Object overhead per row, counted in numbers. */
 const ROW_ITSELF = 10
-/** Dropped at once, so that a full line is not moved for each row. */
+/** Share of a full buffer dropped at a time, to avoid shifting the array for every row. */
 const DROPPED_SHARE = 0.1
 
 export interface StoreCounts {
@@ -19,7 +19,7 @@ export interface StoreCounts {
   dropped: number
 }
 
-/** The rows of one sensor. */
+/** Buffers one sensor's unwritten rows. */
 export class Waiting {
   readonly counts: StoreCounts = { stored: 0, dropped: 0 }
   readonly #most: number
@@ -40,7 +40,7 @@ export class Waiting {
     return rows
   }
 
-  /** Rows that could not be written, and are older than those that came meanwhile. */
+  /** Requeues rows that failed to write, ahead of the rows added since. */
   putBack(rows: readonly StoredRow[]): void {
     this.#rows = [...rows, ...this.#rows]
     this.#trim()
@@ -55,7 +55,7 @@ export class Waiting {
   }
 }
 
-/** Of each sensor; undefined for one that was left out. */
+/** One result per sensor; undefined for a sensor excluded from the commit. */
 type Outcomes = readonly (Written | undefined)[]
 
 export class Store {
@@ -65,7 +65,7 @@ export class Store {
   #answer: PromiseWithResolvers<Outcomes> | undefined
   #ended: Error | undefined
 
-  /** @param entry a module that imports thread.ts in threads of its role */
+  /** @param entry worker entry module that imports thread.ts for the `readings` role */
   constructor(entry: URL, databases: readonly DatabaseSettings[]) {
     this.#states = databases.map(({ file }) => readState(file))
     const workerData: StoreThreadSettings = { role: 'readings', databases }
@@ -75,14 +75,14 @@ export class Store {
       this.#end(causeOf(error))
     })
     this.#worker.on('exit', () => {
-      this.#end('it ended')
+      this.#end('exited')
     })
     this.#waiting = databases.map(
       ({ columns }) => new Waiting(MAXIMUM_WAITING / databases.length / (columns.length + ROW_ITSELF)),
     )
   }
 
-  /** @param sensor its place in the list of databases */
+  /** @param sensor index into `databases` */
   add(sensor: number, row: StoredRow): void {
     this.#waiting[sensor]?.add(row)
   }
@@ -96,8 +96,8 @@ export class Store {
   }
 
   /**
-   * Writes all rows that wait, and deletes those that are too old. Call it again only when it has ended. Rejects when the thread died.
-   * @param includes selects the sensors
+   * Writes all buffered rows and deletes expired ones. Calls must not overlap. Rejects if the writer thread has died.
+   * @param includes selects the sensors to write
    */
   async commit(nowMs: number, includes: (sensor: number) => boolean = () => true): Promise<Outcomes> {
     if (this.#ended) throw this.#ended
@@ -123,7 +123,7 @@ export class Store {
   }
 
   #end(cause: string): void {
-    this.#ended ??= new Error(`the thread that writes readings: ${cause}`)
+    this.#ended ??= new Error(`readings writer thread failed: ${cause}`)
     this.#answer?.reject(this.#ended)
   }
 }

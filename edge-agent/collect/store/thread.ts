@@ -1,5 +1,5 @@
-// The thread that writes rows to the disk: a disk may take a second for it, and SQLite waits. Importing this file does nothing but in a
-// thread that was started for it.
+// Worker thread that writes rows, because SQLite is synchronous and a commit can block for a second. Importing this
+// file has no effect outside a worker with the `readings` role.
 import { parentPort, workerData } from 'node:worker_threads'
 
 import type { Batch, StoreThreadSettings } from './messages.ts'

@@ -39,7 +39,7 @@ const row = (timeMs: number, ...values: (number | null)[]): Row => ({
   values,
 })
 
-/** As whoever trains reads it, while the writer has it open. */
+/** Reads the database as training does, while the writer has it open. */
 function stored(query = 'SELECT * FROM readings'): Record<string, unknown>[] {
   using database = new DatabaseSync(file, { readOnly: true })
   return database
@@ -50,7 +50,7 @@ function stored(query = 'SELECT * FROM readings'): Record<string, unknown>[] {
 
 const times = () => stored().map(({ time }) => ((time as number) - NOON) / 1000)
 
-it('rows are on the disk when they are written', () => {
+it('makes rows readable as soon as write returns', () => {
   expect(writerOf().write([row(NOON, 0.1), row(NOON + 1, null)], NOON)).toEqual({
     taken: 2,
     stored: 2,
@@ -63,14 +63,14 @@ it('rows are on the disk when they are written', () => {
   ])
 })
 
-it.each([0, 1])('a database with user_version %i is format 1, and keeps its marker', (version) => {
+it.each([0, 1])('treats user_version %i as format 1 and leaves it unchanged', (version) => {
   using database = new DatabaseSync(file)
   database.exec(`PRAGMA user_version = ${version}`)
   expect(writerOf().write([row(NOON, 1)], NOON)).toEqual({ taken: 1, stored: 1, late: 0, isReplaced: false })
   expect(stored('PRAGMA user_version')).toEqual([{ user_version: version }])
 })
 
-it('a database of a newer release is neither written nor replaced', () => {
+it('neither writes nor replaces a database from a newer release', () => {
   using database = new DatabaseSync(file)
   database.exec('PRAGMA user_version = 2')
   const { failure, ...counts } = writerOf().write([row(NOON, 1)], NOON)
@@ -79,7 +79,7 @@ it('a database of a newer release is neither written nor replaced', () => {
   expect(stored('SELECT name FROM sqlite_schema')).toEqual([])
 })
 
-it('a new property becomes a column, and one that is gone keeps its own', () => {
+it('adds a column for a new property, and keeps the column of a removed property', () => {
   writerOf({ columns: ['speed', 'Wind "N'.replace('"', '')] }).write([row(NOON, 1, 2)], NOON)
   writerOf({ columns: ['SPEED', 'rain'] }).write([row(NOON, 3, 4)], NOON)
   expect(stored()).toEqual([
@@ -88,7 +88,7 @@ it('a new property becomes a column, and one that is gone keeps its own', () => 
   ])
 })
 
-it('a step of a device has one row, also after a restart', () => {
+it('stores one row per device and step, even after a restart', () => {
   const steps = { isStepped: true }
   writerOf(steps).write([row(NOON, 1)], NOON)
   expect(writerOf(steps).write([row(NOON, 2), row(NOON + 60_000, 3)], NOON)).toMatchObject({
@@ -98,7 +98,7 @@ it('a step of a device has one row, also after a restart', () => {
   expect(stored('SELECT speed FROM readings')).toEqual([{ speed: 1 }, { speed: 3 }])
 })
 
-it('a revised row replaces only the row that it was made from', () => {
+it('applies a revised row only to the row that it was derived from', () => {
   const writer = writerOf({ isStepped: true })
   writer.write([row(NOON, 1)], NOON)
   expect(writer.write([{ ...row(NOON, 3), replaces: [1] }], NOON)).toMatchObject({ stored: 0, late: 0 })
@@ -110,7 +110,7 @@ it('a revised row replaces only the row that it was made from', () => {
   expect(stored('SELECT speed FROM readings')).toEqual([{ speed: 3 }])
 })
 
-it('rows that are too old go', () => {
+it('deletes rows older than the retention period', () => {
   const writer = writerOf()
   writer.write([row(NOON, 1), row(NOON + 1000, 1), row(NOON + 2000, 1)], NOON)
   writer.write([], NOON + DAY + 1000)
@@ -119,7 +119,7 @@ it('rows that are too old go', () => {
   expect(times()).toEqual([])
 })
 
-/** Each takes more than a hundred bytes. */
+/** Each row takes more than 100 bytes. */
 function largeRows(count: number, fromSecond = 0): Row[] {
   const device = 'a'.repeat(100)
   return Array.from({ length: count }, (_, index) => ({
@@ -128,7 +128,7 @@ function largeRows(count: number, fromSecond = 0): Row[] {
   }))
 }
 
-it('the oldest rows go when the room is used up, and the file stays within it', () => {
+it('deletes the oldest rows to keep the file within the size limit', () => {
   const maximumBytes = 2 ** 20
   const writer = writerOf({ maximumBytes })
   for (const second of [0, 6000, 12_000]) {
@@ -145,7 +145,7 @@ it('the oldest rows go when the room is used up, and the file stays within it', 
   expect(statSync(file).size).toBeLessThanOrEqual(maximumBytes)
 })
 
-it('the file shrinks when there may be less of it', () => {
+it('shrinks the file when the size limit is lowered', () => {
   const larger = writerOf()
   larger.write(largeRows(20_000), NOON)
   larger.close()
@@ -156,7 +156,7 @@ it('the file shrinks when there may be less of it', () => {
   expect(statSync(file).size).toBeLessThanOrEqual(2 ** 20)
 })
 
-it('a database that is broken is set aside, and a new one takes the rows', () => {
+it('quarantines a corrupt database and writes the rows to a new one', () => {
   writeFileSync(file, 'no database '.repeat(1000))
   const writer = writerOf()
   expect(writer.write([row(NOON, 1)], NOON)).toEqual({ taken: 1, stored: 1, late: 0, isReplaced: true })
@@ -165,7 +165,7 @@ it('a database that is broken is set aside, and a new one takes the rows', () =>
   expect(existsSync(`${file}.broken`)).toBe(true)
 })
 
-it('rows that cannot be written are left, with the reason', () => {
+it('returns the reason when rows cannot be written', () => {
   const writer = writerOf({ file: join(folder, 'none', 'segments.sqlite') })
   expect(writer.write([row(NOON, 1)], NOON)).toEqual({
     taken: 0,

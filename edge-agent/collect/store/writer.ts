@@ -1,11 +1,11 @@
-// Writes the rows of one sensor, whatever state the disk and the database are in, and says what came of them.
+// Writes one sensor's rows, replacing a corrupt database and returning SQLite failures as results.
 import { causeOf } from '../../train/causes.ts'
 import { NewerReadingsError } from '../../train/formats/readings-format.ts'
 import { type DatabaseSettings, SensorDatabase, type StoredRow, isBroken, setAside } from './database.ts'
 import type { Changes, Written } from './messages.ts'
 import type { StateChange } from './state.ts'
 
-/** SQLite's code when the disk is full. */
+/** SQLITE_FULL. */
 const FULL = 13
 
 export class Writer {
@@ -23,7 +23,7 @@ export class Writer {
         this.#append({ rows, state }, nowMs, written)
         return written
       } catch (error) {
-        // The next attempt opens it anew.
+        // The next attempt reopens the database.
         this.close()
         if (!isBroken(error) || written.isReplaced) return { ...written, failure: failureOf(error) }
       }
@@ -57,7 +57,7 @@ export class Writer {
   }
 }
 
-/** SQLite's own words for its codes name no row. */
+/** Uses SQLite's generic text for the error code, which never quotes row data. */
 function failureOf(error: unknown): Written['failure'] {
   if (error instanceof NewerReadingsError) return { isFull: false, message: error.message }
   const { errcode, errstr } = error as { errcode?: number; errstr?: string }

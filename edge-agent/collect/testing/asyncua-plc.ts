@@ -14,7 +14,7 @@ export interface Variable {
   readonly value: unknown
   /** Built-in type of the value. */
   readonly type: string
-  /** The node's DataType, if it is another. */
+  /** The node's declared DataType, if it differs from `type`. */
   readonly declared?: string
   readonly writable?: boolean
 }
@@ -40,7 +40,7 @@ export class AsyncuaPlc {
     this.#answers = createInterface(this.#process.stdout)[Symbol.asyncIterator]()
   }
 
-  /** @param folder for its certificate */
+  /** @param dir where the server stores its certificate */
   static async start(folder: string, { options = [], port }: Settings = {}): Promise<AsyncuaPlc> {
     const plc = new AsyncuaPlc(await clientsPython(), port ?? (await lastingPort()), [folder, ...options])
     await plc.#answer()
@@ -57,12 +57,12 @@ export class AsyncuaPlc {
     await this.#run({ command: 'set', name, values, status })
   }
 
-  /** As Python prints it. */
+  /** Returns the value as Python's str() formats it. */
   async get(name: string): Promise<unknown> {
     return await this.#run({ command: 'get', name })
   }
 
-  /** Its sockets stay open, and nothing answers. */
+  /** Suspends the process: its sockets stay open, but it stops responding. */
   freeze(): void {
     this.#process.kill('SIGSTOP')
   }
@@ -83,7 +83,7 @@ export class AsyncuaPlc {
 
   async #answer(): Promise<unknown> {
     const line = await this.#answers.next()
-    if (line.done) throw new Error('asyncua_plc.py has ended')
+    if (line.done) throw new Error('asyncua_plc.py exited')
     return JSON.parse(line.value)
   }
 }

@@ -1,7 +1,7 @@
-"""An OPC UA server of another maker on 127.0.0.1. Usage: asyncua_plc.py PORT FOLDER [shifted] [slow].
+"""An asyncua OPC UA test server on 127.0.0.1. Usage: asyncua_plc.py PORT DIR [shifted] [slow].
 
-shifted registers the namespaces in the other order; slow grants only one keep-alive a minute.
-It reads one JSON command per line and answers each with one JSON line. It ends with its input.
+`shifted` registers the namespaces in reverse order; `slow` grants only one keep-alive a minute.
+Reads one JSON command per line from stdin and replies with one JSON line. Exits when stdin closes.
 """
 
 import asyncio
@@ -21,7 +21,7 @@ POLICIES = ["NoSecurity", "Aes128Sha256RsaOaep_SignAndEncrypt", "Aes256Sha256Rsa
 
 
 class Plc:
-    """Its methods are the commands. Nodes have ids of the form ns=2;s=NAME."""
+    """Implements the stdin commands as methods. Node ids have the form ns=2;s=NAME."""
 
     def __init__(self, server: Server) -> None:
         self.server = server
@@ -49,7 +49,7 @@ class Plc:
             await self.server.write_attribute_value(node.nodeid, data)
 
     async def get(self, name: str) -> str:
-        """As text, which keeps all digits of a 64-bit integer."""
+        """Returns a string, to preserve all digits of a 64-bit integer."""
         return str(await self.node(name).read_value())
 
 

@@ -10,14 +10,14 @@ interface Packet {
   readonly bytes: Buffer
 }
 
-/** Answers a client's packet in place of the broker, or returns undefined to pass it on. */
+/** Replies to a client's packet instead of the broker, or returns undefined to forward the packet. */
 export type PacketRule = (packet: Packet) => { reply: number[]; closes?: boolean } | undefined
 
-/** Mosquitto then applies max_inflight_messages, 20 by default. */
+/** Rejects MQTT 5. With 3.1.1, Mosquitto applies max_inflight_messages (20 by default). */
 export const withoutVersion5: PacketRule = ({ type, bytes }) =>
   type === PACKET.connect && bytes[8] === 5 ? { reply: [0x20, 2, 0, 1], closes: true } : undefined
 
-/** Ends with the test. Packets must be shorter than 16 KiB. @returns its address */
+/** Starts a proxy that stops when the test ends. Packets must be under 16 KiB. @returns the proxy's address */
 export async function proxyOf(
   port: number,
   rule: PacketRule,

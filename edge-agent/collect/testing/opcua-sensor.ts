@@ -4,7 +4,7 @@ import type { Reading } from '../reading.ts'
 import type { SensorSink } from '../sources/source.ts'
 import { sensorOf } from './sensors.ts'
 
-/** @param properties without names: they are called v0, v1 and so on */
+/** @param properties named v0, v1 and so on by default */
 export function opcUaSensorOf(properties: readonly object[], more: object = {}): Sensor {
   return sensorOf({
     mqtt: undefined,
@@ -16,7 +16,7 @@ export function opcUaSensorOf(properties: readonly object[], more: object = {}):
 
 export class RecordingSink implements SensorSink {
   readonly readings: Reading[] = []
-  /** The reasons. */
+  /** Skip reasons. */
   readonly skipped: string[] = []
   confirmations = 0
 

@@ -1,4 +1,4 @@
-// A PLC on 127.0.0.1 with two values, which goes away and comes back under the same port.
+// A test PLC on 127.0.0.1 with two variables. It can be stopped and restarted on the same port.
 import { join } from 'node:path'
 
 import { OPCUACertificateManager } from 'node-opcua-certificate-manager'
@@ -23,14 +23,14 @@ export class Plc {
     this.#folder = folder
   }
 
-  /** @param folder for its certificate */
+  /** @param dir where the server stores its certificate */
   static async start(folder: string): Promise<Plc> {
     const plc = new Plc(await lastingPort(), folder)
     await plc.comeBack()
     return plc
   }
 
-  /** Of the server. It trusts every client, and wants a password. */
+  /** The server's certificate. The server trusts every client certificate but requires a password. */
   get certificateFile(): string {
     return join(this.#folder, 'plc', 'certificate.pem')
   }
@@ -47,12 +47,12 @@ export class Plc {
       port: this.#port,
       resourcePath: '/plc',
       serverCertificateManager: certificates,
-      // Its own would lie in the home of whoever runs the tests.
+      // The default manager would write to the user's home directory.
       userCertificateManager: certificates,
       certificateFile: this.certificateFile,
       securityModes: [MessageSecurityMode.SignAndEncrypt],
       securityPolicies: [SecurityPolicy.Basic256Sha256],
-      // Fewer than it has values, so that a sensor needs several calls.
+      // Fewer than the number of variables, so that a sensor needs several calls.
       serverCapabilities: { operationLimits: { maxMonitoredItemsPerCall: 1 } },
       allowAnonymous: false,
       userManager: {

@@ -1,4 +1,4 @@
-// Sensors as the operator writes them, from the few fields that a test is about.
+// Builds complete sensor configurations from the few fields that a test cares about.
 import { CollectionConfiguration, type Sensor } from '../configuration.ts'
 import { type Message, MessageReader, type Reading } from '../reading.ts'
 
@@ -23,7 +23,7 @@ export interface RecordingReader {
   readonly warning: (nowMs?: number) => string | undefined
 }
 
-/** A reader for such a sensor that records what it skips. Payloads other than strings and bytes are sent as JSON. */
+/** Creates a MessageReader that records its skips. Payloads other than strings and bytes are sent as JSON. */
 export function readerOf(fields: object, topicFilter?: string): RecordingReader {
   const reasons: string[] = []
   const details: string[] = []

@@ -8,7 +8,7 @@ export function sparkplugPayload(metrics: UMetric[], fields: UPayload = {}): Uin
   return encodePayload({ metrics, ...fields })
 }
 
-/** Metrics field by field. `sparkplugPayload` always writes a datatype, which data messages of Sparkplug 3.0 omit. */
+/** Encodes metrics as given. `sparkplugPayload` always writes a datatype, which Sparkplug 3.0 data messages omit. */
 export function rawSparkplugPayload(
   metrics: proto.org.eclipse.tahu.protobuf.Payload.IMetric[],
   fields: UPayload = {},
