@@ -1,5 +1,5 @@
-// Brings the hub up with its real parts: keys from mounted Secrets, TokenReview and ConfigMaps from the API server,
-// the compiler in processes of its own.
+// Starts the hub with its production dependencies: keys from mounted Secrets, TokenReview and ConfigMaps from the API
+// server, and the compiler in child processes.
 import { createPrivateKey } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -28,11 +28,11 @@ import type { Process } from './start-operator.ts'
 
 export interface HubProcess {
   log: Pino
-  /** Module that the compiler's processes start from. */
+  /** Entry module of the compiler's child processes. */
   compilerEntry: URL
-  /** To https servers that hold models. */
+  /** Downloads models from HTTPS servers. */
   fetch: Fetch
-  /** To servers that versions are copied to. */
+  /** Sends requests to the registries and buckets that versions are exported to. */
   send: Send
 }
 
@@ -47,8 +47,8 @@ export async function startHub(
   })
   const file = (folder: string, name: string): Promise<string> => readFile(join(folder, name), 'utf8')
   const { kernels, native, description } = loadKernels()
-  if (native) log.info({ kernels: description }, 'merging kernels')
-  else log.warn({ kernels: description }, 'merging is slower: the compiled kernels cannot be loaded')
+  if (native) log.info({ kernels: description }, 'loaded native aggregation kernels')
+  else log.warn({ kernels: description }, 'failed to load native aggregation kernels; merging will be slower')
   const account = (name: string): string => `system:serviceaccount:${environment.POD_NAMESPACE}:${name}`
   const directory = environment.TRIBUTARY_DATA_FOLDER
   const journal = await Journal.open(join(directory, 'journal'), () => clock.now(), memoryKills)
@@ -110,7 +110,7 @@ function publisherOf(
   return publisher({ credentials: mountedCredentials(folder), send, now: () => clock.now() })
 }
 
-/** Only what the API server vouches for, for our audience: a token for another audience is nobody's. */
+/** Returns undefined unless the API server authenticated the token as a service account, for the hub's audience. */
 export function identityOf(review: TokenReviewStatus): ReviewedIdentity | undefined {
   const username = review.user?.username ?? ''
   const account = /^system:serviceaccount:([^:]+):([^:]+)$/.exec(username)

@@ -1,5 +1,5 @@
-// Who may ask the hub for what, over real TLS: the operator, the planned pods, the agents, and nobody else; and what anybody
-// may read on the plain port.
+// Authorization over real TLS: only the operator, planned training pods and agents may call the hub. The plaintext
+// health port is open to all clients.
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { bearer, http, TestParticipant } from './testing/clients.ts'
 import { agentToken, operatorToken, podToken } from './testing/fakes.ts'
@@ -14,8 +14,8 @@ beforeEach(async () => {
 })
 afterEach(async () => story.end())
 
-describe('health', () => {
-  it('is served on a plain port, with metrics', async () => {
+describe('health port', () => {
+  it('serves health checks and metrics in plaintext', async () => {
     await story.modelReady()
     await story.applyCampaign()
     await until(async () => (await story.campaign()).current !== undefined)
@@ -29,21 +29,21 @@ describe('health', () => {
   })
 })
 
-describe('who may call', () => {
+describe('authorization', () => {
   it.each([
     { name: 'no token', headers: {}, status: 401 },
-    { name: 'a token that is not one', headers: { authorization: 'Bearer !!' }, status: 401 },
-  ])('$name: $status', async ({ headers, status }) => {
+    { name: 'a malformed token', headers: { authorization: 'Bearer !!' }, status: 401 },
+  ])('responds to $name with $status', async ({ headers, status }) => {
     const path = `/v1alpha1/blobs/sha256/${'0'.repeat(64)}`
     expect((await http(story.endpoint, { path, headers })).status).toBe(status)
   })
 
-  it('only the operator may plan', async () => {
+  it('lets only the operator apply plans', async () => {
     await expect(story.applyModel(modelPlan(), podToken('a'))).rejects.toMatchObject({ code: 7 })
     await expect(story.applyCampaign({}, agentToken('a'))).rejects.toMatchObject({ code: 7 })
   })
 
-  it('only the operator may read states and send plans in pieces', async () => {
+  it('lets only the operator read states and stream plans', async () => {
     const { control } = story.clients
     const request = { kind: Change_Kind.MODEL, uid: MODEL, version: '' }
     const reading = control.readState(request, bearer(podToken('a'))).resume()
@@ -56,7 +56,7 @@ describe('who may call', () => {
     expect(sent).toMatchObject({ code: 7 })
   })
 
-  it('only agents may follow what a node should serve', async () => {
+  it('lets only agents watch the desired models of a node', async () => {
     for (const token of [podToken('a'), operatorToken]) {
       const stream = story.clients.distribution.follow(bearer(token))
       stream.resume()
@@ -65,7 +65,7 @@ describe('who may call', () => {
     }
   })
 
-  it('only the planned pod of a node in the namespace may take part', async () => {
+  it("admits only the planned pod of a node, in the campaign's namespace", async () => {
     await story.modelReady()
     await story.applyCampaign()
     const strangers = [
@@ -80,7 +80,7 @@ describe('who may call', () => {
     }
   })
 
-  it('a pod that is no longer planned is shown out', async () => {
+  it('disconnects a pod that is removed from the plan', async () => {
     await story.modelReady()
     await story.applyCampaign()
     const b = story.participant('b')
@@ -89,7 +89,7 @@ describe('who may call', () => {
     expect(await b.ended).toMatchObject({ code: 7 })
   })
 
-  it('a training pod reads what its campaign names and nothing else', async () => {
+  it('serves a blob only to the pods or agents that need it', async () => {
     await story.modelReady()
     await story.applyCampaign()
     const { parameters } = await story.participant('a').told('train')
@@ -100,7 +100,7 @@ describe('who may call', () => {
     expect((await story.blob(parameters?.digest ?? '', agentToken('z'))).status).toBe(404)
   })
 
-  it('the operator reads no blob', async () => {
+  it('serves no blob to the operator', async () => {
     await story.modelReady()
     await story.applyCampaign()
     const { parameters } = await story.participant('a').told('train')
@@ -111,7 +111,7 @@ describe('who may call', () => {
     }
   })
 
-  it('a plan that makes no sense is refused, naming the field', async () => {
+  it('rejects an invalid plan and names the field', async () => {
     await expect(story.applyCampaign({ uid: '../../etc' })).rejects.toMatchObject({
       code: 3,
       details: expect.stringContaining('uid') as string,

@@ -1,5 +1,5 @@
-// Fetches a model's source file and checks that it can be served. When something fails the status says why, and the hub retries,
-// unless the model itself is at fault. Whether the file becomes version 1 is decided in recovery/.
+// Downloads a model's source file and checks that it can be served. Failures appear in the status and are retried,
+// unless the model itself is invalid. recovery/ decides whether the file becomes version 1.
 import type { Logger } from 'pino'
 import type { Clock } from '#federation/coordinator/clock.ts'
 import { ModelRefused, type ModelCompiler } from '#federation/coordinator/compiler.ts'
@@ -18,9 +18,9 @@ export interface AdmissionContext extends ManifestsContext {
   readonly clock: Clock
   readonly logger: Logger
   readonly onChange: (model: Model) => void
-  /** Persists a result, unless the model is gone by then. */
+  /** Persists a result, unless the model has been deleted in the meantime. */
   readonly commit: (change: () => Promise<void>) => Promise<void>
-  /** Publishes the file, or compares it with an earlier model's. To be called within `commit`. */
+  /** Publishes the file, or compares it with the source of an earlier model. Call it inside `commit`. */
   readonly useSource: (file: BlobReference) => Promise<void>
 }
 
@@ -37,7 +37,7 @@ const LONGEST_RETRY_MS = 60_000
 /** How far the unverified report of an agent can raise the next version number. */
 const MAXIMUM_VERSION_GAP = 10_000
 
-/** Tries until the model is admitted, refused or deleted. */
+/** Retries with backoff until the model is admitted, rejected or deleted. */
 export async function admit(model: Model, context: AdmissionContext): Promise<void> {
   const { signal } = model.deleted
   const isDeleted = (): boolean => signal.aborted
@@ -48,7 +48,7 @@ export async function admit(model: Model, context: AdmissionContext): Promise<vo
       if (isDeleted()) return
       await noteTrouble(model, error, context).catch((failure: unknown) => {
         if (!isDeleted())
-          context.logger.error({ err: failure, model: model.plan.uid }, 'failed to persist an admission')
+          context.logger.error({ err: failure, model: model.plan.uid }, 'failed to persist admission result')
       })
     }
     context.onChange(model)
@@ -66,7 +66,7 @@ export async function addVersion(
   const highest = highestVersion(model.known)
   const plausible = onAgents.filter((each) => each <= highest + MAXIMUM_VERSION_GAP)
   let version = plausible.reduce((most, each) => Math.max(most, each), highest) + 1
-  // Such a number, left in Git from an earlier object, would keep this version from ever being recovered.
+  // Avoid numbers in skipVersions (left in Git by an earlier EdgeModel): such a version could never be recovered.
   while (model.known.reported.skipVersions.includes(version)) version += 1
   const createdMs = notBefore(model, context.clock.now())
   const facts = { createdMs, campaign, round, metrics, participants, samples }
@@ -77,7 +77,7 @@ export async function addVersion(
   return record
 }
 
-/** The source and the compiler may take long: the store is not held meanwhile. */
+/** Downloading and validating can be slow, so the blob store is not held during either. */
 async function admitOnce(model: Model, context: AdmissionContext): Promise<void> {
   const { signal } = model.deleted
   const { blobs, compiler } = context
@@ -90,7 +90,7 @@ async function admitOnce(model: Model, context: AdmissionContext): Promise<void>
       const source = described ? await blobs.put(described) : file
       await context.commit(async () => {
         await context.useSource(source)
-        // An adoption has replaced this model.
+        // An adoption replaced this Model object during `useSource`.
         if (signal.aborted) return
         await model.saveAdmission({ outcome: 'Ready', reason: '', message: '', parameterCount })
       })
@@ -126,20 +126,23 @@ async function noteTrouble(
     const { reason, message, memoryBytes } = error
     model.trouble = { reason, message }
     await commit(async () => {
-      // Versions that were recovered meanwhile do not depend on the source.
+      // Recovery may have restored versions in the meantime; they do not depend on the source.
       if (model.admission) return
       await model.saveAdmission({ outcome: 'Refused', reason, message, parameterCount: 0, memoryBytes })
     })
   } else if (error instanceof SourceUnreachable) {
     model.trouble = { reason: error.reason, message: error.message }
   } else {
-    logger.error({ err: error, model: model.plan.uid }, 'model could not be admitted, trying again')
+    logger.error({ err: error, model: model.plan.uid }, 'failed to admit model; retrying')
     const { reason, message } = toRequestError(error)
     model.trouble = { reason, message }
   }
 }
 
-/** It was rejected for lack of memory, of which there is more now, or by 0.2.0, which rejected models that it could not train. */
+/**
+ * True if the model was rejected for lack of memory and more is available now, or by release 0.2.0, which rejected
+ * untrainable models.
+ */
 export function mayBeAdmittedNow({ admission, history }: Model, { memoryBytes }: ModelCompiler): boolean {
   if (admission?.outcome !== 'Refused') return false
   return history.record.uid === '' || (admission.memoryBytes ?? Infinity) < memoryBytes

@@ -12,17 +12,17 @@ const served = {
   failedVersion: 0,
 }
 
-describe('an agent report', () => {
+describe('validateAgentReport', () => {
   it.each([
     { name: 'a loaded version', change: {} },
-    { name: 'nothing loaded yet', change: { version: 0, digest: '' } },
+    { name: 'no loaded version', change: { version: 0, digest: '' } },
     { name: 'a failure', change: { failureReason: 'DigestMismatch', failureMessage: 'other bytes' } },
-  ])('is taken with $name', ({ change }) => {
+  ])('accepts a report with $name', ({ change }) => {
     const report = { softwareVersion: '1', models: [{ ...served, ...change }] }
     expect(checkReport(report)).toEqual(report)
   })
 
-  it('has its messages cut', () => {
+  it('truncates long failure messages', () => {
     const models = [{ ...served, failureReason: 'X', failureMessage: 'x'.repeat(1_000_000) }]
     expect(checkReport({ softwareVersion: '1', models }).models[0]?.failureMessage).toHaveLength(512)
   })
@@ -34,7 +34,7 @@ describe('an agent report', () => {
     { field: 'models.0.name', change: { name: '' } },
     { field: 'models.0.failureReason', change: { failureReason: 'not camel' } },
     { field: 'models.0.failureReason', change: { failureReason: 'X'.repeat(65) } },
-  ])('is refused, naming $field', ({ field, change }) => {
+  ])('rejects a model with an invalid $field', ({ field, change }) => {
     const report = { softwareVersion: '1', models: [{ ...served, ...change }] }
     expect(() => checkReport(report)).toThrow(`agent report: ${field}: `)
   })
@@ -42,7 +42,7 @@ describe('an agent report', () => {
   it.each([
     { field: 'models', change: { models: Array.from({ length: 257 }, () => served) } },
     { field: 'softwareVersion', change: { softwareVersion: 'v'.repeat(254) } },
-  ])('is refused, naming $field', ({ field, change }) => {
+  ])('rejects a report whose $field is too long', ({ field, change }) => {
     expect(() => checkReport({ softwareVersion: '1', models: [], ...change })).toThrow(
       `agent report: ${field}: `,
     )

@@ -1,5 +1,5 @@
-// Checks what an agent says that it has loaded. Every field has a limit, so the volume and the answers to the operator
-// stay small whatever an agent sends.
+// Validates an agent's report of its loaded models. Every field is bounded, so no agent can bloat the hub's volume or
+// its responses to the operator.
 import { z } from 'zod'
 import type { AgentReport } from '#federation/wire/generated/tributary.ts'
 import { RequestError } from '#federation/coordinator/errors.ts'
@@ -15,11 +15,11 @@ const name = z.string().min(1).max(MAXIMUM_NAME)
 const AnswerCount = z
   .object({
     version: z.int().min(1),
-    metric: z.string().regex(/^[a-z][A-Za-z0-9]{0,62}$/, 'is no name of a metric'),
+    metric: z.string().regex(/^[a-z][A-Za-z0-9]{0,62}$/, 'is not a valid metric name'),
     bad: z.int().min(0),
     total: z.int().min(0),
   })
-  .refine(({ bad, total }) => bad <= total, 'has more bad answers than answers')
+  .refine(({ bad, total }) => bad <= total, 'bad must not exceed total')
 
 const time = z.int().min(0)
 
@@ -27,12 +27,12 @@ const ServedModel = z.object({
   namespace: name,
   name,
   version: z.int().min(0),
-  digest: z.string().regex(/^(sha256:[0-9a-f]{64})?$/, 'is neither sha256:<64 hex> nor empty'),
+  digest: z.string().regex(/^(sha256:[0-9a-f]{64})?$/, 'must be sha256:<64 hex> or empty'),
   failureReason: z
     .string()
-    .regex(/^([A-Z][A-Za-z0-9]*)?$/, 'is neither in CamelCase nor empty')
+    .regex(/^([A-Z][A-Za-z0-9]*)?$/, 'must be CamelCase or empty')
     .max(MAXIMUM_REASON),
-  // Only people read it: a message that is too long is no reason to know nothing of the node.
+  // The message is informational, so truncate it instead of rejecting the whole report.
   failureMessage: z.string().transform((text) => text.slice(0, MAXIMUM_MESSAGE)),
   failedVersion: z.int().min(0),
   details: z
@@ -52,7 +52,7 @@ const Report = z.object({
 })
 type CheckedReport = z.infer<typeof Report>
 
-/** Throws an error that names the first field that is wrong. */
+/** Throws a RequestError that names the first invalid field. */
 export function checkReport(report: AgentReport): CheckedReport {
   const result = Report.safeParse(report)
   if (result.success) return result.data
@@ -61,6 +61,6 @@ export function checkReport(report: AgentReport): CheckedReport {
   throw new RequestError(
     'invalid',
     'ReportInvalid',
-    `agent report: ${field}: ${issue?.message ?? 'is wrong'}`,
+    `agent report: ${field}: ${issue?.message ?? 'is invalid'}`,
   )
 }

@@ -6,18 +6,18 @@ const loaded = (node: string, digest = 'sha256:2') => ({
   ...{ node, version: 2, digest, failureReason: '', failureMessage: '', failedVersion: 0, lastReportMs: 0 },
 })
 
-it('counts the nodes whose answers have changed, of those that answer with the version', () => {
+it('counts drifted nodes among those that serve the given version', () => {
   const agents = new AgentStates('/nowhere')
   const told = { a: 0.01, b: 0.2, c: 0.21, d: 3 }
   for (const [node, drift] of Object.entries(told))
     agents.report(loaded(node), ServedDetails.fromPartial({ drift }))
   agents.report(loaded('before', 'sha256:1'), ServedDetails.fromPartial({ drift: 3 }))
   agents.report(loaded('quiet'), ServedDetails.fromPartial({}))
-  agents.report(loaded('of an older release'))
+  agents.report(loaded('older-release'))
   expect(agents.drift('sha256:2')).toEqual({ judged: 4, drifted: 2 })
 })
 
-it('takes it for no news that the answers of a node have changed: the operator looks each hour', () => {
+it('does not report a drift change as a state change, because the operator polls drift hourly', () => {
   const agents = new AgentStates('/nowhere')
   const report = (drift?: number) => agents.report(loaded('a'), ServedDetails.fromPartial({ drift }))
   expect([undefined, 0.1, 0.3].map(report)).toEqual(['news', 'nothing', 'nothing'])

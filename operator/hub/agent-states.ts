@@ -1,5 +1,5 @@
-// What the agents of one model have loaded, in one file on the volume. A crash loses what they said in the last seconds,
-// and a hub of an older release does not find the file. Agents say it again as soon as they are connected.
+// Tracks which version of one model each agent has loaded, persisted in one file. A crash loses the last seconds of
+// reports, and older hubs ignore the file. Both are harmless, because agents report again when they reconnect.
 import { join } from 'node:path'
 import { z } from 'zod'
 import type { AgentState, DriftState, ServedDetails } from '#federation/wire/generated/tributary.ts'
@@ -14,41 +14,41 @@ import { formatVersion } from '#federation/format-version.ts'
 
 const AgentRecord = ReportedRecord.extend({
   formatVersion,
-  /** While no version answers, as during a restart of the agent: the one that did before. */
+  /** The previously loaded version. Set while no version is loaded, for example during an agent restart. */
   lastLoaded: z.object({ version: z.number(), digest: z.string() }).optional(),
 })
 type AgentRecord = z.infer<typeof AgentRecord>
 
-/** Reasons of agents (edge-agent/agent/refusals.ts) that mean that the version itself failed. */
+/** Failure reasons reported by agents that blame the version itself rather than the node. */
 const VERSION_FAILURES = ['ModelUnusable', 'ModelSetAside', 'ModelFailing']
 
 export const isVersionFailure = (reason: string): boolean => VERSION_FAILURES.includes(reason)
 
-/** Below what a record may have. Thousands of agents that all fail with long messages may want more. */
+/** Stays below the size limit of a record file. Thousands of agents with long failure messages can exceed it. */
 const MAXIMUM_FILE_BYTES = 15 * 1024 * 1024
 
-/** What is known of a serving node's agent. */
+/** The hub's view of the agent on one serving node. */
 export interface AgentView {
   readonly record: AgentRecord | undefined
   readonly isConnected: boolean
   /** The record predates the agent's current connection. */
   readonly isReportStale?: boolean
-  /** The record is from the disk, and the agent has not connected to this process. */
+  /** The record was loaded from disk, and the agent has not connected to this hub process yet. */
   readonly isUnseen?: boolean
-  /** Of one that is not connected; absent: it was never heard. */
+  /** When a disconnected agent was last seen. Undefined if it never was. */
   readonly silentSinceMs?: number | undefined
-  /** Absent: it said nothing to this process yet, or is of an older release. */
+  /** Undefined if the agent has not reported to this hub process yet, or runs an older release. */
   readonly details: ServedDetails | undefined
 }
 
-/** By chance alone 1,000 answers differ from others by less than 0.05. */
+/** Drift index above which a node counts as drifted. Sampling noise over 1,000 predictions stays below 0.05. */
 const DRIFTED = 0.2
 
 const FACTS = ['version', 'digest', 'failureReason', 'failureMessage', 'failedVersion'] as const
 
 export class AgentStates {
   readonly #file: string
-  /** Where releases until 9a42cf6 had a file for each agent. */
+  /** Legacy layout with one file per agent, used up to release 9a42cf6. */
   readonly #oldFolder: string
   readonly #records = new Map<string, AgentRecord>()
   readonly #details = new Map<string, ServedDetails>()
@@ -56,17 +56,16 @@ export class AgentStates {
   /** Agents that have reported since they were last disconnected. */
   readonly #reported = new Set<string>()
   readonly #unseen = new Set<string>()
-  /** Since when agents that are not connected have not been heard by this process. */
+  /** When each agent last connected or disconnected, or when this process loaded its record. */
   readonly #silentSince = new Map<string, number>()
   #isSaved = true
 
-  /** @param modelDirectory of the model on the volume */
   constructor(modelDirectory: string) {
     this.#file = join(modelDirectory, 'agents.json')
     this.#oldFolder = join(modelDirectory, 'agents')
   }
 
-  /** @param nowMs from then on agents count as silent */
+  /** @param nowMs the time from which the loaded agents count as disconnected */
   async load(nowMs: number, servingNodes: ReadonlySet<string>): Promise<void> {
     const records = (await readRecord(this.#file, z.array(AgentRecord))) ?? []
     for (const name of await listDirectory(this.#oldFolder)) {
@@ -74,7 +73,7 @@ export class AgentStates {
       const record = await readRecord(join(this.#oldFolder, name), AgentRecord)
       if (record) records.push(record)
     }
-    // A hub of an older release may have written after this one: the agent's last word counts.
+    // An older hub may have written the legacy files after agents.json, so the newest report wins.
     for (const record of records.sort((a, b) => a.lastReportMs - b.lastReportMs)) {
       if (!servingNodes.has(record.node)) continue
       this.#records.set(record.node, record)
@@ -99,7 +98,7 @@ export class AgentStates {
     }
   }
 
-  /** Returns what is new in a report: agents repeat themselves, and counts alone matter to a rollout only. */
+  /** Records a report and returns what changed. Agents resend identical reports, and only rollouts use the counts. */
   report(record: AgentRecord, details?: ServedDetails): 'news' | 'counts' | 'nothing' {
     const known = this.#records.get(record.node)
     const isSame = known?.version === record.version && known.digest === record.digest
@@ -118,7 +117,7 @@ export class AgentStates {
       : 'nothing'
   }
 
-  /** Returns whether that is new. */
+  /** Returns true if the connection state changed. */
   setConnected(node: string, connected: boolean, nowMs: number): boolean {
     if (this.#connected.has(node) === connected) return false
     this.#unseen.delete(node)
@@ -131,7 +130,7 @@ export class AgentStates {
     return true
   }
 
-  /** Of a node that should not serve the model any more. Should it again, its agent says anew what it has. */
+  /** Drops a node that no longer serves the model. If the node is added back, its agent reports again. */
   forget(node: string): void {
     if (this.#records.delete(node)) this.#isSaved = false
     this.#details.delete(node)
@@ -147,7 +146,7 @@ export class AgentStates {
       const connected = this.#connected.has(record.node)
       const silentSinceUnixMs = connected ? 0 : (this.#silentSince.get(record.node) ?? 0)
       const { heldSinceUnixMs = 0, preparedVersion = 0 } = details ?? {}
-      // Field by field: spreading takes many times as long, for each of thousands of agents.
+      // Copied field by field: object spread is many times slower, and this runs for thousands of agents.
       const { node, version, digest, failureReason, failureMessage, failedVersion } = record
       const state: AgentState = {
         node,
@@ -166,7 +165,7 @@ export class AgentStates {
     })
   }
 
-  /** Nodes that answer with a version, by whether they answer unlike on its first day. */
+  /** Counts the nodes that report drift for a version, and how many have drifted from the version's first day. */
   drift(digest: string): Pick<DriftState, 'judged' | 'drifted'> {
     const indexes = [...this.#details].flatMap(([node, { drift }]) =>
       drift !== undefined && this.#records.get(node)?.digest === digest ? [drift] : [],
@@ -174,7 +173,7 @@ export class AgentStates {
     return { judged: indexes.length, drifted: indexes.filter((index) => index > DRIFTED).length }
   }
 
-  /** Writes what is new. The old folder goes only when the file is on the disk. */
+  /** Persists pending changes. The legacy directory is removed only after the new file is durable. */
   async save(): Promise<void> {
     if (this.#isSaved) return
     this.#isSaved = true
@@ -194,7 +193,7 @@ function lastLoadedOf(known: AgentRecord | undefined, report: AgentRecord): Pick
   return { lastLoaded: version > 0 ? { version, digest } : lastLoaded }
 }
 
-/** What does not fit is left out. */
+/** Records beyond MAX_FILE_BYTES are dropped. */
 function asText(records: Iterable<AgentRecord>): string {
   const texts: string[] = []
   let bytes = 0
@@ -207,7 +206,7 @@ function asText(records: Iterable<AgentRecord>): string {
   return `[${texts.join(',')}]\n`
 }
 
-/** What a version waits for on a node: its owner, or its window. */
+/** Changes when a version starts or stops waiting on a node for a local override or a rollout window. */
 function waitingOf(details: ServedDetails | undefined): string {
   return `${details?.heldSinceUnixMs ?? 0} ${details?.preparedVersion ?? 0}`
 }

@@ -8,7 +8,7 @@ afterEach(() => {
   vi.useRealTimers()
 })
 
-it('a change looks at the streams that it concerns, once, and tells 100 of them in a second', () => {
+it('updates each affected stream once, at 100 messages per second', () => {
   const agents = new Agents()
   const looked: string[] = []
   const nodes = Array.from({ length: 500 }, (_, index) => `edge-${index}`)
@@ -27,7 +27,7 @@ it('a change looks at the streams that it concerns, once, and tells 100 of them 
   agents.stop()
 })
 
-it('the last of ten thousand does not wait for all who have nothing to hear', () => {
+it('reaches a canary within seconds when 10,000 unchanged nodes are queued first', () => {
   const agents = new Agents()
   const nodes = Array.from({ length: 10_000 }, (_, index) => `edge-${index}`)
   for (const node of nodes) agents.add(node, { update: () => false })

@@ -1,22 +1,22 @@
-// The streams of agents, by node. After a change the hub looks at those that it concerns, and tells 100 a second: what ten thousand
-// agents fetch then holds up nobody else. A look that finds nothing new costs little, so a canary does not wait behind the fleet.
+// Open agent streams, by node. Updates are limited to 100 messages per second, so that downloads by 10,000 agents do
+// not starve other clients. Checking an unchanged node is cheap, so a canary does not queue behind the fleet.
 export interface AgentStream {
-  /** Tells the agent what its node should serve, where that has changed. Returns whether it has. */
+  /** Sends the node's desired models if they changed. Returns true if a message was sent. */
   update(): boolean
 }
 
-/** Looks. */
+/** Checking a stream costs 1; sending a message costs MESSAGE_COST. */
 const IN_A_SECOND = 2_000
 const LOOKS_A_MESSAGE = 20
 
 export class Agents {
   readonly #streams = new Map<string, AgentStream>()
   readonly #concerned = new Set<string>()
-  /** How many may be looked at until this second is over. */
+  /** Budget remaining in the current second. */
   #left = IN_A_SECOND
   #second: NodeJS.Timeout | undefined
 
-  /** Something has changed for these nodes. */
+  /** Queues an update for each of these nodes that is connected. */
   update(nodes: Iterable<string>): void {
     for (const node of nodes) if (this.#streams.has(node)) this.#concerned.add(node)
     this.#updateSome()
@@ -30,7 +30,7 @@ export class Agents {
     this.#streams.set(node, stream)
   }
 
-  /** Returns false when a newer stream of the node has taken its place. */
+  /** Returns false if a newer stream from the same node has replaced this stream. */
   remove(node: string, stream: AgentStream): boolean {
     if (this.#streams.get(node) !== stream) return false
     this.#streams.delete(node)

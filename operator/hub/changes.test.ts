@@ -19,8 +19,8 @@ function change(name: string): Change {
   return { kind: Change_Kind.CAMPAIGN, namespace: 'city', name, uid: name }
 }
 
-describe('a change', () => {
-  it('is told at once, and those of the next second together, each object once', () => {
+describe('ChangeNotifier', () => {
+  it('sends the first change immediately and coalesces the changes of the next second', () => {
     changes.notify(change('first'), '')
     vi.advanceTimersByTime(0)
     expect(told).toEqual(['first'])
@@ -31,7 +31,7 @@ describe('a change', () => {
     expect(told).toEqual(['first', 'first second'])
   })
 
-  it('to another stage is told at once, with what waits', () => {
+  it('sends a stage change immediately, together with pending changes', () => {
     changes.notify(change('first'), 'collecting')
     vi.advanceTimersByTime(0)
     changes.notify(change('second'), '')
@@ -45,7 +45,7 @@ describe('a change', () => {
     expect(told).toEqual(['first', 'second first'])
   })
 
-  it('of an object that rests is told when it has rested, or in another stage', () => {
+  it('delays a throttled object until its interval has passed or its stage changes', () => {
     const fleet = change('fleet')
     changes.notify(fleet, '', 5_000)
     vi.advanceTimersByTime(0)
@@ -60,7 +60,7 @@ describe('a change', () => {
     expect(told).toEqual(['fleet', 'fleet', 'fleet'])
   })
 
-  it('is told at once again after a quiet second', () => {
+  it('sends immediately again after a second without changes', () => {
     changes.notify(change('first'), '')
     vi.advanceTimersByTime(1_000)
     changes.notify(change('second'), '')
@@ -68,7 +68,7 @@ describe('a change', () => {
     expect(told).toEqual(['first', 'second'])
   })
 
-  it('is told to nobody after the end', () => {
+  it('sends nothing after it is stopped', () => {
     changes.notify(change('first'), '')
     changes.stop()
     vi.advanceTimersByTime(2_000)

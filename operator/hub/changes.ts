@@ -1,13 +1,13 @@
-// Tells the operator's watch which objects changed. After a message there is a pause of a second, and an object that changes several
-// times in it is told once: each message makes the operator look at the whole object, so one with thousands of nodes rests longer. A change
-// of its stage is told at once.
+// Notifies the operator's watch of changed objects, coalesced into one batch per second. Each notification makes the
+// operator reconcile the whole object, so objects with thousands of nodes are throttled further. A stage change
+// bypasses both delays.
 import type { Change } from '#federation/wire/generated/tributary.ts'
 
 const COLLECT_MS = 1_000
 
 interface Pending {
   readonly change: Change
-  /** On the clock that never jumps. */
+  /** Monotonic time (`performance.now()`). */
   readonly dueMs: number
 }
 
@@ -16,7 +16,7 @@ export class Changes {
   readonly #pending = new Map<string, Pending>()
   readonly #toldMs = new Map<string, number>()
   readonly #stages = new Map<string, string>()
-  /** Runs while it is too soon to tell again. */
+  /** Set during the one-second pause after a batch. */
   #timer: NodeJS.Timeout | undefined
   #scheduled: NodeJS.Immediate | undefined
 
@@ -27,8 +27,8 @@ export class Changes {
   }
 
   /**
-   * @param stage of the object, such as a round's phase: it changes seldom, and when it does, subscribers are told at once
-   * @param restMs between two messages about the object in one stage
+   * @param stage coarse state of the object, such as a round's phase; a new stage is sent immediately
+   * @param throttleMs minimum interval between notifications for the object within one stage
    */
   notify(change: Change, stage: string, restMs = 0): void {
     const key = `${change.kind}/${change.uid}`
@@ -36,11 +36,11 @@ export class Changes {
     const dueMs = isTurn ? 0 : (this.#toldMs.get(key) ?? -Infinity) + restMs
     this.#pending.set(key, { change, dueMs: Math.min(dueMs, this.#pending.get(key)?.dueMs ?? Infinity) })
     if (isTurn) this.#stages.set(key, stage)
-    // Not within the call: what follows from the change in the same turn is told with it.
+    // Deferred, so that other changes made in the same tick join the batch.
     if (!this.#timer || isTurn) this.#scheduled ??= setImmediate(() => this.#flush())
   }
 
-  /** @returns ends the subscription */
+  /** @returns a function that unsubscribes */
   subscribe(subscriber: (changes: readonly Change[]) => void): () => void {
     this.#subscribers.add(subscriber)
     this.#onSubscribe()

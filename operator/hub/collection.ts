@@ -1,5 +1,5 @@
-// The collectors' streams: each says how its sensors and actuators are. The token of its pod names the node, and the namespace whose
-// profiles it may speak for.
+// The gRPC Collection service: collectors stream the health of their sensors and actuators. The pod's token determines
+// the node, and the namespace whose profiles the collector may report on.
 import type { ServerDuplexStream } from '@grpc/grpc-js'
 import { Gauge, type Registry } from 'prom-client'
 import type {
@@ -18,7 +18,7 @@ import type { Collectors, ProfileKey } from './collectors.ts'
 export interface CollectionContext extends CallContext {
   readonly collectors: Collectors
   readonly metrics: HubMetrics
-  /** Something has changed that the operator should know. */
+  /** Called when a profile's state has changed enough to notify the operator. */
   readonly onNews: (profile: ProfileKey) => void
 }
 
@@ -52,7 +52,7 @@ class Conversation implements Listener<CollectorReport> {
     const isFirst = this.#profile === undefined
     this.#profile ??= { namespace, uid: report.profile }
     if (this.#profile.uid !== report.profile) {
-      const detail = `the stream is of profile ${this.#profile.uid}: open another one for ${report.profile}`
+      const detail = `this stream belongs to profile ${this.#profile.uid}; open a new stream for ${report.profile}`
       throw new RequestError('invalid', 'OtherProfile', detail)
     }
     const isNews = this.#context.collectors.report(this.#profile, node, this, report)
@@ -81,7 +81,7 @@ const BY_REASON = [
 export function measureCollection(registry: Registry, collectors: Collectors): void {
   new Gauge({
     name: 'tributary_hub_collected_readings',
-    help: 'Readings of the connected collectors since each of them started, by what became of them',
+    help: 'Readings of the connected collectors since each of them started, by outcome',
     labelNames: ['outcome'],
     registers: [registry],
     collect() {

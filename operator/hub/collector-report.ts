@@ -1,5 +1,5 @@
-// Checks what a collector says of its sensors and actuators. Every field has a limit, so that the hub's memory and its answers to the
-// operator stay small whatever a collector sends.
+// Validates a collector's report on its sensors and actuators. Every field is bounded, so no collector can bloat the
+// hub's memory or its responses to the operator.
 import { z } from 'zod'
 import { RequestError } from '#federation/coordinator/errors.ts'
 import { SkipCounts } from '#federation/wire/data-report.ts'
@@ -9,21 +9,21 @@ const MOST_PARTS = 16
 const MAXIMUM_MESSAGE = 512
 
 const count = z.int().min(0)
-/** Reasons that this release cannot show are no cause to ignore the node. */
+/** Counts that this release cannot parse are dropped; the rest of the report is still accepted. */
 const byReason = SkipCounts.catch({})
 
 const part = {
   name: z.string().min(1).max(63),
   problemReason: z
     .string()
-    .regex(/^([A-Z][A-Za-z0-9]*)?$/, 'is neither in CamelCase nor empty')
+    .regex(/^([A-Z][A-Za-z0-9]*)?$/, 'must be CamelCase or empty')
     .max(64),
-  // Only people read it: a message that is too long is no reason to know nothing of the node.
+  // The message is informational, so truncate it instead of rejecting the whole report.
   problemMessage: z.string().transform((text) => text.slice(0, MAXIMUM_MESSAGE)),
 }
 
 const Report = z.object({
-  profile: z.string().regex(/^[A-Za-z0-9-]{1,64}$/, 'is no UID of a DeviceProfile'),
+  profile: z.string().regex(/^[A-Za-z0-9-]{1,64}$/, 'is not a valid DeviceProfile UID'),
   sensors: z
     .array(
       z.object({
@@ -44,11 +44,11 @@ const Report = z.object({
 })
 export type CheckedCollectorReport = z.infer<typeof Report>
 
-/** Throws an error that names the first field that is wrong. */
+/** Throws a RequestError that names the first invalid field. */
 export function checkCollectorReport(report: CollectorReport): CheckedCollectorReport {
   const result = Report.safeParse(report)
   if (result.success) return result.data
   const [issue] = result.error.issues
-  const text = `collector report: ${issue?.path.join('.') ?? ''}: ${issue?.message ?? 'is wrong'}`
+  const text = `collector report: ${issue?.path.join('.') ?? ''}: ${issue?.message ?? 'is invalid'}`
   throw new RequestError('invalid', 'ReportInvalid', text)
 }

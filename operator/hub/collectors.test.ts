@@ -15,8 +15,8 @@ function listening() {
   return { collectors, says }
 }
 
-describe('what collectors say', () => {
-  it('is put together for their profile', () => {
+describe('Collectors', () => {
+  it('aggregates the latest report of each node by profile', () => {
     const { collectors, says } = listening()
     says('b', collectorReport({ devices: 2, ...silent }))
     says('a', collectorReport({ devices: 3, rows: 40, late: 1 }))
@@ -48,10 +48,10 @@ describe('what collectors say', () => {
 
   it.each([
     { name: 'more readings', next: { ...silent, rows: 9 }, want: false },
-    { name: 'the same trouble in other words', next: { ...silent, problemMessage: 'refused' }, want: false },
-    { name: 'another device', next: { ...silent, devices: 1 }, want: true },
-    { name: 'the end of a trouble', next: {}, want: true },
-  ])('$name: is it news to the operator? $want', ({ next, want }) => {
+    { name: 'a reworded problem', next: { ...silent, problemMessage: 'refused' }, want: false },
+    { name: 'a new device', next: { ...silent, devices: 1 }, want: true },
+    { name: 'a resolved problem', next: {}, want: true },
+  ])('decides whether to notify the operator of $name: $want', ({ next, want }) => {
     const { says } = listening()
     expect(says('a', collectorReport(silent))).toBe(true)
     expect(says('a', collectorReport(next))).toBe(want)
@@ -78,7 +78,7 @@ describe('what collectors say', () => {
     expect(news).toEqual([true, false, false, true, false])
   })
 
-  it('names 50 problems at most, always the same', () => {
+  it('lists at most 50 problems, sorted by node', () => {
     const { collectors, says } = listening()
     for (let node = 99; node >= 10; node--) says(`node-${node}`, collectorReport(silent))
     const { problems, troubled } = collectors.state(profile)
@@ -87,7 +87,7 @@ describe('what collectors say', () => {
     ])
   })
 
-  it('stays when an older connection of the node ends after a newer one has begun', () => {
+  it("keeps a node's report when its older connection closes after a newer one has opened", () => {
     const collectors = new Collectors()
     const [older, newer] = [{}, {}]
     const said = checkCollectorReport(collectorReport({ devices: 1 }))
@@ -99,8 +99,8 @@ describe('what collectors say', () => {
   })
 })
 
-describe('a collector report', () => {
-  it('has its messages cut', () => {
+describe('validateCollectorReport', () => {
+  it('truncates long problem messages', () => {
     const { sensors } = checkCollectorReport(collectorReport({ problemMessage: 'x'.repeat(1_000_000) }))
     expect(sensors[0]?.problemMessage).toHaveLength(512)
   })
@@ -117,7 +117,7 @@ describe('a collector report', () => {
         { sensors: Array.from({ length: 17 }, () => collectorReport().sensors[0]!) },
       ),
     },
-  ])('is refused, naming $field', ({ field, report }) => {
+  ])('rejects a report with an invalid $field', ({ field, report }) => {
     expect(() => checkCollectorReport(report)).toThrow(`collector report: ${field}: `)
   })
 })

@@ -1,9 +1,9 @@
-// What the collectors of each DeviceProfile say now. It is kept in memory alone: a collector that connects says all of it again.
+// The latest report of each collector, by DeviceProfile. In memory only: collectors resend their state on reconnect.
 import { sumCounts } from '#federation/wire/data-report.ts'
 import type { CollectionState, CollectorProblem } from '#federation/wire/generated/tributary.ts'
 import type { CheckedCollectorReport } from './collector-report.ts'
 
-/** The namespace is that of the pods: those of others speak for another profile. */
+/** The namespace comes from the pod's token, so a pod cannot report on a profile in another namespace. */
 export interface ProfileKey {
   readonly namespace: string
   readonly uid: string
@@ -15,7 +15,7 @@ type Outcome = (typeof OUTCOMES)[number]
 type ByReason = Pick<CollectionState, 'skipped' | 'guessed' | 'ignored'>
 
 interface Said {
-  /** Whose word it is: a newer connection of the same node takes the place of an older one. */
+  /** The stream that sent the report. A newer connection from the same node replaces an older one. */
   readonly speaker: object
   readonly devices: number
   readonly failSafeDevices: number
@@ -29,12 +29,12 @@ const MOST_PROBLEMS = 50
 export class Collectors {
   readonly #profiles = new Map<string, Map<string, Said>>()
 
-  /** How many are connected. */
+  /** Number of connected collectors. */
   get size(): number {
     return [...this.#profiles.values()].reduce((sum, nodes) => sum + nodes.size, 0)
   }
 
-  /** Returns whether there is news for the operator. */
+  /** Records a report. Returns true if the operator should be notified. */
   report(profile: ProfileKey, node: string, speaker: object, report: CheckedCollectorReport): boolean {
     const key = keyOf(profile)
     const nodes = this.#profiles.get(key) ?? new Map<string, Said>()
@@ -45,7 +45,7 @@ export class Collectors {
     return !before || newsIn(before) !== newsIn(said)
   }
 
-  /** Returns false when a newer connection speaks for the node. */
+  /** Returns false if a newer connection from the node has replaced this connection. */
   leave(profile: ProfileKey, node: string, speaker: object): boolean {
     const key = keyOf(profile)
     const nodes = this.#profiles.get(key)
@@ -55,7 +55,7 @@ export class Collectors {
     return true
   }
 
-  /** Those that somebody speaks for. */
+  /** Profiles with at least one connected collector. */
   profiles(): ProfileKey[] {
     return [...this.#profiles.keys()].map((key) => {
       const [namespace = '', uid = ''] = key.split('/')
@@ -65,7 +65,7 @@ export class Collectors {
 
   state(profile: ProfileKey): CollectionState {
     const nodes = [...(this.#profiles.get(keyOf(profile)) ?? [])]
-    // Sorted, so that the operator is told of the same ones each time.
+    // Sorted, so that truncation keeps the same nodes every time.
     const troubled = nodes
       .filter(([, { problems }]) => problems.length > 0)
       .sort(([one], [other]) => (one < other ? -1 : 1))
@@ -82,7 +82,7 @@ export class Collectors {
     }
   }
 
-  /** Of all connected collectors, since each of them started. */
+  /** Reading counts by outcome, summed over all connected collectors since each started. */
   counts(): ReadonlyMap<Outcome, number> {
     const all = this.#all()
     return new Map(
@@ -90,7 +90,7 @@ export class Collectors {
     )
   }
 
-  /** Of all connected collectors, since each of them started. */
+  /** Counts by reason, summed over all connected collectors since each started. */
   reasons(): ByReason {
     return sumReasons(this.#all().map(({ reasons }) => reasons))
   }
@@ -130,7 +130,10 @@ function sumReasons(all: readonly Partial<ByReason>[]): ByReason {
   return { skipped: sum('skipped'), guessed: sum('guessed'), ignored: sum('ignored') }
 }
 
-/** Other words for the same trouble are no news. A count is news when it has doubled, which bounds the writes of the status. */
+/**
+ * Changes when the operator should be notified: not for message text, and for a count only when it doubles, to bound
+ * status writes.
+ */
 function newsIn({ devices, failSafeDevices, problems, reasons }: Said): string {
   const magnitudes = Object.values(reasons).map((counts) =>
     Object.entries(counts).map(([reason, count]) => [reason, Math.floor(Math.log2(count))]),

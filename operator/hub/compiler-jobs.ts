@@ -1,4 +1,4 @@
-// The messages between the hub and its compiler's process.
+// Messages between the hub and its compiler worker process.
 import type {
   Admitted,
   CompiledTraining,
@@ -30,6 +30,6 @@ export type CompilerJob =
 
 export interface CompilerWork {
   readonly job: CompilerJob
-  /** Path that the names of the files begin with which the job makes. */
+  /** Path prefix of the job's output files. */
   readonly results: string
 }

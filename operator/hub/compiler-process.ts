@@ -1,5 +1,5 @@
-// The compiler's process, which does one job and writes the results to files. Importing this module anywhere else does
-// nothing.
+// The compiler worker: a child process that runs one job and writes its results to files. Importing this module in any
+// other process has no effect.
 import { readFile, writeFile } from 'node:fs/promises'
 import {
   assertLoadable,
@@ -35,7 +35,7 @@ import type {
 import { temporaryPath } from '#federation/coordinator/store/files.ts'
 import type { CompilerJob, CompilerResults, CompilerWork } from './compiler-jobs.ts'
 
-/** Puts bytes into a file of the results. */
+/** Writes bytes to a new output file. */
 type Make = (bytes: Uint8Array) => Promise<MadeFile>
 
 async function run({ job, results }: CompilerWork): Promise<CompilerResults[keyof CompilerResults]> {
@@ -97,7 +97,7 @@ function bytesOf({ buffer, byteOffset, byteLength }: Float32Array): Uint8Array {
   return new Uint8Array(buffer, byteOffset, byteLength)
 }
 
-/** That of uploads when nothing else is said; more costs time, not bytes. */
+/** Same as the default rank of uploads. A higher rank costs time, not bytes. */
 const PUBLICATION_RANK = 16
 
 async function floatsIn(path: string): Promise<Float32Array> {
@@ -132,7 +132,7 @@ async function examine(path: string): Promise<number> {
 async function validateFile(path: string): Promise<number> {
   const bytes = await readFile(path)
   assertLoadable(bytes)
-  // Agents reject a description of a newer release.
+  // Throws if the data description comes from a newer release, because agents would reject it.
   descriptionIn(bytes)
   globalThis.gc?.()
   return countParameters(bytes)
@@ -144,12 +144,15 @@ function rejectModel(error: unknown): never {
   throw new ModelError(`the model cannot be read: ${error.message}`)
 }
 
-/** The file's bytes are garbage when it returns, and are collected: the runtime's memory is no reason for V8 to do so. */
+/**
+ * A separate function, so that the caller can garbage-collect the file's bytes. V8 does not notice native memory
+ * pressure.
+ */
 async function modelIn(path: string): Promise<Model> {
   return readModel(await readFile(path))
 }
 
-/** The compiler reads the configuration with its schema and names the field that is wrong. */
+/** The compiler validates the configuration against its schema and names the invalid field. */
 async function compile(
   { model: path, settings }: CompilerJob & { kind: 'compile' },
   make: Make,

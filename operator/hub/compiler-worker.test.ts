@@ -1,4 +1,4 @@
-// The compiler in its processes: real models through real processes.
+// Runs real models through real compiler worker processes.
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -35,7 +35,7 @@ async function fileOf(bytes: Uint8Array | Float32Array): Promise<string> {
 
 function pathOf(made: Made): string {
   if ('path' in made) return made.path
-  throw new Error('the compiler gives files')
+  throw new Error('expected the compiler to return a file')
 }
 
 async function floatsOf(made: Made): Promise<Float32Array> {
@@ -49,7 +49,7 @@ async function manifestOf(made: Made): Promise<TrainingManifest> {
 const settings = { loss: { type: 'SoftmaxCrossEntropy' }, optimizer: { type: 'SGD' }, batchSize: 4 }
 const configuration = JSON.stringify(settings)
 
-/** A model that shares nothing with others. */
+/** A model with no weights in common with the other test models. */
 const scalar = modelBytes({
   nodes: [node('Mul', ['x', 'factor'], 'y')],
   initializers: { factor: weight(1) },
@@ -58,7 +58,7 @@ const scalar = modelBytes({
 
 const mlp = fileURLToPath(new URL('../../training/testdata/mlp.onnx', import.meta.url))
 
-describe('the compiler', () => {
+describe('model compiler', () => {
   it('admits, compiles and publishes a real model', async () => {
     const { parameterCount, ...others } = await compiler.admit(mlp)
     expect(others).toEqual({})
@@ -71,7 +71,7 @@ describe('the compiler', () => {
     expect(await compiler.admit(pathOf(published))).toEqual({ parameterCount })
   })
 
-  it('puts the scales of columns into the model, or says how many columns it takes', async () => {
+  it('embeds column scales in the model, and reports the expected column count on a mismatch', async () => {
     const data = (count: number): string =>
       JSON.stringify({ columns: Array.from({ length: count }, () => ({ name: 'x', center: 1, width: 2 })) })
     const refusal: unknown = await compiler.admit(mlp, undefined, data(1)).catch((error: unknown) => error)
@@ -80,7 +80,7 @@ describe('the compiler', () => {
     expect(described && (await readFile(pathOf(described))).includes('tributary.centers')).toBe(true)
   })
 
-  it('makes a delta from which a node has the very bits', async () => {
+  it('computes a parameter delta that reproduces the parameters bit for bit', async () => {
     const [base, next] = [Float32Array.of(1, 2, 3, 4), Float32Array.of(1.5, 2, -3, 4e-40)]
     const tensors = [{ shape: [4], trainable: true }]
     const delta = await compiler.delta({ base: await fileOf(base), next: await fileOf(next), tensors })
@@ -89,7 +89,7 @@ describe('the compiler', () => {
     ).toEqual(next)
   })
 
-  it('makes a difference of versions from which a node has the very file', async () => {
+  it('computes a version delta that reproduces the file byte for byte', async () => {
     const compiled = await compiler.compile(mlp, { configuration })
     const parameters = (await floatsOf(compiled.parameters)).map((value) => 1.01 * value)
     const parts = { manifest: pathOf(compiled.manifest), parameters: await fileOf(parameters) }
@@ -101,7 +101,7 @@ describe('the compiler', () => {
     expect(await compiler.modelDelta({ base: next, next: await fileOf(scalar) })).toBeUndefined()
   })
 
-  it('makes a small difference of versions where it has rounded what lies between', async () => {
+  it('computes a small version delta when the rounds in between were quantized', async () => {
     const { manifest, parameters, tensors } = await compiler.compile(mlp, { configuration })
     const trained = (await floatsOf(parameters)).map((value, index) => value + Math.sin(index) / 100)
     const between = { base: pathOf(parameters), next: await fileOf(trained), tensors }
@@ -115,7 +115,7 @@ describe('the compiler', () => {
     expect(wanted.equals(await applyModelDelta(await readFile(mlp), delta, wanted.length))).toBe(true)
   })
 
-  it('rounds parameters to what a node makes of few bytes, and says what is missing', async () => {
+  it('quantizes parameters to the values that a node decodes, and returns the residual', async () => {
     const [base, next] = [Float32Array.of(1, 2, 3, 4), Float32Array.of(1.5, 2, -3, 4.25)]
     const tensors = [{ shape: [4], trainable: true }]
     const parts = { base: await fileOf(base), next: await fileOf(next), tensors }
@@ -132,7 +132,7 @@ describe('the compiler', () => {
     }
   })
 
-  it('refuses what is not a model, by name and for good', async () => {
+  it('permanently rejects a file that is not a model', async () => {
     await expect(compiler.admit(await fileOf(Buffer.from('not a model')))).rejects.toMatchObject({
       name: 'ModelRefused',
       reason: 'ModelNotServable',
@@ -152,11 +152,11 @@ describe('the compiler', () => {
     })
   })
 
-  it('rejects a model for good if examining it fails unexpectedly', async () => {
+  it('permanently rejects a model whose validation fails unexpectedly', async () => {
     await expect(compiler.admit(mlp, undefined, 'no JSON')).rejects.toMatchObject({ name: 'ModelRefused' })
   })
 
-  it('refuses a model that trains and that no node could serve', async () => {
+  it('rejects a trainable model that no node could serve', async () => {
     const nodes = [...MLP.nodes, node('Nonsense', ['y'], 'second')]
     await expect(
       compiler.admit(await fileOf(modelBytes({ ...MLP, nodes, outputs: ['y', 'second'] }))),
@@ -166,7 +166,7 @@ describe('the compiler', () => {
     })
   })
 
-  it('refuses a configuration that does not fit, naming the field', async () => {
+  it('rejects an invalid training configuration and names the field', async () => {
     const wrong = { ...settings, optimizer: { type: 'SGD', momentum: 7 } }
     const attempt = compiler.compile(mlp, { configuration: JSON.stringify(wrong) })
     await expect(attempt).rejects.toMatchObject({
@@ -175,7 +175,7 @@ describe('the compiler', () => {
     })
   })
 
-  it('says where local parameters lie, and refuses a name that none has', async () => {
+  it('returns the ranges of local parameters, and rejects a pattern that matches no parameter', async () => {
     const withNames = (...names: string[]) => ({
       configuration,
       personalization: JSON.stringify({ type: 'LocalParameters', names }),
@@ -195,13 +195,13 @@ describe('the compiler', () => {
   it('compiles a second model for Ditto', async () => {
     const personalization = JSON.stringify({ type: 'Ditto', lambda: 0.5 })
     const { personal } = await compiler.compile(mlp, { configuration, personalization })
-    if (!personal) throw new Error('there is no second model')
+    if (!personal) throw new Error('expected a personal model')
     const manifest = await manifestOf(personal.manifest)
     expect(manifest.objective).toEqual({ type: 'Proximal', mu: 0.5 })
     expect(personal.trainingStep.byteLength).toBeGreaterThan(0)
   })
 
-  it('refuses a small file that unfolds to more memory than there is, and says what to raise', async () => {
+  it('rejects a small file that expands beyond the memory limit, and names the limit to raise', async () => {
     const sides = { shape: [2], type: 'int64', data: BigInt64Array.of(22_000n, 22_000n) } as const
     const nodes = [
       node('ConstantOfShape', ['sides'], 'zeros'),
@@ -216,12 +216,12 @@ describe('the compiler', () => {
       message:
         'compiling the model failed: it needs more memory than the 300 MiB that it may have: ' +
         'node "zeros" (ConstantOfShape) takes 1847 MiB at once; ' +
-        'raise hub.resources.limits.memory, of which 300 MiB are for such work, and create the FederatedRound anew',
+        'raise hub.resources.limits.memory, of which 300 MiB are available to the compiler, and recreate the FederatedRound',
     })
     await modest.close()
   })
 
-  it('ends work that nobody wants any more, and leaves out what waits', async () => {
+  it('cancels running and queued jobs when their signal aborts', async () => {
     const deletion = new AbortController()
     const wanted = [deletion.signal, deletion.signal, undefined]
     const [running, waiting, next] = wanted.map(async (signal) => compiler.admit(mlp, signal))
@@ -231,7 +231,7 @@ describe('the compiler', () => {
     expect(await next).toHaveProperty('parameterCount')
   })
 
-  it('has room made on a full disk', async () => {
+  it('reclaims space and succeeds when the disk is full', async () => {
     const disk = await SmallDisk.mount()
     const onSmallDisk = startModelCompiler({ folder: disk.path })
     try {
@@ -244,32 +244,32 @@ describe('the compiler', () => {
     }
   })
 
-  it('does a job again whose process was killed, as others may have taken the memory', async () => {
+  it('retries a job whose worker was killed, since another process may have used up the memory', async () => {
     const entry = new URL('./testing/killed-once.ts', import.meta.url)
     const onFullMachine = startModelCompiler({ folder, entry })
     expect(await onFullMachine.admit(join(folder, 'mark'))).toEqual({ parameterCount: 1 })
     await onFullMachine.close()
   })
 
-  it('refuses by name what has ended the hub twice', async () => {
+  it('rejects a job that has crashed the hub twice', async () => {
     const journal = { run: async () => Promise.reject(new SetAside(2)) }
     const hub = startModelCompiler({ folder, journal, memoryBytes: () => 300 * MIB })
     await expect(hub.admit(mlp)).rejects.toMatchObject({
       reason: 'ModelNotServable',
       message:
-        'looking into the model has ended the hub 2 times; raise hub.resources.limits.memory, of which 300 MiB are ' +
-        'for such work; the hub then tries again',
+        'validating the model crashed the hub 2 times; raise hub.resources.limits.memory, of which 300 MiB are available ' +
+        'to the compiler; the hub then retries',
       memoryBytes: 300 * MIB,
     })
     await hub.close()
   })
 
-  it('ends a job that takes too long', async () => {
+  it('kills a job that times out', async () => {
     const hasty = startModelCompiler({ timeoutMs: 1 })
     await expect(hasty.admit(mlp)).rejects.toMatchObject({
       name: 'ModelRefused',
       message: expect.stringMatching(
-        /failed: it took longer than 0.001 s; a smaller model .*hub\.resources\.requests\.cpu/,
+        /failed: it took longer than 0.001 s; use a smaller model, .*hub\.resources\.requests\.cpu/,
       ) as string,
     })
     await hasty.close()

@@ -1,6 +1,6 @@
-// Runs the training compiler in processes of their own, one job at a time and a fresh process for each. So the hub's event loop never
-// waits for a graph. A job that takes too long or too much memory is ended, and what it held is freed. A job that ends the whole hub
-// twice all the same is not tried again.
+// Runs compiler jobs one at a time, each in a new child process, so that they never block the hub's event loop. A job
+// that exceeds its time or memory limit is killed. A job that crashes the hub itself twice is quarantined and not
+// retried.
 import { rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { basename, dirname, join } from 'node:path'
@@ -15,12 +15,12 @@ import type { CompilerJob, CompilerResults } from './compiler-jobs.ts'
 import { HubMemory } from './memory.ts'
 
 export interface ModelCompilerOptions {
-  /** A module that loads compiler-process.ts: a bundle, say. By default the source beside this file. */
+  /** Entry module that loads worker.ts, such as a bundle. Defaults to worker.ts itself. */
   readonly entry?: URL
   readonly timeoutMs?: number
-  /** What a job may take at this moment. */
+  /** Returns the current memory limit of a job. */
   readonly memoryBytes?: () => number
-  /** For what jobs make, on the volume of the blobs. */
+  /** Directory for job outputs. Should be on the same volume as the blobs. */
   readonly folder?: string
   readonly journal?: Pick<Journal, 'run'>
   /** Receives the warnings of each compilation. */
@@ -29,21 +29,20 @@ export interface ModelCompilerOptions {
 
 const MIB = 1024 * 1024
 const TIMEOUT_MS = 10 * 60_000
-/** Nodes can do without a difference, so a round waits no longer for one while another model is compiled. */
+/** Deltas are optional, so a round waits at most this long for one while another model is being compiled. */
 const DELTA_PATIENCE_MS = 30_000
-/** How often a job may take its process down before its model is to blame. */
+/** Number of worker crashes after which the model is considered the cause. */
 const CRASHES = 2
 
-const FASTER =
-  'a smaller model takes less, and so does a hub with more of the processor (hub.resources.requests.cpu)'
+const FASTER = 'use a smaller model, or give the hub more CPU (hub.resources.requests.cpu)'
 
 const DEFECTS = {
-  admit: { reason: 'ModelNotServable', doing: 'looking into the model' },
+  admit: { reason: 'ModelNotServable', doing: 'validating the model' },
   compile: { reason: 'TrainingNotPossible', doing: 'compiling the model' },
-  publish: { reason: 'PublicationNotPossible', doing: 'putting the parameters into the model' },
-  delta: { reason: 'DeltaNotPossible', doing: 'making a difference of parameters' },
-  quantize: { reason: 'QuantizationNotPossible', doing: 'rounding the parameters' },
-  modelDelta: { reason: 'DeltaNotPossible', doing: 'making a difference of versions' },
+  publish: { reason: 'PublicationNotPossible', doing: 'writing the parameters into the model' },
+  delta: { reason: 'DeltaNotPossible', doing: 'computing a parameter delta' },
+  quantize: { reason: 'QuantizationNotPossible', doing: 'quantizing the parameters' },
+  modelDelta: { reason: 'DeltaNotPossible', doing: 'computing a version delta' },
 } as const
 
 export function startModelCompiler({ onWarning, ...options }: ModelCompilerOptions = {}): ModelCompiler {
@@ -88,7 +87,7 @@ class CompilerProcesses {
     return this.#options.memoryBytes()
   }
 
-  /** @param patienceMs how long the job may wait for its turn */
+  /** @param queueTimeoutMs how long the job may wait in the queue */
   async run<K extends CompilerJob['kind']>(
     job: CompilerJob & { kind: K },
     unwanted: AbortSignal | undefined,
@@ -118,7 +117,7 @@ class CompilerProcesses {
   async #noted(job: CompilerJob, signal: AbortSignal): Promise<unknown> {
     signal.throwIfAborted()
     const work = async (): Promise<unknown> => makingRoom(async () => this.#perform(job, signal))
-    // A file's name is its digest. With more memory another try makes sense.
+    // Files are named by digest, so the key identifies the input. It includes the limit, so more memory allows a retry.
     return this.#journal ? this.#journal.run(JSON.stringify([job, this.memoryBytes]), work) : work()
   }
 
@@ -140,7 +139,7 @@ class CompilerProcesses {
   #asRefusal(error: unknown, kind: CompilerJob['kind']): unknown {
     const { reason, doing } = DEFECTS[kind]
     if (error instanceof SetAside) {
-      return this.#tooLarge(kind, `${doing} has ended the hub ${error.deaths} times`)
+      return this.#tooLarge(kind, `${doing} crashed the hub ${error.deaths} times`)
     }
     if (error instanceof ChildEnded) {
       const message = `${doing} failed: ${error.message}`
@@ -151,11 +150,11 @@ class CompilerProcesses {
     return error
   }
 
-  /** All but the failure of a campaign is tried again. */
+  /** The hub retries every kind of job once it has more memory, except a compilation, which fails its campaign. */
   #tooLarge(kind: CompilerJob['kind'], message: string): ModelRefused {
     const { memoryBytes } = this
-    const share = `${Math.floor(memoryBytes / MIB)} MiB are for such work`
-    const then = kind === 'compile' ? ', and create the FederatedRound anew' : '; the hub then tries again'
+    const share = `${Math.floor(memoryBytes / MIB)} MiB are available to the compiler`
+    const then = kind === 'compile' ? ', and recreate the FederatedRound' : '; the hub then retries'
     const remedy = `raise hub.resources.limits.memory, of which ${share}${then}`
     return new ModelRefused(DEFECTS[kind].reason, `${message}; ${remedy}`, memoryBytes)
   }

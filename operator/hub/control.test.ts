@@ -27,7 +27,7 @@ beforeEach(async () => {
 })
 afterEach(async () => rm(directory, { recursive: true }))
 
-/** A campaign whose first round is done. */
+/** Creates a campaign whose first round is done. */
 async function doneCampaign(): Promise<Campaign> {
   const campaign = await Campaign.create(directory, checkCampaignPlan(campaignPlan()))
   const graphs = { manifest: blob, trainingStep: blob, evaluation: blob }
@@ -58,7 +58,7 @@ async function called<Response>(
   return promise
 }
 
-it('a campaign says why its parameters did not become a version, until they do', async () => {
+it("shows a publish error in the campaign's state until publishing succeeds", async () => {
   const campaign = await doneCampaign()
   const refusal = new ModelRefused('PublicationNotPossible', 'it needs more memory')
   const origin = { campaign: CAMPAIGN, round: 1, parentDigest: '', metrics: {}, participants: 0, samples: 0 }

@@ -1,5 +1,5 @@
-// The operator's calls. Each can be repeated. The watch only names what changed, and the operator reads the state
-// again: a change that is missed or told twice does no harm.
+// The gRPC Control service, called by the operator. Every call is idempotent. The watch only names the changed object
+// and the operator rereads its state, so missed or duplicate notifications are harmless.
 import { Metadata, type ServerReadableStream, type ServerWritableStream } from '@grpc/grpc-js'
 import {
   Change_Kind,
@@ -48,7 +48,7 @@ export interface ControlContext extends CallContext {
   readonly changes: Changes
   readonly metrics: HubMetrics
   readonly operatorUsername: string
-  /** A name that no other hub process has. */
+  /** Unique ID of this hub process. */
   readonly instance: string
 }
 
@@ -137,7 +137,7 @@ async function watch(
   const stop = context.changes.subscribe((changes) => {
     for (const change of changes) call.write(change)
   })
-  // So that the operator knows at once that its hub is back, also when there is nothing to tell of.
+  // Send headers now, so the operator sees that the hub is reachable even if there are no changes to report.
   call.sendMetadata(new Metadata())
   context.metrics.streams.inc({ service: 'Control' })
   call.once('close', () => {
@@ -157,12 +157,12 @@ export function changeOfCampaign({ plan: { namespace, name, uid } }: Campaign): 
   return { kind: Change_Kind.CAMPAIGN, namespace, name, uid }
 }
 
-/** The hub knows no name of it: collectors say the UID. */
+/** The name is empty because collectors report only the profile's UID. */
 export function changeOfProfile({ namespace, uid }: ProfileKey): Change {
   return { kind: Change_Kind.PROFILE, namespace, name: '', uid }
 }
 
-/** The campaign's state tells why it has no version: the operator shows it, and tries again. */
+/** Records a failure in the campaign's state, where the operator reads it before retrying. */
 async function publish(
   { models, campaigns }: ControlContext,
   request: PublishRequest,

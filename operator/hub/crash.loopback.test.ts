@@ -1,6 +1,6 @@
-// The hub is killed at random moments, at the first accepted update and in the middle of merges, and started again on
-// the same volume. What it acknowledged must still count, nothing may count twice, and the merged parameters must have
-// the bits of a run in which nothing happened. The seed is printed, so that a failure can be run again.
+// Kills the hub at random times, at the first accepted update and during merges, and restarts it on the same volume.
+// Acknowledged updates must count exactly once, and the merged parameters must be bit-identical to those of an
+// undisturbed run. The test title includes the seed, so a failure can be reproduced.
 import { createHash } from 'node:crypto'
 import { existsSync } from 'node:fs'
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
@@ -26,7 +26,7 @@ const NODES = ['a', 'b', 'c', 'd', 'e', 'f']
 const PARAMETERS = 200_000
 const ROUNDS = 4
 const SEED = 20_261_123
-/** Thirty starts of a process on a busy machine. */
+/** Allows for 30 process starts on a busy machine. */
 const TIMEOUT_MS = 5 * 60_000
 
 let updates: string
@@ -35,13 +35,13 @@ beforeAll(async () => {
 })
 afterAll(async () => rm(updates, { recursive: true, force: true }))
 
-/** Uniform in [0, 1), the same sequence for the same seed. */
+/** Returns a seeded generator of uniform numbers in [0, 1). */
 function randomFrom(seed: number): () => number {
   let counter = 0
   return () => createHash('sha256').update(`${seed}/${counter++}`).digest().readUInt32LE() / 2 ** 32
 }
 
-/** The update of a node in a round: a 1 at the node's own coordinate, something else in every other. */
+/** A node's update for a round. The first values one-hot encode the node; the rest are arbitrary. */
 function updateBytes(node: string, round: number): Buffer {
   const values = new Float32Array(PARAMETERS)
   for (let i = 0; i < PARAMETERS; i++) values[i] = Math.sin(i * 0.37 + node.charCodeAt(0) + round)
@@ -69,7 +69,7 @@ async function campaign(hub: MortalHub): Promise<CampaignState> {
   )
 }
 
-/** Like the operator: plans the round again and again until the hub has it. */
+/** Applies the round's plan as the operator would, and waits until the round is open. */
 async function planRound(
   hub: MortalHub,
   round: number,
@@ -94,7 +94,7 @@ async function planRound(
   return campaign(hub)
 }
 
-/** Sends the updates of all nodes as training pods do, and says which were acknowledged. */
+/** Uploads every node's update as a training pod would, and records the acknowledged nodes. */
 async function sendAll(
   hub: MortalHub,
   round: number,
@@ -133,14 +133,14 @@ async function sendUpdate(hub: MortalHub, node: string, round: number, base: str
   const key = { campaign: CAMPAIGN, round, participant: node }
   const backoff = { initialMs: 20, maximumMs: 100 }
   const update = { ...key, ...facts, parameters: base, neverSent: true }
-  // In pieces, or as a whole: then the file of an update that is merged already is written over.
+  // Alternate chunked and single-request uploads. The latter reuse the file of an already merged update.
   const chunkBytes = round % 2 === 1 ? 64 * 1024 : bytes.byteLength
   const outcome = await uploadUpdate(update, { http, signal, random, backoff, chunkBytes })
   expect(outcome).toEqual({ kind: 'accepted' })
   http.destroy()
 }
 
-/** Digest of the parameters that each round starts from, the first round first, and of the last result. */
+/** Runs all rounds and returns the digest of the merged parameters of each. */
 async function run(
   hub: MortalHub,
   disturb: (round: number, acknowledged: Set<string>) => Promise<void>,
@@ -160,9 +160,9 @@ async function run(
   return digests
 }
 
-describe('a hub that is killed again and again', () => {
+describe('repeated hub crashes', () => {
   it(
-    `loses nothing, counts nothing twice and merges to the same bits (seed ${SEED})`,
+    `counts every update exactly once and merges bit-identically (seed ${SEED})`,
     async () => {
       const model = tinyModel(new Float32Array(PARAMETERS))
       const calm = await MortalHub.create(model)
@@ -204,7 +204,7 @@ describe('a hub that is killed again and again', () => {
   )
 })
 
-describe('a hub with FedBuff that is killed', () => {
+describe('hub crashes with FedBuff', () => {
   const strategy = JSON.stringify({ type: 'FedBuff', bufferSize: 2, maxStaleness: 2 })
   const training = { ...(campaignPlan().training as TrainingPlan), strategy }
   const buffered = (round: number): Partial<CampaignPlan> => {
@@ -218,7 +218,7 @@ describe('a hub with FedBuff that is killed', () => {
     return current?.parametersDigest ?? ''
   }
 
-  /** Round 2 merges what f trained from round 1 and what b trained from round 2. */
+  /** Round 2 merges a stale update from node f (round 1) with a fresh update from node b. */
   async function twoRounds(hub: MortalHub, disturb: () => Promise<void>): Promise<string> {
     const initial = sha256(Buffer.alloc(4 * PARAMETERS))
     await planRound(hub, 1, buffered(1))
@@ -235,7 +235,7 @@ describe('a hub with FedBuff that is killed', () => {
   }
 
   it(
-    'counts a stale update that was acknowledged, once, and merges to the same bits',
+    'counts an acknowledged stale update once and merges bit-identically',
     async () => {
       const model = tinyModel(new Float32Array(PARAMETERS))
       const results: string[] = []

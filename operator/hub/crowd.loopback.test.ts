@@ -1,5 +1,5 @@
-// A hub with more clients than its memory allows, over real TLS: they are turned away with a time to come back, and nobody
-// who is connected loses anything.
+// The connection limit over real TLS: clients beyond it are rejected with a retry delay, and connected clients are
+// unaffected.
 import type { ServiceError } from '@grpc/grpc-js'
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import type { DesiredModels } from '#federation/wire/generated/tributary.ts'
@@ -14,7 +14,7 @@ beforeEach(async () => {
 })
 afterEach(async () => story.end())
 
-/** An agent with a connection of its own. */
+/** Connects an agent over its own connection. */
 function agent(node: string) {
   const clients = clientsOf(story.endpoint)
   const stream = clients.distribution.follow(bearer(agentToken(node)))
@@ -39,13 +39,13 @@ async function metric(name: string): Promise<string | undefined> {
   return text.split('\n').find((line) => line.startsWith(name))
 }
 
-it('turns agents away until there is room, and never the operator', async () => {
+it('rejects agents at the connection limit until a slot is free, but never the operator', async () => {
   await story.modelReady()
   const [first, second] = [agent('a'), agent('b')]
   expect([await first.answer, await second.answer]).toEqual([undefined, undefined])
   const third = agent('c')
   const refused = await third.answer
-  expect(refused).toMatchObject({ code: 14, details: expect.stringContaining('come back in 60 s') as string })
+  expect(refused).toMatchObject({ code: 14, details: expect.stringContaining('retry in 60 s') as string })
   expect(refused?.metadata.get(PUSHBACK_TRAILER)).toEqual(['60000'])
   const answer = await story.blob(`sha256:${'0'.repeat(64)}`, agentToken('c'))
   expect(answer).toMatchObject({ status: 503, headers: { 'retry-after': '60' } })

@@ -1,5 +1,5 @@
-// Campaigns that ask for deltas of parameters: what is offered to whom, what rounding does to a merge, and that a round goes on when
-// none can be made.
+// Parameter deltas for downloads: which deltas pods are offered, how quantization affects a merge, and that a round
+// continues when no delta can be computed.
 import { readFile } from 'node:fs/promises'
 import { afterEach, describe, expect, it } from 'vitest'
 import { RoundState_Phase } from '#federation/wire/generated/tributary.ts'
@@ -15,7 +15,7 @@ afterEach(async () => story.end())
 
 const DELTA = Buffer.of(1, 2, 3)
 
-/** A campaign of one node, which trains every round from 1 to `rounds`; the last one is merged and waits for evaluation. */
+/** Runs a one-node campaign for `rounds` rounds. The last round is merged and awaits evaluation. */
 async function mergedRounds(compiler: Partial<ModelCompiler>, type: string, rounds = 1) {
   story = await Story.begin({ compiler: { ...tinyCompiler, ...compiler } })
   await story.modelReady()
@@ -46,8 +46,8 @@ async function mergedRounds(compiler: Partial<ModelCompiler>, type: string, roun
   return { a, plan, first, evaluate: await a.told('evaluate', rounds) }
 }
 
-describe('a campaign that asks for deltas', () => {
-  it('offers one from what the round started from, in evaluation and in the next round, to its pods', async () => {
+describe('parameter deltas', () => {
+  it("offers pods a delta from the round's initial parameters, for evaluation and for the next round", async () => {
     const delta = async () => Promise.resolve(DELTA)
     const { a, plan, first, evaluate } = await mergedRounds({ delta }, 'Delta')
     expect(first.deltas).toEqual([])
@@ -61,20 +61,20 @@ describe('a campaign that asks for deltas', () => {
   })
 
   it.each([
-    { name: 'none can be made', delta: async () => Promise.reject(new RangeError('lengths differ')) },
-    { name: 'it saves nothing', delta: async () => Promise.resolve(Buffer.alloc(16)) },
-  ])('goes on without one when $name', async ({ delta }) => {
+    { name: 'computing it fails', delta: async () => Promise.reject(new RangeError('lengths differ')) },
+    { name: 'it is no smaller than the parameters', delta: async () => Promise.resolve(Buffer.alloc(16)) },
+  ])('continues without a delta when $name', async ({ delta }) => {
     const { evaluate } = await mergedRounds({ delta }, 'Delta')
     expect(evaluate.deltas).toEqual([])
     expect((await story.campaign()).failureReason).toBe('')
   })
 
-  it('makes none unless it is asked for', async () => {
+  it('computes no delta unless the campaign enables deltas', async () => {
     const { evaluate } = await mergedRounds({ delta: async () => Promise.resolve(DELTA) }, 'Full')
     expect(evaluate.deltas).toEqual([])
   })
 
-  it('offers the way from older parameters too, while it is shorter than all of them', async () => {
+  it('offers a chain of deltas from older parameters while it is smaller than a full download', async () => {
     const ofSize = (size: number) => async () => Promise.resolve(Buffer.alloc(size))
     const { evaluate, first } = await mergedRounds({ delta: ofSize(7) }, 'Delta', 2)
     expect(evaluate.deltas.map(({ blob }) => blob?.size)).toEqual([7, 7])
@@ -85,8 +85,8 @@ describe('a campaign that asks for deltas', () => {
   })
 })
 
-describe('a campaign whose merged parameters are rounded', () => {
-  it('goes on from what nodes can make of them, and carries on what rounding left out', async () => {
+describe('quantized downloads', () => {
+  it('starts the next round from the quantized parameters and carries the residual forward', async () => {
     const asked: (Pick<QuantizeParts, 'type' | 'seed'> & { base: Buffer; carry: Buffer | undefined })[] = []
     const [carry, rounded] = [floats(0.5, 0, 0, 0), [floats(9, 9, 9, 9), floats(8, 8, 8, 8)]]
     const quantize: ModelCompiler['quantize'] = async ({ type, seed, base, carry: carried }) => {
@@ -98,13 +98,13 @@ describe('a campaign whose merged parameters are rounded', () => {
     expect(evaluate.parameters?.digest).toBe(digestOf(rounded[1]!))
     expect(asked.map(({ type }) => type)).toEqual(['Int4', 'Int4'])
     expect(asked[0]?.carry).toBeUndefined()
-    // The second round started from the rounded parameters, and knew what they lacked.
+    // Round 2 was quantized against round 1's quantized parameters, with round 1's residual.
     expect(asked[1]?.base).toEqual(rounded[0])
     expect(asked[1]?.carry).toEqual(carry)
     expect(asked[0]?.seed).not.toBe(asked[1]?.seed)
   })
 
-  it('goes on with the parameters as they are when they cannot be rounded, and keeps what it carried', async () => {
+  it('continues with unquantized parameters and keeps the residual when quantization fails', async () => {
     const carry = floats(0.5, 0, 0, 0)
     const carried: (Buffer | undefined)[] = []
     const quantize: ModelCompiler['quantize'] = async (parts) => {

@@ -1,5 +1,5 @@
-// A hub on a disk that is really full. Nothing that was accepted is lost, the operator is told,
-// and everything goes on by itself when there is room.
+// Runs the hub on a real full disk. No accepted update is lost, the operator sees the reason, and the campaign resumes
+// automatically when space is freed.
 import { readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
@@ -51,8 +51,8 @@ async function merged(): Promise<Float32Array> {
   return new Float32Array(Uint8Array.from(body).buffer)
 }
 
-describe('a disk that is full', () => {
-  it('takes no update, but records, and says what is free and needed until there is room', async () => {
+describe('full disk', () => {
+  it('rejects updates but still writes records, and reports free and required space', async () => {
     await story.applyCampaign(plan())
     const [a, b] = [await updateOf('a', 1), await updateOf('b', 3)]
     expect((await send(a)).status).toBe(201)
@@ -67,7 +67,7 @@ describe('a disk that is full', () => {
       message: detail,
       received: 1,
     })
-    // Records go on: a plan, and a node that says that it cannot train.
+    // Records can still be written, for example a changed plan.
     await story.applyCampaign({ ...plan(), evaluationDeadlineSeconds: 61 })
     expect(await reason()).toBe('DiskFull')
     await disk.makeRoom()
@@ -76,7 +76,7 @@ describe('a disk that is full', () => {
     expect(await merged()).toEqual(new Float32Array(VALUES).fill(2))
   })
 
-  it('closes and merges a round with what updates may not take', async () => {
+  it('closes and merges a round using the reserved space', async () => {
     await story.applyCampaign(plan(1))
     expect((await send(await updateOf('a', 1))).status).toBe(201)
     await disk.leave(10 * MIB)
@@ -86,7 +86,7 @@ describe('a disk that is full', () => {
     expect(await merged()).toEqual(new Float32Array(VALUES).fill(1))
   })
 
-  it('to the last byte keeps what was accepted, over a restart, and goes on by itself', async () => {
+  it('keeps accepted updates across a restart with zero bytes free, and resumes when space is freed', async () => {
     await story.applyCampaign(plan(1))
     const a = await updateOf('a', 1)
     expect((await send(a)).status).toBe(201)
@@ -94,15 +94,15 @@ describe('a disk that is full', () => {
     expect(await disk.freeBytes()).toBe(0)
     nowMs += 61_000
     await story.restart()
-    // The plan cannot be written: the caller is told, and the hub goes on with the one that it has.
+    // The plan cannot be persisted, so the call fails and the hub keeps its previous plan.
     await expect(story.applyCampaign({ ...plan(1), evaluationDeadlineSeconds: 61 })).rejects.toThrow(/full/)
     nowMs += 31_000
-    // Whoever comes has the hub look at the clock.
+    // A new connection makes the hub check its deadlines.
     story.participant('a')
     await until(async () => (await reason()) === 'DiskFull')
     expect((await story.campaign()).current).toMatchObject({
       ...{ phase: RoundState_Phase.COLLECTING, received: 1 },
-      message: 'the disk has 0.0 MiB free; records and merging take 10.0 MiB',
+      message: 'the disk has 0.0 MiB free; records and merging need 10.0 MiB',
     })
     const asked = { path: updatePath(a.campaign, 1, 'a'), token: podToken('a'), headers: uploadHeaders(a) }
     expect((await http(story.endpoint, { method: 'HEAD', ...asked })).headers).toMatchObject({
@@ -113,7 +113,7 @@ describe('a disk that is full', () => {
     expect(await reason()).toBe('')
   })
 
-  it('in the midst of a merge leaves nothing half-written, and the merge is made when there is room', async () => {
+  it('leaves no partial files when a merge runs out of space, and merges once space is freed', async () => {
     await story.applyCampaign(plan(1))
     expect((await send(await updateOf('a', 1))).status).toBe(201)
     await disk.leave(0.5 * MIB)
@@ -126,7 +126,7 @@ describe('a disk that is full', () => {
   })
 })
 
-describe('updates that arrive in several requests on a disk that has no room for all', () => {
+describe('chunked uploads that do not all fit on the disk', () => {
   const NODES = ['a', 'b', 'c']
   const HALF = { from: 0, to: 0.625 * MIB }
   const REST = { from: 0.625 * MIB }
@@ -142,14 +142,14 @@ describe('updates that arrive in several requests on a disk that has no room for
     updates = await Promise.all(NODES.map(async (node, i) => updateOf(node, i)))
   })
 
-  it('are begun only as far as they can end', async () => {
+  it('starts only the uploads that have enough space to finish', async () => {
     const [a, b, c] = updates as [TestUpdate, TestUpdate, TestUpdate]
     await disk.leave(12.3 * MIB)
     expect([await part(a, HALF), await part(b, HALF), await part(c, HALF)]).toEqual([204, 204, 507])
     expect([await part(a, REST), await part(b, REST)]).toEqual([201, 201])
   })
 
-  it('give way to others when nobody has sent them for a minute, and begin anew', async () => {
+  it('evicts an upload that has been idle for a minute to make space for another', async () => {
     const [a, b] = updates as [TestUpdate, TestUpdate, TestUpdate]
     await disk.leave(11.5 * MIB)
     expect([await part(a, HALF), await part(b, HALF)]).toEqual([204, 507])
@@ -161,7 +161,7 @@ describe('updates that arrive in several requests on a disk that has no room for
   })
 })
 
-describe('a disk that is full but for the files of merged updates', () => {
+describe('disk whose only reclaimable space is the files of merged updates', () => {
   beforeEach(async () => {
     await story.applyCampaign(plan())
     for (const update of [await updateOf('a', 1), await updateOf('b', 3)]) await send(update)
@@ -172,12 +172,12 @@ describe('a disk that is full but for the files of merged updates', () => {
     expect(await readdir(join(disk.path, 'spares'))).toHaveLength(2)
   })
 
-  it('takes the version that the last round made', async () => {
+  it('publishes the version of the last round', async () => {
     await disk.leave(0.5 * MIB)
     expect(await story.publish(1)).toMatchObject({ version: 2, round: 1 })
   })
 
-  it('takes records', async () => {
+  it('still writes records', async () => {
     await disk.leave(0)
     const changed = { ...plan(), evaluationDeadlineSeconds: 62 }
     expect(await story.applyCampaign(changed)).toMatchObject({ known: true })

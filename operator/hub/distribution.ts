@@ -1,5 +1,6 @@
-// The agents' streams. The agent reports what it has; the hub sends what the node should serve, after the first report and after
-// each change. It sends nothing earlier, because it could remove or replace a version that it has lost. The agent's token names the node.
+// The gRPC Distribution service. An agent, identified by its token, reports its loaded models; the hub sends the
+// desired models after the first report and after each change. Sending earlier could remove or replace a version that
+// the hub has lost.
 import type { ServerDuplexStream } from '@grpc/grpc-js'
 import type {
   AgentReport,
@@ -42,7 +43,7 @@ class Conversation implements Listener<AgentReport>, AgentStream {
   readonly #call: Call
   readonly #node: string
   readonly #view: NodeView
-  /** What the agent said last; undefined before the first report. */
+  /** The agent's latest report; undefined before the first. */
   #loaded: readonly ServedModel[] | undefined
   #sent = ''
   #offered: readonly unknown[] = []
@@ -68,11 +69,11 @@ class Conversation implements Listener<AgentReport>, AgentStream {
     return Promise.resolve()
   }
 
-  /** Sends what the node should serve unless it is what was sent last. */
+  /** Sends the node's desired models if they differ from the last message. */
   update(): boolean {
     if (this.#closed || isCancelled(this.#call)) return false
     const { fleet } = this.#context
-    // The node may have begun to serve a model after its agent said that it has it.
+    // Repeat the connection state and the report: a model may have been assigned to the node since they arrived.
     fleet.setConnected(this.#node, true)
     if (!this.#loaded) return false
     fleet.report(this.#node, this.#loaded)
@@ -83,7 +84,7 @@ class Conversation implements Listener<AgentReport>, AgentStream {
       key === 'deltas' ? undefined : value,
     )
     const offered = models.flatMap(({ deltas }) => deltas.map(({ blob }) => blob?.digest))
-    // An offer that has gone is no news: the node has what it was for.
+    // A withdrawn delta offer needs no message, because the node already has the target version.
     if (text === this.#sent && offered.every((digest) => this.#offered.includes(digest))) return false
     this.#sent = text
     this.#offered = offered

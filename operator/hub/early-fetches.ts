@@ -1,12 +1,12 @@
-// Edge controllers leave ten minutes after a campaign, and a rollout takes longer. So agents fetch a new version while their controller is
-// there, and load it when their turn comes. Whoever began is told to keep the bytes when it has left.
+// Edge controllers stop ten minutes after a campaign, but rollouts take longer. Agents therefore prefetch a new version
+// while their controller runs. Nodes that started a prefetch are asked to keep the files after it stops.
 import type { VersionRecord } from '#federation/coordinator/store/records.ts'
 import type { ModelDelta, UpcomingVersion } from '#federation/wire/generated/tributary.ts'
 
 export class EarlyFetches {
   readonly #nodes = new WeakMap<VersionRecord, Set<string>>()
 
-  /** Undefined for a node that fetches the version when its turn comes. */
+  /** Returns the blobs to prefetch, or undefined if the node should download only when the rollout reaches it. */
   of(
     node: string,
     version: VersionRecord,

@@ -1,5 +1,5 @@
-// Edge controllers below a hub, over real connections: two zones, whose updates count once however they come, whoever restarts,
-// and whichever controller speaks for a zone.
+// Two zones with edge controllers, over real connections. Each update counts once, regardless of its route, of
+// restarts, and of controller failovers.
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import {
   LateUpdates,
@@ -34,7 +34,7 @@ function plan(tiers: TierNode[], changes: Partial<CampaignPlan> = {}): Partial<C
 }
 
 let story: Story
-/** How much later than at its beginning it is by the hub's clock, which no pause of the machine moves. */
+/** Offset of the hub's fake clock from the start of the test. Real time does not advance it. */
 let aheadMs: number
 beforeEach(async () => {
   aheadMs = 0
@@ -76,8 +76,8 @@ async function idleReason(pod: TestParticipant): Promise<string> {
   return (await pod.told('idle')).reason
 }
 
-describe('a round in two zones', () => {
-  it('is merged from one update a zone, and counts every member', async () => {
+describe('round with two zones', () => {
+  it('merges one update per zone and counts every member', async () => {
     const { east, west } = await begin()
     expect((await east.deliver(of('a', 'b'))).status).toBe(201)
     expect(await story.campaign()).toMatchObject({
@@ -99,7 +99,7 @@ describe('a round in two zones', () => {
     expect(told.settledRound).toBe(1)
   })
 
-  it('gives each controller its part, and what it needs to go through a round by itself', async () => {
+  it("sends each controller its zone's plan and all it needs to run the round autonomously", async () => {
     const { west } = await begin({ minimumUpdates: 2, deadlineSeconds: 20 })
     const told = await west.told(({ tokenKeys }) => tokenKeys !== undefined)
     expect(told).toMatchObject({
@@ -121,7 +121,7 @@ describe('a round in two zones', () => {
     expect(parameters.status).toBe(200)
   })
 
-  it('takes what a controller passes on as if the pods had said it', async () => {
+  it('treats messages forwarded by a controller as coming from its pods', async () => {
     const { east, west } = await begin()
     const failure = { round: 1, reason: 'DatasetUnreadable', message: 'no such file' }
     west.send({ kind: { $case: 'failure', value: { node: 'd', failure } } })
@@ -130,7 +130,7 @@ describe('a round in two zones', () => {
     expect((await story.campaign()).participants[0]?.failureReason).toBe('')
     await story.applyCampaign(plan(zones(), { round: { ...plan([]).round!, minimumUpdates: 3, attempt: 2 } }))
     await west.told((now) => now.plan?.round?.attempt === 2)
-    // Told again on a new stream, it is still of the first attempt.
+    // A failure that is resent on a new stream still belongs to attempt 1.
     west.send({ kind: { $case: 'failure', value: { node: 'd', failure, attempt: 1 } } })
     const problem = { problemReason: 'ToldAfterIt', problemMessage: '', givenUp: [] }
     west.send({ kind: { $case: 'report', value: { round: 1, attempt: 2, participants: [], ...problem } } })
@@ -152,7 +152,7 @@ describe('a round in two zones', () => {
     await until(async () => (await story.campaign()).current?.evaluations === 1)
   })
 
-  it('tells once of what controllers refused for good, whoever says it again', async () => {
+  it("reports a controller's dropped and conflicting updates once, even if its successor repeats them", async () => {
     const { west } = await begin()
     const [accepted, refused] = ['a', 'b'].map((digit) => `sha256:${digit.repeat(64)}`)
     const refuse = (by: TestEdgeController, node: string): void => {
@@ -178,7 +178,7 @@ describe('a round in two zones', () => {
     expect(await story.campaign()).toMatchObject({ current: { late: { dropped: 2 } } })
   })
 
-  it('shows what a controller reports of its pods', async () => {
+  it('shows the pod states that a controller reports', async () => {
     const { west } = await begin()
     const facts = { round: 1, evaluated: false, failureReason: '', failureMessage: '', trainsFrom: 0 }
     const state = {
@@ -206,8 +206,8 @@ describe('a round in two zones', () => {
   })
 })
 
-describe('a training pod that asks the hub', () => {
-  it('waits for the controller of its zone, and is sent there once it is there', async () => {
+describe('training pod of a zone that connects to the hub', () => {
+  it("waits for the zone's controller and is redirected once the controller connects", async () => {
     await story.applyCampaign(plan(zones()))
     const pod = story.participant('a')
     expect(await idleReason(pod)).toBe('WaitingForController')
@@ -221,11 +221,11 @@ describe('a training pod that asks the hub', () => {
     })
     east.cancel()
     await story.restart()
-    // Known at once, though the controller has not come back yet.
+    // The hub remembers the controller across the restart, before the controller reconnects.
     expect(await story.participant('a').told('parent')).toEqual(parent)
   })
 
-  it('trains for the hub where the manifest says so, until there is a controller', async () => {
+  it('trains directly with the hub until a controller connects, if the manifest allows it', async () => {
     await story.applyCampaign(plan(zones({ replacedWhenLost: false })))
     const pod = story.participant('a')
     await pod.told('train')
@@ -233,7 +233,7 @@ describe('a training pod that asks the hub', () => {
     await pod.told('parent')
   })
 
-  it('waits for the next controller once a plan names it', async () => {
+  it('waits for the replacement controller once the plan names it', async () => {
     const { east } = await begin()
     const pod = story.participant('a')
     await pod.told('parent')
@@ -246,7 +246,7 @@ describe('a training pod that asks the hub', () => {
   })
 })
 
-describe('a training pod that gets no answer from its controller', () => {
+describe('training pod that cannot reach its controller', () => {
   const LEFT = { tier: 'east', epoch: 1 }
   const back = (left: ControllerReference = LEFT): TestParticipant =>
     new TestParticipant(story.clients.participation, podToken('a'), CAMPAIGN, { left })
@@ -255,16 +255,16 @@ describe('a training pod that gets no answer from its controller', () => {
     return [east?.problemReason ?? '', east?.problemMessage ?? '']
   }
 
-  it('trains for the hub, which tells of it', async () => {
+  it('falls back to the hub, which reports the controller as unreachable', async () => {
     await begin()
     aheadMs = 30_000
     await back().told('train')
     expect((await story.participant('b').told('parent')).tier).toBe('east')
-    const message = 'nodes that get no answer at east.invalid:7443 belong to the hub: a'
+    const message = 'nodes that cannot reach east.invalid:7443 fell back to the hub: a'
     expect(await problem()).toEqual(['Unreachable', message])
   })
 
-  it('is sent back to a controller that was away itself, or is another one by now', async () => {
+  it('is redirected to a controller that has recently connected or been replaced', async () => {
     const { east } = await begin()
     aheadMs = 29_000
     await back().told('parent')
@@ -272,14 +272,14 @@ describe('a training pod that gets no answer from its controller', () => {
     await back({ ...LEFT, epoch: 2 }).told('parent')
     const pod = back()
     await pod.told('train')
-    // It comes back before the hub has noticed that it was away.
+    // The controller reconnects before the hub notices that its old stream is dead.
     const again = new TestEdgeController(story, 'east')
     await pod.told('parent')
     expect(await problem()).toEqual(['', ''])
     for (const controller of [east, again]) controller.cancel()
   })
 
-  it('counts once, though its controller accepted its update before it fell silent', async () => {
+  it('counts once even if the controller accepted its update before becoming unreachable', async () => {
     const { east } = await begin()
     const sum = sumOf(of('a', 'b'))
     const { offerDigest } = await east.offer(sum.members)
@@ -294,8 +294,8 @@ describe('a training pod that gets no answer from its controller', () => {
   })
 })
 
-describe('an agent', () => {
-  it('is told of the controller of its zone while that is there', async () => {
+describe('agent in a zone', () => {
+  it("is given the zone's controller as a mirror while the controller is available", async () => {
     await story.applyCampaign(plan(zones()))
     const { desired } = story.follow('a')
     const newest = () => desired.at(-1)?.models[0]
@@ -316,8 +316,8 @@ describe('an agent', () => {
   })
 })
 
-describe('an update counts once', () => {
-  it('when its node brought it to the hub before its tier offers it', async () => {
+describe('update deduplication', () => {
+  it('counts an update once if the node uploads it before its zone offers it', async () => {
     const { east } = await begin()
     expect((await deliverFlat('a')).status).toBe(201)
     const { members } = sumOf(of('a', 'b'))
@@ -327,7 +327,7 @@ describe('an update counts once', () => {
     expect((await story.campaign()).current).toMatchObject({ received: 2, samples: 3 })
   })
 
-  it('when its node brings it between the offer and the bytes', async () => {
+  it("counts an update once if the node uploads it between the zone's offer and upload", async () => {
     const { east } = await begin()
     const sum = sumOf(of('a', 'b'))
     const { offerDigest } = await east.offer(sum.members)
@@ -337,7 +337,7 @@ describe('an update counts once', () => {
     expect((await story.campaign()).current?.received).toBe(1)
   })
 
-  it('when its node brings it after its tier', async () => {
+  it('counts an update once if the node uploads it after its zone', async () => {
     const { east } = await begin()
     await east.deliver(of('a', 'b'))
     expect((await deliverFlat('a')).status).toBe(201)
@@ -346,7 +346,7 @@ describe('an update counts once', () => {
     expect((await story.campaign()).current).toMatchObject({ received: 2, samples: 3 })
   })
 
-  it('when its tier sends the same again, or other bytes under the same offer', async () => {
+  it('counts a resent zone sum once and rejects different bytes for the same offer', async () => {
     const { east } = await begin()
     const sum = sumOf(of('a', 'b'))
     await east.deliver(of('a', 'b'))
@@ -358,7 +358,7 @@ describe('an update counts once', () => {
     expect((await story.campaign()).current).toMatchObject({ received: 2, samples: 3 })
   })
 
-  it('whatever restarts in between', async () => {
+  it('counts a zone sum once across restarts during its upload', async () => {
     const { east } = await begin()
     const sum = sumOf(of('a', 'b'))
     const { offerDigest } = await east.offer(sum.members)
@@ -381,8 +381,8 @@ describe('an update counts once', () => {
   })
 })
 
-describe('a controller that takes over in the middle of a round', () => {
-  it('closes in the part of its time that is left of the round', async () => {
+describe('controller failover during a round', () => {
+  it('scales the zone deadline by the remaining fraction of the round', async () => {
     const { east } = await begin({ deadlineSeconds: 20 })
     expect((await east.told(({ plan: now }) => now?.round !== undefined)).plan?.round?.deadlineSeconds).toBe(
       20,
@@ -394,7 +394,7 @@ describe('a controller that takes over in the middle of a round', () => {
     const next = new TestEdgeController(story, 'east', { epoch: 2 })
     const told = await next.told(({ plan: now }) => now?.round !== undefined)
     expect(told.plan?.round?.deadlineSeconds).toBe(10)
-    // Other news of the round do not move it.
+    // Later plan changes do not move the deadline.
     aheadMs = 45_000
     await story.applyCampaign(plan(tiers, { evaluationDeadlineSeconds: 61 }))
     const later = await next.told(({ plan: now }) => now?.evaluationDeadlineSeconds === 61)
@@ -402,8 +402,8 @@ describe('a controller that takes over in the middle of a round', () => {
   })
 })
 
-describe('the sum of a zone that comes when its round is closed', () => {
-  /** Round 1 of `rounds`, which closed at its deadline with c alone. */
+describe('zone sum that arrives after its round has closed', () => {
+  /** Runs round 1 of `rounds` until it closes at its deadline with only node c's update. */
   async function closedWithoutEast(
     lateUpdates: LateUpdates,
     rounds: number,
@@ -415,7 +415,7 @@ describe('the sum of a zone that comes when its round is closed', () => {
     const { offerDigest } = await east!.offer(sumOf(of('a', 'b')).members)
     await west!.deliver(of('c'))
     aheadMs = 61_000
-    // A changed plan makes the hub look at the clock.
+    // A plan change makes the hub check its deadlines.
     await story.applyCampaign(plan(zones(), { lateUpdates, round, evaluationDeadlineSeconds: 1 }))
     await story.phase(RoundState_Phase.EVALUATING)
     aheadMs = 63_000
@@ -425,10 +425,10 @@ describe('the sum of a zone that comes when its round is closed', () => {
   }
 
   it.each([
-    { what: 'it was not offered before', late: LateUpdates.DROP, rounds: 3, offers: true },
-    { what: 'it was offered before', late: LateUpdates.DROP, rounds: 3, offers: false },
-    { what: 'it was the last round', late: LateUpdates.CARRY, rounds: 1, offers: true },
-  ])('is dropped, and the status tells of each member once: $what', async ({ late, rounds, offers }) => {
+    { what: 'offered after the close', late: LateUpdates.DROP, rounds: 3, offers: true },
+    { what: 'offered before the close', late: LateUpdates.DROP, rounds: 3, offers: false },
+    { what: 'last round', late: LateUpdates.CARRY, rounds: 1, offers: true },
+  ])('is dropped, and each member is reported once: $what', async ({ late, rounds, offers }) => {
     const { east, offered } = await closedWithoutEast(late, rounds)
     for (let turn = 0; turn < 2; turn++) {
       if (offers)
@@ -441,14 +441,14 @@ describe('the sum of a zone that comes when its round is closed', () => {
     expect((await story.campaign()).current).toMatchObject(dropped)
   })
 
-  it('speaks of the nodes of the zone alone', async () => {
+  it("is reported as dropped only for the zone's own nodes", async () => {
     const { east } = await closedWithoutEast(LateUpdates.DROP, 3)
     expect((await east.offer(sumOf(of('a', 'd')).members)).counted).toEqual(['d'])
     await expect(east.offer(sumOf(of('a')).members).catch(reasonOf)).resolves.toBe('RoundClosed')
     expect((await story.campaign()).current).toMatchObject({ late: { dropped: 1 } })
   })
 
-  it('counts in the last round without a node that has its part there, which is told as dropped', async () => {
+  it('counts in the last round, dropping members that already have an update in that round', async () => {
     const { east } = await closedWithoutEast(LateUpdates.CARRY, 2)
     const round = { ...plan([]).round!, round: 2, rounds: 2 }
     await story.applyCampaign(plan(zones(), { lateUpdates: LateUpdates.CARRY, round }))
@@ -463,7 +463,7 @@ describe('the sum of a zone that comes when its round is closed', () => {
     })
   })
 
-  it('counts in the next round where late updates are carried over, once, whatever restarts', async () => {
+  it('counts once in the next round with lateUpdates Carry, across restarts', async () => {
     const { east, offered } = await closedWithoutEast(LateUpdates.CARRY, 3)
     expect((await east.patch(sumOf(of('a', 'b')), offered)).status).toBe(201)
     const round = { ...plan([]).round!, round: 2 }
@@ -472,19 +472,19 @@ describe('the sum of a zone that comes when its round is closed', () => {
     const [again, west] = ['east', 'west'].map((zone) => new TestEdgeController(story, zone))
     const told = await again!.told(({ basis }) => basis?.round === 2)
     expect(told.basis?.counted).toEqual(['a', 'b'])
-    // What the zone has trained for this round all the same counts in the one after it.
+    // If the zone also trains for round 2, that sum counts in round 3.
     expect((await again!.deliver(of('a', 'b'), 2)).status).toBe(201)
     await west!.deliver(of('c', 'd'), 2)
     const { current } = await story.phase(RoundState_Phase.EVALUATING)
     expect(current).toMatchObject({ round: 2, received: 4, samples: 10, late: { counted: 2, dropped: 0 } })
     const { body } = await story.blob(current!.parametersDigest)
-    // c moved the model by 3·v; then came Σ k·k·v / Σ k for k = 1 to 4.
+    // Round 1 (node c) added 3·v; round 2 added Σ k·k·v / Σ k for k = 1 to 4.
     expect([...new Float32Array(Uint8Array.from(body).buffer)]).toEqual([6, 12, 18, 24])
   })
 })
 
-describe('what a tier sends is refused', () => {
-  it('from a controller that was replaced, at once and for good', async () => {
+describe('zone sum validation', () => {
+  it('fences a replaced controller immediately and permanently', async () => {
     const { east } = await begin()
     const sum = sumOf(of('a', 'b'))
     const { offerDigest } = await east.offer(sum.members)
@@ -494,7 +494,7 @@ describe('what a tier sends is refused', () => {
     await expect(east.offer(sum.members).catch(reasonOf)).resolves.toBe('EpochFenced')
     const answer = await east.patch(sum, offerDigest)
     expect([answer.status, titleOf(answer)]).toEqual([403, 'EpochFenced'])
-    // An operator that looks at an older state names the first one again.
+    // An operator with a stale cache sends the old epoch again.
     await story.applyCampaign(plan(zones()))
     await story.restart()
     const old = new TestEdgeController(story, 'east')
@@ -503,7 +503,7 @@ describe('what a tier sends is refused', () => {
     expect((await next.deliver(of('a', 'b'))).status).toBe(201)
   })
 
-  it('from a pod that no plan names, which may try again', async () => {
+  it('rejects a controller pod that is not in the plan, with a retryable error', async () => {
     await begin()
     const early = new TestEdgeController(story, 'east', { epoch: 7 })
     const error = await early.ended
@@ -513,16 +513,16 @@ describe('what a tier sends is refused', () => {
   it.each([
     { what: 'a node of another zone', members: of('a', 'c'), counted: ['c'] },
     {
-      what: 'a node that takes no part',
+      what: 'a node that is not a participant',
       members: [...of('a'), { ...of('b')[0]!, node: 'z' }],
       counted: ['z'],
     },
-  ])('for $what, which is to be left out', async ({ members, counted }) => {
+  ])('asks the controller to exclude $what', async ({ members, counted }) => {
     const { east } = await begin()
     expect((await east.offer(sumOf(members).members)).counted).toEqual(counted)
   })
 
-  it('when it is no sum, or was not offered', async () => {
+  it('rejects a sum that is malformed or was not offered', async () => {
     const { east } = await begin()
     const sum = sumOf(of('a', 'b'))
     const unknown = await east.patch(sum, `sha256:${'0'.repeat(64)}`)
@@ -535,7 +535,7 @@ describe('what a tier sends is refused', () => {
     expect((await story.campaign()).current?.received).toBe(0)
   })
 
-  it('when the round is committed without it', async () => {
+  it('rejects a sum after the round was committed without it', async () => {
     const { east, west } = await begin()
     const sum = sumOf(of('a', 'b'))
     const { offerDigest } = await east.offer(sum.members)

@@ -1,5 +1,5 @@
-// FedBuff over real TLS: rounds that close as soon as their buffer is full, and what becomes of updates that were trained
-// from an earlier round's parameters, whatever is restarted meanwhile.
+// FedBuff over real TLS: rounds close as soon as the buffer is full, and stale updates (trained from an earlier round's
+// parameters) count in a later round, across restarts.
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
@@ -35,7 +35,7 @@ interface Choices extends Partial<RoundPlan> {
   readonly bufferSize?: number
 }
 
-/** Three nodes, of which two updates make a merge. */
+/** A plan for three nodes; by default two updates trigger a merge. */
 function plan({ maxStaleness = 2, bufferSize = 2, ...round }: Choices): Partial<CampaignPlan> {
   const strategy = JSON.stringify({ type: 'FedBuff', bufferSize, maxStaleness })
   const planned: RoundPlan = {
@@ -59,7 +59,7 @@ afterEach(async () => story.end())
 
 const started = (pod: TestParticipant, round: number): Promise<TrainAssignment> => pod.told('train', round)
 
-/** Sends what a node learned, with the facts of the assignment that it answers. */
+/** Uploads a node's update for the given assignment. */
 async function deliver(
   node: string,
   { round, parameters }: TrainAssignment,
@@ -97,7 +97,7 @@ async function stateOf(node: string): Promise<ParticipantState | undefined> {
   return (await story.campaign()).participants.find((state) => state.node === node)
 }
 
-/** A round without c, who trains on from the first round's parameters. */
+/** Completes round 1 without node c, which keeps training from round 1's parameters. */
 async function firstRoundWithoutC(choices: Choices = {}): Promise<Record<'a' | 'b' | 'c', TestParticipant>> {
   await story.applyCampaign(plan(choices))
   const [a, b, c] = [story.participant('a'), story.participant('b'), story.participant('c')]
@@ -109,8 +109,8 @@ async function firstRoundWithoutC(choices: Choices = {}): Promise<Record<'a' | '
   return { a, b, c }
 }
 
-describe('a round of FedBuff', () => {
-  it('merges a full buffer while others still train, and their updates, discounted, in a later round', async () => {
+describe('FedBuff round', () => {
+  it('merges a full buffer without waiting, and discounts stale updates in a later round', async () => {
     const { a, b, c } = await firstRoundWithoutC()
     expect(trainingsOf(c)).toHaveLength(1)
     expect(c.assignments.at(-1)?.kind).toMatchObject({ $case: 'train', value: { round: 1 } })
@@ -121,7 +121,7 @@ describe('a round of FedBuff', () => {
     await story.applyCampaign(plan({ round: 2 }))
     await started(b, 2)
     await sent('c', c, 1, 8)
-    // At once, although the round goes on: from the newest parameters.
+    // Node c is assigned the newest parameters immediately, while the round is still open.
     await started(c, 2)
     expect(await stateOf('c')).toMatchObject({ trainsFrom: 2, updateAccepted: true })
     await sent('a', a, 2, 4)
@@ -131,7 +131,7 @@ describe('a round of FedBuff', () => {
     expect(b.assignments.at(-1)?.kind).toMatchObject({ $case: 'train', value: { round: 2 } })
   })
 
-  it('takes a stale update while its round is evaluated, for the next one, once', async () => {
+  it('accepts a stale update during evaluation and counts it once in the next round', async () => {
     await story.applyCampaign(plan({}))
     const [a, b, c] = [story.participant('a'), story.participant('b'), story.participant('c')]
     const old = await started(c, 1)
@@ -150,7 +150,7 @@ describe('a round of FedBuff', () => {
     expect((await story.campaign()).current).toMatchObject({ received: 1, wanted: 2 })
   })
 
-  it('counts nobody twice: the second update of a node waits for the next round', async () => {
+  it("defers a node's second update to the next round", async () => {
     const { a, b, c } = await firstRoundWithoutC()
     await story.applyCampaign(plan({ round: 2 }))
     await sent('c', c, 1, 8)
@@ -168,7 +168,7 @@ describe('a round of FedBuff', () => {
     expect(await done(3)).toEqual(Float32Array.of(third, third, third, third))
   })
 
-  it('drops what is too stale, and has the node begin from the newest parameters', async () => {
+  it('drops an update beyond maxStaleness and restarts the node from the newest parameters', async () => {
     const { a, b, c } = await firstRoundWithoutC({ maxStaleness: 0 })
     await c.told('idle')
     const [old] = trainingsOf(c) as [TrainAssignment]
@@ -179,7 +179,7 @@ describe('a round of FedBuff', () => {
     expect(late.status).toBe(410)
     expect(JSON.parse(late.body.toString())).toMatchObject({
       title: 'RoundClosed',
-      detail: 'the update of c to round 1 has no place up to round 1, as maxStaleness is 0',
+      detail: 'the update of c to round 1 cannot count in any round up to 1, because maxStaleness is 0',
     })
     await sent('a', a, 2, 4)
     await sent('b', b, 2, 4)
@@ -187,7 +187,7 @@ describe('a round of FedBuff', () => {
     expect(await done(2)).toEqual(Float32Array.of(6, 6, 6, 6))
   })
 
-  it('takes what was trained from a round longer ago than rounds are kept without FedBuff', async () => {
+  it('accepts a stale update from a round older than the default round retention', async () => {
     const [maxStaleness, rounds] = [12, 20]
     const { a, b, c } = await firstRoundWithoutC({ maxStaleness, rounds })
     for (let round = 2; round <= 12; round++) {
@@ -209,7 +209,7 @@ describe('a round of FedBuff', () => {
     c.cancel()
   })
 
-  it('is the last one for everybody: no more training, and all evaluate', async () => {
+  it('stops all training and has every node evaluate in the last round', async () => {
     const { a, b, c } = await firstRoundWithoutC({ rounds: 2 })
     await story.applyCampaign(plan({ round: 2, rounds: 2 }))
     await sent('a', a, 2, 4)
@@ -220,7 +220,7 @@ describe('a round of FedBuff', () => {
     expect((await story.campaign()).current).toMatchObject({ evaluations: 3 })
   })
 
-  it('does not wait for a node whose training failed, and asks it again in the next round', async () => {
+  it('does not wait for a node whose training failed, and assigns it again in the next round', async () => {
     const { a, b, c } = await firstRoundWithoutC({ bufferSize: 2 })
     await story.applyCampaign(plan({ round: 2 }))
     await started(b, 2)
@@ -236,7 +236,7 @@ describe('a round of FedBuff', () => {
   })
 })
 
-it('running state of a stale update cannot push a variance below zero', async () => {
+it('keeps a stale update of running statistics from making a variance negative', async () => {
   await story.end()
   const compile: ModelCompiler['compile'] = async (...given) => ({
     ...(await tinyCompiler.compile(...given)),
@@ -249,7 +249,7 @@ it('running state of a stale update cannot push a variance below zero', async ()
   await story.applyCampaign(plan({}))
   const [a, b, c] = [story.participant('a'), story.participant('b'), story.participant('c')]
   const old = await started(c, 1)
-  // All nodes find the variances 0.25 and 0.5.
+  // Every node measures variances of 0.25 and 0.5.
   const found = [1, 1, -0.75, -0.5]
   await deliver('a', await started(a, 1), found)
   await deliver('b', await started(b, 1), found)
@@ -263,8 +263,8 @@ it('running state of a stale update cannot push a variance below zero', async ()
   expect(await done(2)).toEqual(Float32Array.of(trained, trained, 0.25, 0.5))
 })
 
-describe('a hub with FedBuff that is restarted', () => {
-  it('gives a pod again what it trains, and a pod that trains nothing the newest', async () => {
+describe('FedBuff after a hub restart', () => {
+  it('resends the assignment of a pod that is training, and gives an idle pod the newest round', async () => {
     await firstRoundWithoutC()
     await story.restart()
     await story.applyCampaign(plan({ round: 2 }))
@@ -278,16 +278,16 @@ describe('a hub with FedBuff that is restarted', () => {
   })
 
   it.each([
-    { name: 'that it has not', round: 7 },
-    { name: 'that the pod has delivered', round: 1 },
-  ])('gives the newest to a pod that names a round $name', async ({ round }) => {
+    { name: 'an unknown round', round: 7 },
+    { name: 'a round that it has already delivered', round: 1 },
+  ])('assigns the newest round to a pod that reports $name', async ({ round }) => {
     await firstRoundWithoutC()
     await story.restart()
     await story.applyCampaign(plan({ round: 2 }))
     await started(story.participant('a', round), 2)
   })
 
-  it('keeps a stale update with its bytes until it is merged, and takes the rest of one that had begun', async () => {
+  it('resumes a partial stale upload and keeps its file until it is merged', async () => {
     const { c } = await firstRoundWithoutC()
     const spool = (node: string): string =>
       join(story.test.directory, 'campaigns', CAMPAIGN, 'rounds', '1', 'updates', node)

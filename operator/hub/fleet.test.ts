@@ -27,8 +27,8 @@ async function modelFor(...servingNodes: string[]): Promise<Model> {
 const wanted = (fleet: ReturnType<typeof fleetOf>, node: string): string[] =>
   fleet.desired(node).map(({ name, version }) => `${name} ${version}`)
 
-describe('the fleet', () => {
-  it('names the nodes that a plan concerns, and what each should serve', async () => {
+describe('Fleet', () => {
+  it('returns the nodes affected by a plan and the desired models of each node', async () => {
     const fleet = fleetOf()
     const model = await modelFor()
     expect(fleet.plan(model, [], ['a', 'b'])).toEqual(['a', 'b'])
@@ -41,7 +41,7 @@ describe('the fleet', () => {
     ])
   })
 
-  it('has nodes fetch the next version while their edge controller is there, and keep it', async () => {
+  it('has nodes prefetch the next version from their edge controller and keep it afterwards', async () => {
     let mirrored = ['a']
     const controller = { tier: 'zone', epoch: 1, address: '', certificate: '' }
     const fleet = fleetOf({ mirrorOf: (_model, node) => (mirrored.includes(node) ? controller : undefined) })
@@ -59,7 +59,7 @@ describe('the fleet', () => {
     await fleet.stop()
   })
 
-  it('tells of an agent that says something new of a model that its node should serve, once', async () => {
+  it('notifies once per agent change, and only for models that the node should serve', async () => {
     let news = 0
     const fleet = fleetOf({ onAgentNews: () => (news += 1) })
     const model = await modelFor('a')
@@ -77,7 +77,7 @@ describe('the fleet', () => {
     await fleet.stop()
   })
 
-  it('forgets what an agent said whose node is not to serve the model any more', async () => {
+  it('drops the report of a node that no longer serves the model', async () => {
     const fleet = fleetOf()
     const model = await modelFor('a')
     fleet.plan(model, [], ['a'])
@@ -88,8 +88,8 @@ describe('the fleet', () => {
   })
 })
 
-describe('what agents say', () => {
-  it('is in one file when the hub stops, and there when it starts', async () => {
+describe('persisted agent states', () => {
+  it('are written to one file on shutdown and loaded on startup', async () => {
     const fleet = fleetOf()
     const model = await modelFor('a', 'b')
     fleet.plan(model, [], ['a', 'b'])
@@ -104,14 +104,14 @@ describe('what agents say', () => {
     ])
   })
 
-  it('is taken from the files of release 9a42cf6, which go when the one file is there', async () => {
+  it('are migrated from the per-agent files of release 9a42cf6, which are then removed', async () => {
     const { directory: folder } = await modelFor('a', 'b')
     await mkdir(join(folder, 'agents'))
     const old = (node: string, version: number, lastReportMs: number): string =>
       `${JSON.stringify({ node, ...loaded, version, lastReportMs })}\n`
     await writeFile(join(folder, 'agents', 'a.json'), old('a', 3, 30))
     await writeFile(join(folder, 'agents', 'b.json'), old('b', 3, 10))
-    // As when the release ran once more on this volume.
+    // Both layouts exist, as after a downgrade to that release and another upgrade.
     await writeFile(join(folder, 'agents.json'), `[${old('a', 2, 20)},${old('b', 2, 20)}]`)
     const model = await Model.load(folder, 0)
     const versions = (of: Model | undefined): unknown =>
@@ -129,7 +129,7 @@ describe('what agents say', () => {
     expect(versions(await Model.load(folder, 0))).toEqual(versions(model))
   })
 
-  it('never outgrows what the hub reads back', async () => {
+  it('are truncated to the file size that the hub can read', async () => {
     const nodes = Array.from({ length: 20 }, (_, index) => `edge-${index}`)
     const model = await modelFor(...nodes)
     const fleet = fleetOf()

@@ -1,5 +1,5 @@
-// What each node should serve, and what its agent has loaded, found by the node: the affairs of one node look at no other.
-// Agents' words are written every 10 s at most, and when the hub stops.
+// Desired and loaded models, indexed by node, so that handling one node never scans the others. Agent reports are
+// persisted at most every 10 s, and on shutdown.
 import type { Logger } from 'pino'
 import { SerialQueue } from '#federation/serial-queue.ts'
 import type { Clock } from '#federation/coordinator/clock.ts'
@@ -8,7 +8,7 @@ import { EarlyFetches } from './early-fetches.ts'
 import type { Model } from './model.ts'
 import type { Handling } from './rollout/wish.ts'
 
-/** What a node should serve, with times that do not pass. */
+/** A node's desired model, with absolute times, so that the value does not change as the clock advances. */
 export interface Desired extends Omit<DesiredModel, 'rules'> {
   readonly handling: Handling | undefined
 }
@@ -16,16 +16,16 @@ export interface Desired extends Omit<DesiredModel, 'rules'> {
 export interface FleetContext {
   readonly clock: Clock
   readonly logger: Logger
-  /** An agent has come, gone or reported something new: what nodes should serve is as before. */
+  /** Called when an agent connects, disconnects or reports a change. The desired models are unaffected. */
   readonly onAgentNews: (model: Model) => void
-  /** An agent refuses what it should serve, as it has a version that was signed later. */
+  /** Called when an agent rejects its desired version because it already has one that was signed later. */
   readonly onRefusal: (model: Model, node: string) => void
-  /** An edge controller that has the bytes of a model for a node, too. */
+  /** Returns the edge controller from which the node can also download the model, if any. */
   readonly mirrorOf: (modelUid: string, node: string) => Parent | undefined
 }
 
 const SAVE_EVERY_MS = 10_000
-/** Reasons of agents (edge-agent/agent/refusals.ts). */
+/** Failure reasons with which an agent rejects a manifest that is older than its own. */
 const SIGNED_TOO_EARLY = new Set(['VersionRollback', 'VersionConflict'])
 
 export class Fleet {
@@ -40,14 +40,14 @@ export class Fleet {
     this.#context = context
   }
 
-  /** How many nodes should serve a model. */
+  /** Number of nodes that should serve at least one model. */
   get size(): number {
     return this.#modelsOf.size
   }
 
   /**
-   * Takes the nodes that a plan names in place of those that the plan before named.
-   * @returns the nodes that began or ceased to serve the model
+   * Replaces the serving nodes of a model.
+   * @returns the nodes that were added or removed
    */
   plan(model: Model, before: readonly string[], now: readonly string[]): string[] {
     const [old, current] = [new Set(before), new Set(now)]
@@ -65,7 +65,7 @@ export class Fleet {
     return [...began, ...ceased]
   }
 
-  /** What a node should serve now, and from where it may have it beside the hub. */
+  /** Returns the models that a node should serve now, with their mirrors and deltas. */
   desired(node: string): Desired[] {
     return [...this.#of(node)].flatMap((model) => {
       const wish = model.isActive ? model.wishFor(node) : undefined
@@ -81,7 +81,7 @@ export class Fleet {
     })
   }
 
-  /** Takes an agent's report on the models that it should serve. */
+  /** Records an agent's report. Models that the node should not serve are ignored. */
   report(node: string, served: readonly ServedModel[]): void {
     const lastReportMs = this.#context.clock.now()
     for (const { namespace, name, details, ...loaded } of served) {
@@ -131,7 +131,7 @@ export class Fleet {
         await model.agents.save()
       } catch (error) {
         if (model.deleted.signal.aborted) continue
-        this.#context.logger.warn({ err: error, model: model.plan.uid }, 'what agents say cannot be written')
+        this.#context.logger.warn({ err: error, model: model.plan.uid }, 'failed to persist agent states')
         this.#saveSoon(model)
       }
     }

@@ -1,5 +1,5 @@
-// Campaigns over real TLS: plan, train, merge, evaluate, publish; and what happens when somebody does not, or when the hub
-// restarts between two steps.
+// Campaigns over real TLS: plan, train, merge, evaluate and publish, including failing participants and hub restarts
+// between steps.
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { encodeUpdate } from '#federation/tensors/codec.ts'
 import { updateLayout } from '#federation/tensors/layout.ts'
@@ -29,8 +29,8 @@ async function sendBoth(): Promise<void> {
   await Promise.all([story.evaluate(a, 10, { loss: 1 }), story.evaluate(b, 30, { loss: 2 })])
 }
 
-describe('a campaign', () => {
-  it('goes from plan to published version', async () => {
+describe('campaign', () => {
+  it('runs from plan to published version', async () => {
     await story.modelReady()
     await story.applyCampaign()
     await sendBoth()
@@ -78,7 +78,7 @@ describe('a campaign', () => {
     stream.cancel()
   })
 
-  it('tells pods that it is finished, with the reason', async () => {
+  it('notifies pods when it finishes, with the reason', async () => {
     await story.modelReady()
     await story.applyCampaign()
     const a = story.participant('a')
@@ -87,7 +87,7 @@ describe('a campaign', () => {
     expect((await a.told('finished')).reason).toBe('Completed')
   })
 
-  it('keeps what its last merge made when it is over, and nothing of the rounds before', async () => {
+  it('keeps only the last merged parameters after it finishes', async () => {
     await story.modelReady()
     await story.applyCampaign()
     await sendBoth()
@@ -103,7 +103,7 @@ describe('a campaign', () => {
     expect([(await story.blob(first)).status, (await story.blob(last)).status]).toEqual([404, 200])
   })
 
-  it('goes on with the next round from the merged parameters, and adds what was learned to them', async () => {
+  it('starts the next round from the merged parameters and adds its updates to them', async () => {
     await story.modelReady()
     await story.applyCampaign()
     await sendBoth()
@@ -127,7 +127,7 @@ describe('a campaign', () => {
     expect((await story.blob(second?.parametersDigest ?? '')).body).toEqual(floats(3.5, 2, 3, 5))
   })
 
-  it('ends short below quorum, keeps what was accepted, and completes in a further attempt', async () => {
+  it('ends an attempt below quorum, keeps accepted updates, and completes in the next attempt', async () => {
     await story.modelReady()
     await story.applyCampaign()
     const [a, b] = [story.participant('a'), story.participant('b')]
@@ -157,7 +157,7 @@ describe('a campaign', () => {
     expect((await story.blob(done.current?.parametersDigest ?? '')).body).toEqual(floats(3, 3, 3, 3))
   })
 
-  it('takes between two attempts what is trained on, and counts it in the next', async () => {
+  it('accepts an update between two attempts and counts it in the next attempt', async () => {
     await story.modelReady()
     await story.applyCampaign()
     const [a, b] = [story.participant('a'), story.participant('b')]
@@ -174,7 +174,7 @@ describe('a campaign', () => {
     expect((await story.phase(RoundState_Phase.EVALUATING)).current).toMatchObject({ received: 2, wanted: 2 })
   })
 
-  it('takes in a further attempt what a node that was away has trained for the one before, though it is not drawn again', async () => {
+  it("accepts a reconnected node's update from the previous attempt, even if the node was not selected again", async () => {
     await story.modelReady()
     await story.applyCampaign()
     const [a, b] = [story.participant('a'), story.participant('b')]
@@ -194,7 +194,7 @@ describe('a campaign', () => {
     expect((await story.phase(RoundState_Phase.EVALUATING)).current).toMatchObject({ received: 2, wanted: 2 })
   })
 
-  it('takes an evaluation that makes no sense for a failure of its participant', async () => {
+  it('treats an invalid evaluation as a participant failure', async () => {
     await story.modelReady()
     await story.applyCampaign({
       round: {
@@ -217,7 +217,7 @@ describe('a campaign', () => {
     expect(done.participants[0]?.failureMessage).toContain('metric loss is 1e+308')
   })
 
-  it('pauses when the plan wants no round, and resumes where it was', async () => {
+  it('pauses while the plan has no round, and then resumes the same round', async () => {
     await story.modelReady()
     await story.applyCampaign()
     const a = story.participant('a')
@@ -228,7 +228,7 @@ describe('a campaign', () => {
     expect((await a.told('train')).round).toBe(1)
   })
 
-  it('says why it cannot start when the model does not compile for this training', async () => {
+  it('fails with a reason when the model cannot be compiled for its training settings', async () => {
     await story.modelReady()
     const { training } = campaignPlan()
     if (!training) throw new Error('unreachable')
@@ -242,7 +242,7 @@ describe('a campaign', () => {
     })
   })
 
-  it('fails when what is merged is not a number any more, and does not try for ever', async () => {
+  it('fails without retrying when the merged parameters are not finite', async () => {
     await story.modelReady()
     const alone = {
       attempt: 1,
@@ -270,7 +270,7 @@ describe('a campaign', () => {
     await a.idle('MergeDiverged')
   })
 
-  it('merges by the strategy of its plan, which is refused when its quorum is too low for that strategy', async () => {
+  it("merges with the plan's strategy and rejects a quorum that is too low for it", async () => {
     await story.modelReady()
     const { training } = campaignPlan()
     if (!training) throw new Error('unreachable')
@@ -298,7 +298,7 @@ describe('a campaign', () => {
     expect((await story.blob(current?.parametersDigest ?? '')).body).toEqual(floats(1, 1, 2, 3))
   })
 
-  it('takes an encoded update only when it can be read, and merges what it decodes to', async () => {
+  it('rejects an undecodable update and merges the decoded values of a valid update', async () => {
     await story.modelReady()
     const { training } = campaignPlan()
     if (!training) throw new Error('unreachable')
@@ -319,7 +319,7 @@ describe('a campaign', () => {
     expect((await story.blob(current?.parametersDigest ?? '')).body).toEqual(floats(1, 0.5, -2, 0))
   })
 
-  it('leaves nothing behind when it is deleted', async () => {
+  it('removes its state and blobs when it is deleted', async () => {
     await story.modelReady()
     await story.applyCampaign()
     const a = story.participant('a')
@@ -334,7 +334,7 @@ describe('a campaign', () => {
     await call(remove, { uid: CAMPAIGN }, operatorToken)
   })
 
-  it('is told to the operator when it changes, and only then', async () => {
+  it('notifies the operator only when it changes', async () => {
     const changes: Change[] = []
     const watch = story.clients.control.watch({}, bearer(operatorToken))
     watch.on('data', (change: Change) => changes.push(change))
@@ -344,7 +344,7 @@ describe('a campaign', () => {
     await story.applyCampaign()
     await until(() => changes.some(({ kind, uid }) => kind === Change_Kind.CAMPAIGN && uid === CAMPAIGN))
     await until(async () => (await story.campaign()).current !== undefined)
-    // What changed before another model is told before it.
+    // Notifications are ordered, so a change to another model acts as a barrier.
     const others: string[] = []
     const toldOfAnother = async (): Promise<void> => {
       const uid = `e0000000-0000-4000-8000-00000000010${others.push('')}`
@@ -368,8 +368,8 @@ describe('a campaign', () => {
   })
 })
 
-describe('a restart', () => {
-  it('goes on from what was accepted, in every phase', async () => {
+describe('hub restart', () => {
+  it('resumes a campaign in every phase without losing accepted updates', async () => {
     await story.modelReady()
     await story.applyCampaign()
     const update = await story.updateOf(story.participant('a'), 'a', floats(1, 1, 1, 1), 1)
@@ -397,8 +397,8 @@ describe('a restart', () => {
   })
 })
 
-describe('a node called like a temporary file', () => {
-  it('loses nothing at a restart', async () => {
+describe('node whose name ends in .tmp', () => {
+  it('keeps its update across a hub restart', async () => {
     await story.modelReady()
     await story.applyCampaign({
       participants: ['b', 'edge.tmp'].map((node) => ({ node, pod: `pod-${node}` })),

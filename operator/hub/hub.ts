@@ -1,5 +1,5 @@
-// The hub: reads what its volume holds, goes on with every campaign from there, and serves training pods, agents and
-// the operator on one TLS port. It never writes a Kubernetes object and reaches nothing but what it is given.
+// Wires the hub together: loads its volume, resumes every campaign, and serves training pods, agents and the operator
+// on one TLS port. It writes no Kubernetes objects and connects out only through injected dependencies.
 import { BlobServer } from '#federation/coordinator/server/blob-server.ts'
 import { Changes } from './changes.ts'
 import { collectionService, measureCollection } from './collection.ts'
@@ -91,7 +91,7 @@ class Hub {
     const hub = new Hub(options)
     await hub.#blobs.open()
     await hub.#spares.open()
-    // Campaigns go on as soon as they are read: a sweep would take the blobs of those that are not yet.
+    // Campaigns resume as they load. Hold the store, or a sweep would delete the blobs of those not loaded yet.
     await hub.#blobs.hold(async () => {
       await hub.#models.load()
       await hub.#campaigns.load()
@@ -232,7 +232,7 @@ class Hub {
     return this.#campaigns.all().some((campaign) => this.#mayReadOf(campaign, identity, digest))
   }
 
-  /** An edge controller hands on what its pods and its agents need. */
+  /** An edge controller may also read the model's blobs, which it mirrors for the agents of its zone. */
   #mayReadOf(campaign: Campaign, identity: ReviewedIdentity, digest: string): boolean {
     const isController = speaksForZone(identity, campaign)
     if (!isController && !takesPart(identity, campaign)) return false
@@ -253,7 +253,7 @@ class Hub {
   }
 }
 
-/** A training pod that is asked has a stream, and a connection for bytes. */
+/** Each participant of a round has two connections: a gRPC stream and an HTTP transfer. */
 function connectionsOf(campaigns: readonly Campaign[]): number {
   return 2 * campaigns.reduce((sum, { plan }) => sum + (plan.round?.participants.length ?? 0), 0)
 }

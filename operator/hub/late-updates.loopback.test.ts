@@ -1,4 +1,4 @@
-// What spec.lateUpdates says, over real TLS: a node whose update comes when its round is closed, and whatever is restarted.
+// Tests spec.lateUpdates over real TLS: updates that arrive after their round has closed, also across restarts.
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
@@ -72,22 +72,22 @@ async function evaluateAll(...pods: TestParticipant[]): Promise<void> {
   await Promise.all(pods.map(async (pod) => story.evaluate(pod, 1, { loss: 1 })))
 }
 
-/** Lets the deadline of the round pass, by the hub's clock, and has it look. */
+/** Advances the hub's clock past the round's deadline and triggers a deadline check. */
 async function closeRound(late: LateUpdates, round: number): Promise<void> {
   nowMs += 61_000
-  // A changed plan makes the hub look at the clock.
+  // A plan change makes the hub check its deadlines.
   await story.applyCampaign({ ...plan(late, round, 1), evaluationDeadlineSeconds: 61 })
 }
 
 interface Pods {
   readonly a: TestParticipant
   readonly b: TestParticipant
-  /** What c was told to train in the first round, which closed without it. */
+  /** Node c's assignment for round 1, which closed without its update. */
   readonly old: TrainAssignment
   readonly c: TestParticipant
 }
 
-/** The first round, in which a and b moved the model by 2 and c was away. */
+/** Completes round 1, in which nodes a and b move the model by 2 while node c is disconnected. */
 async function firstRoundWithoutC(late: LateUpdates): Promise<Pods> {
   await story.applyCampaign(plan(late, 1, 1))
   const [a, b, c] = [story.participant('a'), story.participant('b'), story.participant('c')]
@@ -106,8 +106,8 @@ async function firstRoundWithoutC(late: LateUpdates): Promise<Pods> {
   return { a, b, c, old }
 }
 
-describe('with Drop', () => {
-  it('a late update is refused for good, its bytes are not kept, and the status tells of it once', async () => {
+describe('lateUpdates Drop', () => {
+  it('rejects a late update permanently, discards its bytes and reports it once', async () => {
     const { old } = await firstRoundWithoutC(LateUpdates.DROP)
     await story.applyCampaign(plan(LateUpdates.DROP, 2))
     for (let turn = 0; turn < 2; turn++) {
@@ -119,7 +119,7 @@ describe('with Drop', () => {
     expect(existsSync(spooled('c', 8))).toBe(false)
   })
 
-  it('a pod that comes back with it is told to train anew, and the status tells of it', async () => {
+  it('assigns the new round to a pod that reconnects with a late update, and reports the drop', async () => {
     await firstRoundWithoutC(LateUpdates.DROP)
     await story.applyCampaign(plan(LateUpdates.DROP, 2))
     await story.participant('c', 1).told('train', 2)
@@ -128,7 +128,7 @@ describe('with Drop', () => {
     expect((await story.campaign()).history).toMatchObject([{ round: 1, late: { counted: 0, dropped: 1 } }])
   })
 
-  it('who comes back with what was accepted is not late', async () => {
+  it('reports no drop for a pod that reconnects with an already accepted update', async () => {
     const { a } = await firstRoundWithoutC(LateUpdates.DROP)
     await story.applyCampaign(plan(LateUpdates.DROP, 2))
     a.cancel()
@@ -146,8 +146,8 @@ const spooled = (node: string, value: number): string =>
 describe.each([
   { late: LateUpdates.CARRY, weight: 1 },
   { late: LateUpdates.DISCOUNT, weight: Math.SQRT1_2 },
-])('with $late', ({ late, weight }) => {
-  it('a pod that comes back is asked for its update, which counts in the next round, once, whatever is restarted', async () => {
+])('lateUpdates $late', ({ late, weight }) => {
+  it('requests the late update of a reconnecting pod and counts it once in the next round, across restarts', async () => {
     const { old } = await firstRoundWithoutC(late)
     await story.applyCampaign(plan(late, 2))
     const c = story.participant('c', 1)
@@ -167,7 +167,7 @@ describe.each([
     expect(existsSync(spooled('c', 8))).toBe(false)
   })
 
-  it('a pod that comes from a lost controller is asked for all that this had accepted and that does not count', async () => {
+  it('requests the uncounted updates that a pod had uploaded to a lost controller', async () => {
     const { old } = await firstRoundWithoutC(late)
     await story.applyCampaign(plan(late, 2))
     await until(async () => (await story.campaign()).current?.round === 2)
@@ -180,7 +180,7 @@ describe.each([
     expect((await story.campaign()).participants[2]).toMatchObject({ updateAccepted: true, countsNext: true })
   })
 
-  it('a slow pod goes on while its round closes, and is not asked to evaluate', async () => {
+  it('lets a slow pod keep training after its round closes, without asking it to evaluate', async () => {
     await story.applyCampaign(plan(late, 1, 1))
     const [a, b, c] = [story.participant('a'), story.participant('b'), story.participant('c')]
     await c.told('train', 1)
@@ -192,13 +192,13 @@ describe.each([
     await sent('c', c, 1, 8)
     const kinds = c.assignments.map(({ kind }) => kind?.$case)
     expect(kinds).toEqual(expect.not.arrayContaining(['evaluate']))
-    // No round collects: it is in the next one already.
+    // No round was open, so the update was assigned to the next round.
     await story.applyCampaign(plan(late, 2))
     await until(async () => (await story.campaign()).current?.round === 2)
     expect((await story.campaign()).current).toMatchObject({ received: 1, late: { counted: 1 } })
   })
 
-  it('of two updates of a node the one accepted first counts in the round, the other in the one after it', async () => {
+  it("counts the first of a node's two updates in the current round and the second in the next", async () => {
     const { a, b, old } = await firstRoundWithoutC(late)
     await story.applyCampaign(plan(late, 2))
     const fresh = await story.participant('c').told('train', 2)
@@ -220,7 +220,7 @@ describe.each([
     expect(await parametersAfter(3)).toBe(Math.fround(second + (1 + 1 + 16 * weight) / 3))
   })
 
-  it('what comes when the last round is closed is dropped', async () => {
+  it('drops an update that arrives after the last round has closed', async () => {
     await story.applyCampaign({ ...plan(late, 1, 1), round: { ...plan(late, 1, 1).round!, rounds: 1 } })
     const [a, c] = [story.participant('a'), story.participant('c')]
     const old = await c.told('train', 1)

@@ -36,7 +36,7 @@ const trained = { parentDigest: `sha256:${'2'.repeat(64)}`, campaign: 'f', round
 
 async function signedWith(signingKey: KeyObject): Promise<Model> {
   const loaded = await Model.load(join(directory, 'model'), 0)
-  if (!loaded) throw new Error('the model is gone')
+  if (!loaded) throw new Error('failed to load the model')
   await signAnew([loaded], { blobs, signingKey, logger })
   return loaded
 }
@@ -47,14 +47,14 @@ async function payloads(of: Model, key: KeyObject): Promise<unknown[]> {
   )
 }
 
-describe('manifests', () => {
-  it('stay as they are under the key that signed them', async () => {
+describe('version manifests', () => {
+  it('are unchanged while the signing key stays the same', async () => {
     const before = await readdir(blobs.path('sha256:'))
     expect((await signedWith(first.privateKey)).versions).toEqual(model.versions)
     expect(await readdir(blobs.path('sha256:'))).toEqual(before)
   })
 
-  it('are signed anew by another key, with the same content, for good', async () => {
+  it('are re-signed once after a key rotation, with the same content', async () => {
     const content = await payloads(model, first.publicKey)
     const renewed = await signedWith(second.privateKey)
     expect(await payloads(renewed, second.publicKey)).toEqual(content)
@@ -63,7 +63,7 @@ describe('manifests', () => {
     expect(again.referencedBlobs()).toHaveLength(4)
   })
 
-  it('are all signed in the end when a crash came between two of them', async () => {
+  it('are all re-signed after a crash in the middle of a key rotation', async () => {
     const [, version] = model.versions
     if (!version) throw new Error('unreachable')
     const manifest = await putManifest({ blobs, signingKey: second.privateKey }, model.plan, version)
@@ -73,13 +73,13 @@ describe('manifests', () => {
     expect(renewed.versions[1]?.manifest).toEqual(manifest)
   })
 
-  it('name the EdgeModel that they are of by its UID', async () => {
+  it('contain the UID of their EdgeModel', async () => {
     const { uid } = model.plan
     expect(await payloads(model, first.publicKey)).toMatchObject([{ uid }, { uid }])
   })
 })
 
-describe('the time in manifests', () => {
+describe('signing time', () => {
   const signedMs = 1_700_000_000_123
   const renewing = (floorMs: number, nowMs: number) => {
     const record = model.versions[0]
@@ -88,15 +88,20 @@ describe('the time in manifests', () => {
     return renewManifest(context, model, { record, floorMs })
   }
 
-  it('never runs back, also when the clock does', () => {
+  it('increases even if the clock goes backwards', () => {
     expect(notBefore(model, signedMs + 5)).toBe(signedMs + 5)
     expect(notBefore(model, 0)).toBe(signedMs + 1)
   })
 
   it.each([
     { name: 'now', floorMs: signedMs, nowMs: signedMs + 5, want: signedMs + 5 },
-    { name: 'later than what the agent has', floorMs: signedMs + 900, nowMs: signedMs, want: signedMs + 901 },
-  ])('is $name for agents that go back', async ({ floorMs, nowMs, want }) => {
+    {
+      name: "just after the agent's manifest",
+      floorMs: signedMs + 900,
+      nowMs: signedMs,
+      want: signedMs + 901,
+    },
+  ])('is $name when a version is re-signed for a rollback', async ({ floorMs, nowMs, want }) => {
     const { manifest, renewed } = await renewing(floorMs, nowMs)
     expect(renewed?.createdMs).toBe(want)
     expect(manifest).toEqual(model.versions[0]?.manifest)
@@ -104,7 +109,7 @@ describe('the time in manifests', () => {
     expect(payload).toMatchObject({ version: 1, created: new Date(want).toISOString() })
     expect(model.referencedBlobs()).toContain(renewed?.manifest.digest)
     expect(notBefore(model, 0)).toBe(want + 1)
-    // The next agent finds it there, also after a restart with another key.
+    // The next agent reuses the renewed manifest, also after a restart with a new key.
     expect(await renewing(floorMs, nowMs + 99)).toEqual(model.versions[0])
     const again = (await signedWith(second.privateKey)).versions[0]?.renewed
     const signed = verifyManifest(await blobs.read(again?.manifest.digest ?? ''), [second.publicKey])
@@ -112,9 +117,9 @@ describe('the time in manifests', () => {
   })
 
   it.each([
-    { name: 'an agent has nothing later', floorMs: signedMs - 1 },
-    { name: 'an agent names a time that is ten years ahead', floorMs: signedMs + 11 * 365 * 86_400_000 },
-  ])('stays as it is where $name', async ({ floorMs }) => {
+    { name: 'the agent has no newer manifest', floorMs: signedMs - 1 },
+    { name: 'the agent reports a time more than ten years ahead', floorMs: signedMs + 11 * 365 * 86_400_000 },
+  ])('is unchanged if $name', async ({ floorMs }) => {
     const before = model.versions[0]
     expect(await renewing(floorMs, signedMs)).toBe(before)
   })

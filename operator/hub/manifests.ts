@@ -1,6 +1,6 @@
-// The signed manifests of a model's versions. When the signing key has changed, the hub signs all versions anew, so
-// that agents still trust them. Agents go back to a lower version only if it was signed later than the one that they have:
-// the time in manifests never runs back, whatever the hub's clock does.
+// Signs version manifests, and re-signs them after a key rotation so that agents still trust them. Agents roll back to
+// a lower version only if it was signed later than their current one, so signing times always increase, even if the
+// hub's clock goes backwards.
 import { createPublicKey, type KeyObject } from 'node:crypto'
 import type { Logger } from 'pino'
 import { EnvelopeError } from '#federation/artefact/dsse.ts'
@@ -11,7 +11,7 @@ import type { CheckedModelPlan } from '#federation/coordinator/plan/plans.ts'
 import type { BlobReference, BlobStore } from '#federation/coordinator/store/blobs.ts'
 import type { VersionRecord } from '#federation/coordinator/store/records.ts'
 
-/** Ten years: an agent that has a manifest from beyond refuses lower versions. */
+/** Ten years. The hub never signs further ahead, so an agent with an even later manifest rejects lower versions. */
 const FURTHEST_AHEAD_MS = 10 * 365 * 86_400_000
 
 export interface ManifestsContext {
@@ -19,7 +19,7 @@ export interface ManifestsContext {
   readonly signingKey: KeyObject
 }
 
-/** Writes the signed manifest of a version. */
+/** Signs a version manifest and stores it as a blob. */
 export async function putManifest(
   { blobs, signingKey }: ManifestsContext,
   { namespace, name, uid }: Pick<CheckedModelPlan, 'namespace' | 'name' | 'uid'>,
@@ -46,16 +46,16 @@ export async function putManifest(
   return blobs.put(envelope)
 }
 
-/** When something of this model may be signed: now, but after all that was signed before. */
+/** Returns the next signing time: now, or just after the model's latest signature if that is later. */
 export function notBefore({ versions }: Pick<Model, 'versions'>, nowMs: number): number {
   const signed = versions.flatMap(({ createdMs, renewed }) => [createdMs, renewed?.createdMs ?? 0])
   return Math.max(nowMs, ...signed.map((ms) => ms + 1))
 }
 
 /**
- * Signs a version anew for agents that refuse its manifest, as they have a version that was signed at `floorMs`. Such agents get
- * `renewed.manifest`; the others keep the manifest that they have, as agents of older releases load a model again for any other one.
- * @returns the version's record, unchanged where one of its manifests is late enough
+ * Re-signs a version for agents that reject its manifest because they have one signed at `floorMs`. Only those agents
+ * get `renewed.manifest`, because older agents reload a model whenever its manifest changes.
+ * @returns the version's record, unchanged if one of its manifests is already newer than `floorMs`
  */
 export async function renewManifest(
   context: ManifestsContext & { readonly clock: Clock },
@@ -66,7 +66,7 @@ export async function renewManifest(
     const nowMs = context.clock.now()
     const current = model.versions.find(({ version }) => version === record.version) ?? record
     if (Math.max(current.createdMs, current.renewed?.createdMs ?? 0) > floorMs) return current
-    // What an agent says may not take the time to where nothing can be signed later.
+    // `floorMs` is untrusted: do not let an agent push the signing time arbitrarily far into the future.
     if (floorMs > nowMs + FURTHEST_AHEAD_MS || model.deleted.signal.aborted) return current
     const createdMs = Math.max(notBefore(model, nowMs), floorMs + 1)
     const manifest = await putManifest(context, model.identity, { ...current, createdMs })
@@ -77,7 +77,7 @@ export async function renewManifest(
   return model.renewals.run(async () => context.blobs.hold(renew))
 }
 
-/** Signs again what the key did not sign. A crash in between is made up for at the next start. */
+/** Re-signs every manifest that the current key did not sign. After a crash, the next start finishes the job. */
 export async function signAnew(
   models: readonly Model[],
   context: ManifestsContext & { readonly logger: Logger },
@@ -94,7 +94,7 @@ export async function signAnew(
       const { namespace, name } = model.plan
       context.logger.info(
         { namespace, name, version: record.version },
-        'manifest signed with the present key',
+        're-signed version manifest with the current key',
       )
     }
   }

@@ -4,14 +4,17 @@ import { HubMemory } from './memory.ts'
 const MIB = 1024 * 1024
 
 it.each([
-  // Of release 9a42cf6, whose jobs got all but 192 MiB.
+  // Matches release 9a42cf6, which gave jobs all but 192 MiB.
   { limit: 1024, nodes: 100, connections: 5266, jobs: 832 },
   { limit: 1024, nodes: 10_000, connections: 5266, jobs: 256 },
   { limit: 3072, nodes: 10_000, connections: 19_309, jobs: 1792 },
   { limit: 256, nodes: 0, connections: 585, jobs: 128 },
-])('of $limit MiB, $nodes nodes leave $jobs MiB for models', ({ limit, nodes, connections, jobs }) => {
-  const memory = new HubMemory(limit * MIB)
-  memory.expect(() => nodes)
-  expect(memory.mostConnections).toBe(connections)
-  expect(memory.bytesForJobs).toBe(jobs * MIB)
-})
+])(
+  'with a limit of $limit MiB and $nodes nodes, leaves $jobs MiB for compiler jobs',
+  ({ limit, nodes, connections, jobs }) => {
+    const memory = new HubMemory(limit * MIB)
+    memory.expect(() => nodes)
+    expect(memory.mostConnections).toBe(connections)
+    expect(memory.bytesForJobs).toBe(jobs * MIB)
+  },
+)

@@ -1,13 +1,15 @@
-// How the hub divides the memory of its container. Connections get what agents, collectors and training pods need. Processes that
-// read and compile models get what is left, and always a quarter.
+// Divides the hub container's memory. Connections of agents, collectors and training pods come first. Compiler jobs get
+// the remainder, but at least a quarter of the limit.
 import { memoryLimit } from '#federation/process/memory.ts'
 
 const MIB = 1024 * 1024
-/** For the hub itself. */
+/** Reserved for the hub process itself. */
 const HUB_BYTES = 192 * MIB
-/** Of an agent or a training pod that waits, as measured: TLS, HTTP/2, and what the hub knows of its node. */
+/** Measured cost of one idle agent or training pod: TLS, HTTP/2 and the hub's state for its node. */
 const CONNECTION_BYTES = 112 * 1024
-/** The shares change in such steps: a job is judged by its share, and few nodes more or less are no reason to try again. */
+/**
+ * The job limit changes in steps of this size, so that a few nodes more or fewer do not trigger a retry of failed jobs.
+ */
 const STEP_BYTES = 64 * MIB
 
 export class HubMemory {
@@ -18,12 +20,11 @@ export class HubMemory {
     this.#limitBytes = limitBytes
   }
 
-  /** @param nodes how many will connect */
+  /** @param nodes returns the expected number of connections */
   expect(nodes: () => number): void {
     this.#nodes = nodes
   }
 
-  /** How many connections fit. */
   get mostConnections(): number {
     return Math.floor((this.#shared - this.#limitBytes / 4) / CONNECTION_BYTES)
   }

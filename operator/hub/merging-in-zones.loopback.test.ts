@@ -1,5 +1,5 @@
-// A tiered campaign against a flat one over real connections, for every strategy that allows tiers: two rounds, so that what the
-// server keeps goes through tiers, too. Whole numbers give the same bits, others the same to 1e-6.
+// Compares zoned and flat campaigns over real connections, for every strategy that supports zones. Two rounds also
+// cover server state. Integer updates must merge bit-identically, fractional ones to within 1e-6.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import {
   readStrategyConfiguration,
@@ -20,20 +20,20 @@ import { STRATEGIES } from './testing/formulas.ts'
 import { Story, until } from './testing/story.ts'
 
 const ZONES: Readonly<Record<string, readonly string[]>> = { east: ['a', 'b', 'c'], west: ['d', 'e'] }
-/** Belongs to no zone. */
+/** A node that belongs to no zone. */
 const ALONE = 'f'
 const NODES = [...Object.values(ZONES).flat(), ALONE]
 const ROUNDS = 2
 
 const TIERED = STRATEGIES.filter((strategy) => strategyOf(readStrategyConfiguration(strategy)).allowsTiers)
 
-type Kind = 'whole numbers' | 'fractions'
+type Kind = 'integers' | 'fractions'
 
 function sentBy(node: string, round: number, kind: Kind): SentUpdate {
   const index = NODES.indexOf(node)
   const drawn = new Float32Array(4)
   new Random(100 * round + index).fillUniform(drawn)
-  // One sign a place: a mean near zero of large values has no relative precision of its own.
+  // Each coordinate has a fixed sign: cancellation would make the relative error of the mean meaningless.
   const values = Array.from(drawn, (value, i) => {
     const sized = (i % 2 === 0 ? 1 : -1) * (0.5 + value)
     return kind === 'fractions' ? Math.fround(sized) : Math.round(1000 * sized)
@@ -43,7 +43,7 @@ function sentBy(node: string, round: number, kind: Kind): SentUpdate {
 
 let campaigns = 0
 
-/** Runs a campaign; every update of a zone goes through its controller when there are tiers. */
+/** Runs one campaign. In a zoned run, every update of a zone goes through its controller. */
 class Run {
   readonly #story: Story
   readonly #uid = `f0000000-0000-4000-8000-${String((campaigns += 1)).padStart(12, '0')}`
@@ -114,7 +114,7 @@ class Run {
       },
       round: { ...round!, ...counts, round: number },
       tiers: this.#tiered ? Object.entries(ZONES).map(([tier, nodes]) => tierNode(tier, nodes)) : [],
-      // Nobody evaluates here.
+      // No node evaluates in this test, so keep the deadline short.
       evaluationDeadlineSeconds: 1,
     }
   }
@@ -127,20 +127,20 @@ beforeAll(async () => {
 })
 afterAll(async () => story.end())
 
-describe.each(TIERED)('a tiered campaign by $type', (strategy) => {
+describe.each(TIERED)('zoned campaign with $type', (strategy) => {
   const both = async (kind: Kind): Promise<{ flat: Float32Array; tiered: Float32Array }> => {
     const runs = [false, true].map(async (isTiered) => new Run(story, strategy, isTiered).merged(kind))
     const [flat, tiered] = await Promise.all(runs)
     return { flat: flat!, tiered: tiered! }
   }
 
-  it('gives the bits of a flat one for whole numbers', async () => {
-    const { flat, tiered } = await both('whole numbers')
+  it('matches a flat campaign bit for bit on integer updates', async () => {
+    const { flat, tiered } = await both('integers')
     expect(tiered).toEqual(flat)
     expect(flat.every((value) => value !== 0)).toBe(true)
   })
 
-  it('gives what a flat one gives to 1e-6', async () => {
+  it('matches a flat campaign to within 1e-6 on fractional updates', async () => {
     const { flat, tiered } = await both('fractions')
     for (const [i, value] of flat.entries()) {
       expect(Math.abs((tiered[i] ?? NaN) - value)).toBeLessThanOrEqual(1e-6 * Math.abs(value))

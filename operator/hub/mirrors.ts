@@ -1,5 +1,5 @@
-// Names the edge controller from which an agent may fetch a model: that of its zone, while a campaign trains the model
-// there or the new version is on its way. So a model crosses the zone's link once.
+// Finds the edge controller from which an agent can download a model: its zone's controller, while a campaign trains
+// the model or the new version is rolled out. The model then crosses the zone's uplink only once.
 import type { Parent } from '#federation/wire/generated/tributary.ts'
 import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
 import { hasControllers } from '#federation/coordinator/plan/plans.ts'
@@ -7,14 +7,14 @@ import type { PlannedZone } from '#federation/coordinator/plan/zones.ts'
 
 export class Mirrors {
   readonly #campaigns: () => readonly Campaign[]
-  /** The controllers that are there, by campaign and zone. */
+  /** The controllers seen by the last `takeChangedNodes` call, by campaign and zone. */
   readonly #told = new Map<string, ReadonlyMap<PlannedZone, string>>()
 
   constructor(campaigns: () => readonly Campaign[]) {
     this.#campaigns = campaigns
   }
 
-  /** The edge controller of the node's zone, if it is there. */
+  /** Returns the edge controller of the node's zone, if one is available. */
   of(modelUid: string, node: string): Parent | undefined {
     for (const { plan, presence } of this.#campaigns()) {
       const zone = presence.zoneOf(node)
@@ -25,7 +25,9 @@ export class Mirrors {
     return undefined
   }
 
-  /** Nodes of whose zone a controller came or went since this was asked last: campaigns change often, controllers seldom. */
+  /**
+   * Returns the nodes whose zone controller changed since the last call. Campaigns change often, controllers rarely.
+   */
   changedFor({ uid, plan, presence }: Campaign): string[] {
     const isThere = this.#campaigns().some((campaign) => campaign.uid === uid)
     const zones = isThere && hasControllers(plan) ? plan.tiers : []

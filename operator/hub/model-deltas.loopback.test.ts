@@ -1,9 +1,9 @@
-// What an agent hears of a small update, over real TLS.
+// The messages that an agent receives about a version delta, over real TLS.
 import { expect, it } from 'vitest'
 import { agentToken, tinyCompiler } from './testing/fakes.ts'
 import { modelPlan, Story, until } from './testing/story.ts'
 
-it('an agent is told of a version at once, of the difference when it is there, and not when it has no need of it', async () => {
+it('sends an agent a new version immediately, its delta when ready, and nothing when the delta is withdrawn', async () => {
   const making = Promise.withResolvers<Buffer>()
   const story = await Story.begin({ compiler: { ...tinyCompiler, modelDelta: async () => making.promise } })
   try {
@@ -29,7 +29,7 @@ it('an agent is told of a version at once, of the difference when it is there, a
     const messages = desired.length
     report(2, (await story.model()).versions[0]?.digest)
     await until(async () => (await story.model()).agents[0]?.version === 2)
-    // Has the hub look at what it told every node.
+    // Adding a rollout makes the hub recompute every node's desired models.
     const steps = [{ nodes: '100%', minReadySeconds: 0 }]
     await story.applyModel(
       modelPlan({ rollout: { rollout: JSON.stringify({ steps }), steps: [], heldNodes: [] } }),

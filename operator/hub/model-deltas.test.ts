@@ -1,4 +1,4 @@
-// The hub's side of small updates: the compiler is told what to make, agents are names.
+// Tests ModelDeltas with a fake compiler and fake agents.
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -67,7 +67,7 @@ function start(
   return new ModelDeltas(model, { blobs, compiler, logger, onChange: (nodes) => told.push(...nodes) })
 }
 
-it('makes one difference for all nodes that have the same version, and tells them when it is there', async () => {
+it('computes one delta for all nodes on the same version and notifies them when it is ready', async () => {
   loaded = new Map([
     ['a', 2],
     ['b', 2],
@@ -84,7 +84,7 @@ it('makes one difference for all nodes that have the same version, and tells the
   expect(deltas.offersTo('b')).toEqual([offer])
 })
 
-it('keeps a difference for nodes that are told later, until another version is on its way', async () => {
+it('caches a delta for later nodes until another version is rolled out', async () => {
   loaded = new Map([
     ['a', 1],
     ['b', 1],
@@ -107,7 +107,7 @@ it('keeps a difference for nodes that are told later, until another version is o
   expect(deltas.referencedBlobs()).toHaveLength(1)
 })
 
-it('follows the rounding of a version only from the one that it began with', async () => {
+it("uses a version's quantized deltas only from the base version that they start at", async () => {
   const [first, second, third] = versions as [VersionRecord, VersionRecord, VersionRecord]
   const rounding = { baseDigest: second.digest, manifest: third.manifest, deltas: [first.manifest] }
   const followed: (string[] | undefined)[] = []
@@ -126,7 +126,7 @@ it('follows the rounding of a version only from the one that it began with', asy
   expect(followed).toEqual([undefined, paths.map((digest) => blobs.path(digest))])
 })
 
-it('offers what is there to an agent that says only now what it has', async () => {
+it('offers a cached delta to an agent that reports later', async () => {
   loaded.set('a', 2)
   deltas.offersTo('a')
   await deltas.stop()
@@ -136,7 +136,7 @@ it('offers what is there to an agent that says only now what it has', async () =
   expect(told).toEqual(['a', 'late'])
 })
 
-it('makes none for nodes that go back, and none that nobody needs any more', async () => {
+it('computes no delta for a rollback or when no node needs it anymore', async () => {
   loaded.set('a', 3)
   wanted = 2
   expect(deltas.offersTo('a')).toEqual([])
@@ -148,9 +148,9 @@ it('makes none for nodes that go back, and none that nobody needs any more', asy
 })
 
 it.each([
-  ['does not pay', async () => Promise.resolve(undefined)],
+  ['saves too little', async () => Promise.resolve(undefined)],
   ['fails', async () => Promise.reject(new Error('too little memory'))],
-])('tries a difference once that %s, and has nodes fetch the whole file', async (_, modelDelta) => {
+])('falls back to the full file without retrying when a delta %s', async (_, modelDelta) => {
   let tries = 0
   deltas = start(async () => {
     tries += 1

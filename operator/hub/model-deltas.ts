@@ -1,6 +1,6 @@
-// Differences between the versions of one model, for nodes that have an older one. Each is made once, when the first node needs it, and
-// kept until another version is on its way: nodes are told one after the other, and for a moment nobody may need it. Nodes do not wait:
-// they hear of a version at once, and of the difference when it is there. After a restart the hub makes them again, with the same bytes.
+// Deltas between versions of one model, for nodes on an older version. A delta is computed on first use and cached
+// until another version is rolled out, even while no node needs it. Nodes learn of a version immediately, and of its
+// delta once it is ready. The cache is not persisted: recomputing gives the same bytes.
 import type { Logger } from 'pino'
 import { SerialQueue } from '#federation/serial-queue.ts'
 import type { ModelCompiler } from '#federation/coordinator/compiler.ts'
@@ -14,11 +14,11 @@ export interface ModelDeltasContext {
   readonly blobs: BlobStore
   readonly compiler: Pick<ModelCompiler, 'modelDelta'>
   readonly logger: Logger
-  /** These nodes have to be told. */
+  /** Called with the nodes whose delta offer has changed. */
   readonly onChange: (nodes: readonly string[]) => void
 }
 
-/** What is asked of the model. */
+/** The part of Model that ModelDeltas uses. */
 export interface VersionedModel {
   readonly versions: readonly VersionRecord[]
   readonly agents: Pick<AgentStates, 'of'>
@@ -26,15 +26,17 @@ export interface VersionedModel {
   wishFor(node: string): Wish | undefined
 }
 
-/** Of a model at one time: each is about as large as half of a version. Who gets none fetches the whole file. */
+/**
+ * Cache limit per model; each delta is about half the size of a version. Nodes without a delta download the full file.
+ */
 const MOST_DIFFERENCES = 8
 
 interface Difference extends Pick<VersionRecord, 'rounding'> {
   readonly base: string
   readonly next: string
-  /** That need it. */
+  /** The nodes that need this delta. */
   readonly nodes: Set<string>
-  /** Absent before it is made, and where that does not pay. */
+  /** Undefined until computed, and if a delta would not save enough bytes. */
   blob?: BlobReference
 }
 
@@ -43,7 +45,7 @@ export class ModelDeltas {
   readonly #context: ModelDeltasContext
   readonly #differences = new Map<string, Difference>()
   readonly #neededBy = new Map<string, Difference>()
-  /** One at a time: what campaigns have to compile comes in between. */
+  /** Computes one delta at a time, so that compiler jobs of campaigns can run in between. */
   readonly #queue = new SerialQueue()
 
   constructor(model: VersionedModel, context: ModelDeltasContext) {
@@ -51,7 +53,7 @@ export class ModelDeltas {
     this.#context = context
   }
 
-  /** What makes the version that a node should have next from the one that it has. */
+  /** Returns the delta from the node's loaded version to its next version, if it is ready. */
   offersTo(node: string): ModelDelta[] {
     const difference = this.#neededOn(node)
     if (difference !== this.#neededBy.get(node)) {
@@ -62,14 +64,14 @@ export class ModelDeltas {
     return difference?.blob ? [{ baseDigest: difference.base, blob: difference.blob }] : []
   }
 
-  /** The agent has loaded something else, or says for the first time what it has. */
+  /** Call when an agent reports for the first time, or reports a different version. */
   heard(node: string): void {
     const before = this.#neededBy.get(node)
     const isOffered = this.offersTo(node).length > 0
     if (isOffered && this.#neededBy.get(node) !== before) this.#context.onChange([node])
   }
 
-  /** The node needs none. */
+  /** Marks the node as no longer needing a delta. */
   forget(node: string): void {
     const difference = this.#neededBy.get(node)
     this.#neededBy.delete(node)
@@ -80,12 +82,12 @@ export class ModelDeltas {
     return [...this.#differences.values()].flatMap(({ blob }) => (blob ? [blob.digest] : []))
   }
 
-  /** To be called when the model's signal has aborted. */
+  /** Call after the model's `deleted` signal has aborted. */
   async stop(): Promise<void> {
     await this.#queue.idle()
   }
 
-  /** A node that goes back has the older version on its disk. */
+  /** A rollback needs no delta, because the node still has the older version on disk. */
   #neededOn(node: string): Difference | undefined {
     const { agents, versions } = this.#model
     const loaded = agents.of(node).record?.digest
@@ -134,7 +136,10 @@ export class ModelDeltas {
       onChange([...nodes])
     } catch (error) {
       if (!isDeleted())
-        logger.warn({ err: error, base, next }, 'no difference between versions: nodes fetch the whole file')
+        logger.warn(
+          { err: error, base, next },
+          'failed to compute version delta; nodes will download the full file',
+        )
     }
   }
 }

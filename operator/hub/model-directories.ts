@@ -1,4 +1,4 @@
-// The directories of models on the volume. Each is named after the UID in its plan.
+// Model directories on the volume. Each is named after the UID in its plan.
 import { rename } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import type { CheckedModelPlan } from '#federation/coordinator/plan/plans.ts'
@@ -11,7 +11,7 @@ export async function loadModels(root: string, nowMs: number): Promise<Model[]> 
   const models: Model[] = []
   for (const name of await listDirectory(root)) {
     const model = await Model.load(join(root, name), nowMs)
-    // Another name: the hub crashed during an adoption.
+    // A directory name that differs from the UID means that the hub crashed during an adoption.
     if (model)
       models.push(
         model.plan.uid === name ? model : await moveToOwnDirectory(model.directory, model.plan, nowMs),
@@ -20,7 +20,7 @@ export async function loadModels(root: string, nowMs: number): Promise<Model[]> 
   return models
 }
 
-/** Gives a directory another plan, and loads it under that plan's UID. */
+/** Writes a new plan into a directory, renames the directory to the plan's UID, and loads the model. */
 export async function moveToOwnDirectory(
   directory: string,
   plan: CheckedModelPlan,

@@ -1,4 +1,4 @@
-// Starts and stops what runs in the background for one model: its rollout, its differences and its exports.
+// Starts and stops the background tasks of one model: its rollout, version deltas and exports.
 import type { Logger } from 'pino'
 import type { Clock } from '#federation/coordinator/clock.ts'
 import type { ModelCompiler } from '#federation/coordinator/compiler.ts'
@@ -38,7 +38,7 @@ export async function loadParts(model: Model, context: PartsContext): Promise<vo
   })
 }
 
-/** Its admission ends by itself, and writes nothing more. */
+/** A running admission is not awaited: it sees the aborted signal and writes nothing more. */
 export async function stopModel(model: Model): Promise<void> {
   model.deleted.abort()
   await Promise.all([model.rollout?.stop(), model.deltas?.stop(), model.publishing?.stop()])

@@ -25,12 +25,12 @@ async function load(
 
 const https = { storageUri: 'https://models.example/traffic.onnx', digest: DIGEST }
 
-describe('a model source', () => {
-  it("reads a ConfigMap of the model's own namespace", async () => {
+describe('model source', () => {
+  it("reads a ConfigMap in the model's namespace", async () => {
     expect(Buffer.from(await load({})).toString()).toBe('city/model/model.onnx')
   })
 
-  it('reads https, following no redirect', async () => {
+  it('downloads over HTTPS without following redirects', async () => {
     let seen: RequestInit | undefined
     const fetch: typeof globalThis.fetch = async (_url, init) => {
       seen = init
@@ -43,30 +43,33 @@ describe('a model source', () => {
   it.each([
     { storageUri: https.storageUri, allowedSources: ['https://other.example'], says: 'hub.allowedSources' },
     { storageUri: 'https://169.254.1.1/model.onnx', allowedSources: ['*'], says: 'link-local' },
-  ])('does not fetch $storageUri, and says why', async ({ storageUri, allowedSources, says }) => {
-    const fetch = vi.fn()
-    await expect(load({ ...https, storageUri }, { fetch, allowedSources })).rejects.toMatchObject({
-      name: 'SourceUnreachable',
-      reason: 'SourceNotAllowed',
-      message: expect.stringContaining(says) as string,
-    })
-    expect(fetch).not.toHaveBeenCalled()
-  })
+  ])(
+    'denies $storageUri without fetching it, and gives the reason',
+    async ({ storageUri, allowedSources, says }) => {
+      const fetch = vi.fn()
+      await expect(load({ ...https, storageUri }, { fetch, allowedSources })).rejects.toMatchObject({
+        name: 'SourceUnreachableError',
+        reason: 'SourceNotAllowed',
+        message: expect.stringContaining(says) as string,
+      })
+      expect(fetch).not.toHaveBeenCalled()
+    },
+  )
 
   it.each([
     { name: 'http', change: { storageUri: 'http://models.example/x' }, reason: 'StorageUriUnsupported' },
-    { name: 'a file', change: { storageUri: 'file:///etc/passwd' }, reason: 'StorageUriUnsupported' },
+    { name: 'a file URI', change: { storageUri: 'file:///etc/passwd' }, reason: 'StorageUriUnsupported' },
     {
-      name: 'a path in a ConfigMap',
+      name: 'a nested ConfigMap path',
       change: { storageUri: 'configmap://a/b/c' },
       reason: 'StorageUriUnsupported',
     },
     { name: 'https without a digest', change: { ...https, digest: '' }, reason: 'DigestMissing' },
-  ])('refuses $name for good', async ({ change, reason }) => {
+  ])('permanently rejects $name', async ({ change, reason }) => {
     await expect(load(change)).rejects.toMatchObject({ name: 'ModelRefused', reason })
   })
 
-  it('refuses a file that is too large while it arrives', async () => {
+  it('rejects a download that exceeds the size limit', async () => {
     await expect(load(https, { maximumBytes: 5 })).rejects.toMatchObject({ reason: 'ModelTooLarge' })
   })
 
@@ -77,22 +80,22 @@ describe('a model source', () => {
       reason: 'ConfigMapMissing',
     },
     {
-      name: 'an API server that is away',
+      name: 'an unreachable API server',
       change: {},
       options: { readConfigMap: async () => Promise.reject(new Error('away')) },
       reason: 'ConfigMapUnreadable',
     },
     {
-      name: 'a server that answers 503',
+      name: 'a 503 response',
       change: https,
       options: { fetch: async () => Promise.resolve(new Response('', { status: 503 })) },
       reason: 'DownloadFailed',
     },
-  ])('calls $name unreachable, to be tried again', async ({ change, options, reason }) => {
-    await expect(load(change, options)).rejects.toMatchObject({ name: 'SourceUnreachable', reason })
+  ])('treats $name as a retryable error', async ({ change, options, reason }) => {
+    await expect(load(change, options)).rejects.toMatchObject({ name: 'SourceUnreachableError', reason })
   })
 
-  it('gives up a download that takes too long', async () => {
+  it('times out a slow download', async () => {
     const fetch: typeof globalThis.fetch = async (_url, init) =>
       new Promise((_resolve, reject) => {
         init?.signal?.addEventListener('abort', () => reject(new Error('timed out')))

@@ -1,5 +1,5 @@
-// Fetches a model's first version. Every source has a limit on size and time, and a file from https must have the
-// digest that the manifest says.
+// Downloads a model's source file from a ConfigMap or over HTTPS. HTTPS downloads are limited in size and time, and
+// require a digest in the manifest.
 import { configMapOf } from '#crds/edge-model.ts'
 import { ModelRefused } from '#federation/coordinator/compiler.ts'
 import { DEFAULT_LIMITS } from '#training/model/model.ts'
@@ -16,14 +16,12 @@ export interface SourceRequest {
 }
 
 export interface ModelSource {
-  /**
-   * The file's bytes as they come. Throws ModelRefused when the request can never work, SourceUnreachable when it may work later.
-   */
+  /** Streams the file. Rejects the model on a permanent failure; throws SourceUnreachableError on a retryable one. */
   load(request: SourceRequest): AsyncIterable<Uint8Array>
 }
 
 export class SourceUnreachable extends Error {
-  override name = 'SourceUnreachable'
+  override name = 'SourceUnreachableError'
   readonly reason: string
 
   constructor(reason: string, message: string) {
@@ -36,11 +34,10 @@ export interface ModelSourceOptions {
   /** Resolves to undefined when the ConfigMap or the key does not exist. */
   readonly readConfigMap: (namespace: string, name: string, key: string) => Promise<Uint8Array | undefined>
   readonly fetch: Fetch
-  /** The https sources that a model may name; all by default. */
+  /** The HTTPS sources that a model may use; all by default. */
   readonly allowedSources?: readonly string[]
-  /** Largest model, in bytes. */
   readonly maximumBytes?: number
-  /** Longest download. */
+  /** Timeout for the whole download. */
   readonly timeoutMs?: number
 }
 
@@ -78,7 +75,7 @@ async function fromConfigMap(
   if (bytes) return bytes
   throw new SourceUnreachable(
     'ConfigMapMissing',
-    `there is no key ${key} in a ConfigMap ${namespace}/${name}`,
+    `ConfigMap ${namespace}/${name} does not exist or has no key ${key}`,
   )
 }
 
@@ -89,9 +86,9 @@ async function* fromHttps(options: ModelSourceOptions, request: SourceRequest): 
   const signal = AbortSignal.any([request.signal, AbortSignal.timeout(options.timeoutMs ?? TIMEOUT_MS)])
   try {
     assertSourceAllowed(new URL(request.storageUri), options.allowedSources ?? [ALL_SOURCES])
-    // A redirect would let the server choose another host; the manifest names the address that is meant.
+    // Do not follow redirects: they would let the server choose a host other than the one in the manifest.
     const response = await options.fetch(request.storageUri, { redirect: 'error', signal })
-    if (!response.ok) throw new Error(`the server answered ${response.status}`)
+    if (!response.ok) throw new Error(`the server responded with status ${response.status}`)
     yield* bounded(response, options.maximumBytes ?? DEFAULT_LIMITS.bytes)
   } catch (error) {
     if (error instanceof ModelRefused) throw error

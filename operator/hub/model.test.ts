@@ -22,8 +22,8 @@ function version(number: number, campaign: string, round: number): VersionRecord
   return { version: number, ...blob, ...facts, campaign, round, manifest: blob }
 }
 
-describe('the newest version of a campaign', () => {
-  it('is found behind more versions of another campaign than a state shows', async () => {
+describe('Model.findNewestVersion', () => {
+  it("finds a campaign's version even if it is too old to appear in the state", async () => {
     const model = await Model.create(directory, checkModelPlan(modelPlan()))
     await model.addVersion(version(1, 'early', 3))
     await model.addVersion(version(2, 'early', 6))
@@ -34,8 +34,8 @@ describe('the newest version of a campaign', () => {
   })
 })
 
-describe('the stage of a model', () => {
-  it('changes with the counts of a gate, and not with the number of updated nodes', async () => {
+describe('getModelStage', () => {
+  it("changes with a gate's counts, but not with the number of updated nodes", async () => {
     const model = await Model.create(directory, checkModelPlan(modelPlan()))
     const stageWith = (total: number, updated: number): string => {
       const state = RolloutState.fromPartial({ step: 1, updated, gates: [{ metric: 'errorRate', total }] })

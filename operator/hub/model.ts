@@ -1,4 +1,4 @@
-// One model on the disk: its plan, the result of its admission, its versions, and what agents have loaded.
+// One model as stored on the volume: its plan, admission result, versions and agent states.
 import { join } from 'node:path'
 import {
   ModelState_Phase,
@@ -32,37 +32,37 @@ export class Model {
   readonly directory: string
   plan: CheckedModelPlan
   admission: AdmissionRecord | undefined
-  /** Why the source could not be read when last tried. */
+  /** Why the last admission attempt failed. */
   trouble: { reason: string; message: string } | undefined
   /** Oldest first. */
   readonly versions: VersionRecord[] = []
   readonly agents: AgentStates
-  /** Absent before the hub looks after the model. */
+  /** Undefined until the model's background tasks are started. */
   rollout: RolloutOfModel | undefined
   deltas: ModelDeltas | undefined
   publishing: Publishing | undefined
   readonly history: HistoryFile
-  /** The hub may have lost data of this model: nodes keep their version, and neither rollouts nor campaigns go on. */
+  /** The hub may have lost data of this model. Nodes keep their version, and rollouts and campaigns are paused. */
   isFrozen = false
-  /** Why it is frozen, for the status. */
+  /** Why the model is frozen; shown in the status. */
   pending: PendingRecovery | undefined
-  /** False while another model has its name, and after the grace period of an orphan: no node gets it. */
+  /** False while another model holds the name, and after an orphan's grace period. Inactive models go to no node. */
   isActive = true
-  /** Orders the plans that this process received; 0: it has received none for this model. */
+  /** Sequence number of the model's latest plan in this process; 0 if none has been received. */
   planSerial = 0
   /** This process has compared the volume with the EdgeModel's status. */
   isConfirmed = false
-  /** What the status is compared with. Changes before the confirmation do not count: they may build on a backup. */
+  /** The revision to compare with the status. Excludes changes before the confirmation, which may build on a backup. */
   confirmedRevision = 0
-  /** The operator has told this process that the EdgeModel does not exist. */
+  /** The operator has confirmed to this process that the EdgeModel does not exist. */
   isOrphanConfirmed = false
-  /** How often this process has replaced the rollout's progress. */
+  /** Number of times this process has replaced the rollout's progress. */
   restores = 0
   /** The versions that were already rejected when the model was loaded. */
   rejectedAtStart: readonly number[] = []
   /** Nodes that keep a version which the hub lacks and their agent cannot upload. */
   readonly strandedNodes = new Set<string>()
-  /** Signs one manifest again at a time. */
+  /** Serializes manifest renewals. */
   readonly renewals = new SerialQueue()
   readonly deleted = new AbortController()
   #reported: ModelHistory
@@ -81,7 +81,7 @@ export class Model {
     return model
   }
 
-  /** @param nowMs when this process began to listen to agents */
+  /** @param nowMs when this process started accepting agent connections */
   static async load(directory: string, nowMs: number): Promise<Model | undefined> {
     const plan = await readRecord(join(directory, 'plan.json'), ModelPlanSchema)
     if (!plan) return undefined
@@ -103,7 +103,9 @@ export class Model {
     return modelKey(this.plan)
   }
 
-  /** The UID in the signed manifests: that of the object, or of the earlier one whose versions it adopted. */
+  /**
+   * The UID in the signed manifests: the EdgeModel's own, or that of an earlier EdgeModel whose versions it adopted.
+   */
   get signedUid(): string {
     return this.history.record.uid || this.plan.uid
   }
@@ -116,7 +118,9 @@ export class Model {
     return { record: this.history.record, versions: this.versions, reported: this.#reported }
   }
 
-  /** The volume may be a backup. An operator that sends no history could not tell, so there is no point in waiting for it. */
+  /**
+   * True while the volume could be a restored backup. False if the operator sends no history, since it cannot confirm.
+   */
   get mayBeOutdated(): boolean {
     return !this.isConfirmed && this.plan.history !== undefined
   }
@@ -125,17 +129,17 @@ export class Model {
     return this.versions.at(-1)
   }
 
-  /** The version that campaigns begin from. */
+  /** The version that new campaigns start from. */
   get base(): VersionRecord | undefined {
     return this.rollout ? this.rollout.base : this.latest
   }
 
-  /** Between two looks at all its nodes: one costs as much as there are nodes. 10,000 are looked at every five seconds. */
+  /** Minimum interval between passes over all nodes, proportional to their number: 5 s for 10,000 nodes. */
   get restMs(): number {
     return this.plan.servingNodes.length / 2
   }
 
-  /** Undefined before the first version. */
+  /** Returns the version that a node should serve; undefined before the first version exists. */
   wishFor(node: string): Wish | undefined {
     const { latest } = this
     const wish = this.rollout
@@ -143,11 +147,11 @@ export class Model {
       : latest && { version: latest, manifest: latest.manifest }
     const { createdMs = 0, renewed } = wish?.version ?? {}
     const floorMs = this.agents.of(node).details?.floorUnixMs ?? 0
-    // Its agent has a version that was signed later than this one was at first.
+    // The agent would reject the original manifest, because it already has one that was signed later.
     return wish && renewed && floorMs > createdMs ? { ...wish, manifest: renewed.manifest } : wish
   }
 
-  /** The newest version that a campaign's rounds made, however old it is. */
+  /** Returns the newest version published by a campaign, searching all versions. */
   newestOf(campaign: string): VersionRecord | undefined {
     return this.versions.findLast((version) => version.campaign === campaign)
   }
@@ -172,7 +176,7 @@ export class Model {
     this.versions.sort((a, b) => a.version - b.version)
   }
 
-  /** Replaces the record of a version that is there. */
+  /** Replaces the record of an existing version. */
   async replaceVersion(record: VersionRecord): Promise<void> {
     await this.#saveVersion(record)
     const index = this.versions.findIndex(({ version }) => version === record.version)
@@ -262,8 +266,8 @@ export function toModelVersion(record: VersionRecord): ModelVersion {
 }
 
 /**
- * Changes when the model is admitted or refused, cannot be read, has a new version, or is published; not with an agent's report.
- * Gates count too: they change only with a pass of the rollout, which has already waited `restMs`.
+ * Changes on admission, rejection, source errors, new versions and exports, but not on agent reports. Gates are
+ * included: they change only in a rollout pass, which is already throttled by `throttleMs`.
  */
 export function stageOfModel(model: Model): string {
   const { admission, trouble, latest, rollout, publishing, pending, isConfirmed, isFrozen } = model

@@ -1,4 +1,4 @@
-// Models over real TLS: fetched, refused, published, signed, and told to the agents of the nodes that should serve them.
+// The model lifecycle over real TLS: download, rejection, publishing, signing, and distribution to serving nodes.
 import { generateKeyPairSync } from 'node:crypto'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { verifyManifest } from '#federation/artefact/manifest.ts'
@@ -14,22 +14,22 @@ beforeEach(async () => {
 })
 afterEach(async () => story.end())
 
-describe('a model', () => {
-  it('that the compiler rejects is refused by name, for good', async () => {
+describe('model lifecycle', () => {
+  it("rejects a model permanently with the compiler's message", async () => {
     story.test.files.set('configmap://bad/model.onnx', Buffer.from('BAD'))
     await story.applyModel(modelPlan({ storageUri: 'configmap://bad/model.onnx' }))
     await until(async () => (await story.model()).phase === ModelState_Phase.REFUSED)
     expect(await story.model()).toMatchObject({ message: 'operator Scan has no gradient' })
   })
 
-  it('with another digest than the manifest says is refused, naming both', async () => {
+  it('rejects a file whose digest does not match, and names both digests', async () => {
     const digest = `sha256:${'0'.repeat(64)}`
     await story.applyModel(modelPlan({ digest }))
     await until(async () => (await story.model()).phase === ModelState_Phase.REFUSED)
     expect((await story.model()).message).toMatch(/has digest sha256:.* expected sha256:0000/)
   })
 
-  it('whose source is missing is unreachable, and ready once the source is there', async () => {
+  it('reports a missing source as unreachable and becomes ready once the source exists', async () => {
     await story.applyModel(modelPlan({ storageUri: 'configmap://later/model.onnx' }))
     await until(async () => (await story.model()).phase === ModelState_Phase.UNREACHABLE)
     story.test.files.set('configmap://later/model.onnx', tinyModel(Float32Array.of(1)))
@@ -37,7 +37,7 @@ describe('a model', () => {
     expect(await story.model()).toMatchObject({ parameterCount: 1, versions: [{ version: 1 }] })
   })
 
-  it('is gone with all its bytes when it is deleted', async () => {
+  it('removes a deleted model and its blobs', async () => {
     await story.modelReady()
     const [version] = (await story.model()).versions
     const { stream, desired } = story.follow('a')
@@ -50,7 +50,7 @@ describe('a model', () => {
     stream.cancel()
   })
 
-  it('is for the nodes that should serve it only', async () => {
+  it('distributes a model only to its serving nodes', async () => {
     await story.modelReady()
     const { stream, desired } = story.follow('elsewhere')
     await until(() => desired.length > 0)
@@ -60,7 +60,7 @@ describe('a model', () => {
     stream.cancel()
   })
 
-  it('counts agents by what they have loaded', async () => {
+  it("tracks each agent's loaded version and connection state", async () => {
     await story.modelReady()
     const { stream } = story.follow('a')
     const loaded = { failureReason: '', failureMessage: '', failedVersion: 0 }
@@ -80,7 +80,7 @@ describe('a model', () => {
     expect((await story.model()).agents[0]?.silentSinceUnixMs).toBeGreaterThan(0)
   })
 
-  it('counts an agent that said what it has before its node was to serve the model', async () => {
+  it('tracks an agent that reported before its node was added to the serving nodes', async () => {
     await story.modelReady()
     const { stream, desired } = story.follow('late', ['traffic'])
     await until(() => desired.length > 0)
@@ -91,8 +91,8 @@ describe('a model', () => {
   })
 })
 
-describe('another signing key', () => {
-  it('signs what was published before the hub serves again', async () => {
+describe('signing key rotation', () => {
+  it('re-signs published versions before the hub serves again', async () => {
     const changes = { signingKey: generateKeyPairSync('ed25519').privateKey }
     const rotated = await Story.begin(changes)
     try {
@@ -111,8 +111,8 @@ describe('another signing key', () => {
   })
 })
 
-describe('an agent that has a version from a time when a clock was ahead', () => {
-  it('is given one that was signed later, and the others keep theirs', async () => {
+describe('agent whose current manifest was signed in the future', () => {
+  it('receives a re-signed manifest, while other agents keep the original', async () => {
     await story.modelReady()
     const [ahead, other] = [story.follow('a'), story.follow('b')]
     await until(() => ahead.desired.length === 1 && other.desired.length === 1)
@@ -132,8 +132,8 @@ describe('an agent that has a version from a time when a clock was ahead', () =>
   })
 })
 
-describe('an agent whose report cannot be true', () => {
-  it('is told which field is wrong, and nothing of it is kept', async () => {
+describe('invalid agent report', () => {
+  it('is rejected with the name of the invalid field, and is not stored', async () => {
     await story.modelReady()
     const { stream } = story.follow('a')
     const ended = new Promise<unknown>((resolve) => stream.once('error', resolve))

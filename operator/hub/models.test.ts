@@ -35,7 +35,7 @@ function openModels(blobs: BlobStore, changes: Partial<ModelsContext>): Models {
   })
 }
 
-/** What a hub says of the model whose compiler has so much memory. */
+/** Starts Models with the given compiler memory limit and returns the admission message. */
 async function admissionWith(memoryBytes: number): Promise<string | undefined> {
   const admit: ModelCompiler['admit'] = async (model) => {
     if (memoryBytes < 200) throw new ModelRefused('ModelNotServable', `${memoryBytes}`, memoryBytes)
@@ -55,14 +55,14 @@ async function admissionWith(memoryBytes: number): Promise<string | undefined> {
   return model.admission?.message
 }
 
-it('a model that was refused for want of memory is tried again when there is more', async () => {
+it('retries a model that was rejected for lack of memory once more memory is available', async () => {
   expect(await admissionWith(100)).toBe('100')
   expect(await admissionWith(100)).toBe('100')
   expect(await admissionWith(150)).toBe('150')
   expect(await admissionWith(200)).toBe('')
 })
 
-it('a source and a compiler that stand still keep nothing on the disk but their model', async () => {
+it('lets a sweep delete other blobs while an admission hangs, but keeps the source file', async () => {
   const blobs = new BlobStore(directory)
   await blobs.open()
   const old = await blobs.put(Buffer.from('of a round that is over'))
@@ -80,7 +80,7 @@ it('a source and a compiler that stand still keep nothing on the disk but their 
   await models.stop()
 })
 
-it('a model that finds the disk full says so while it is tried again', async () => {
+it('reports DiskFull while it retries an admission on a full disk', async () => {
   const blobs = new BlobStore(directory)
   await blobs.open()
   const full = Object.assign(new Error('write'), { code: 'ENOSPC' })
@@ -95,7 +95,7 @@ it('a model that finds the disk full says so while it is tried again', async () 
   await models.stop()
 })
 
-it('a plan is not written anew whenever an agent is behind for a moment', async () => {
+it('does not rewrite the plan when an agent briefly falls behind', async () => {
   const blobs = new BlobStore(directory)
   await blobs.open()
   const models = openModels(blobs, {})

@@ -1,5 +1,5 @@
-// All models of the hub: loads, plans, adopts and deletes them, one change at a time. A version is an .onnx file, named by its
-// digest, and a signed manifest.
+// Manages all models of the hub: loads them, applies plans, adopts and deletes them, one change at a time. A version is
+// a content-addressed .onnx file plus a signed manifest.
 import type { KeyObject } from 'node:crypto'
 import { join } from 'node:path'
 import type { Logger } from 'pino'
@@ -37,9 +37,9 @@ export interface ModelsContext {
   readonly signingKey: KeyObject
   readonly clock: Clock
   readonly logger: Logger
-  /** The model has changed, and with it what these nodes should serve. */
+  /** Called when a model changes, with the nodes whose desired version may have changed. */
   readonly onChange: (model: Model, nodes: readonly string[]) => void
-  /** What these nodes should serve or upload may have changed; undefined: all nodes. */
+  /** Refreshes what these nodes should serve or upload. Undefined means all nodes. */
   readonly updateNodes: (nodes?: readonly string[]) => void
   readonly fleet: Fleet
   readonly sweep: () => void
@@ -106,14 +106,14 @@ export class Models {
     return [...this.#models.values()]
   }
 
-  /** What a campaign starts from; undefined before the model is admitted, and while it is being recovered. */
+  /** The version that a campaign starts from; undefined before admission and during recovery. */
   baseVersion(uid: string): BaseVersion | undefined {
     const model = this.#models.get(uid)
     if (model?.admission?.outcome !== 'Ready' || !model.latest) return undefined
     if (model.isFrozen || model.mayBeOutdated) return undefined
     const { version, digest, size, campaign } =
       findServedAhead(model, this.recovery.inventory.ofModel(model.key)) ?? model.base ?? model.latest
-    // The first campaign sets the scales for all that follow.
+    // Only the first campaign computes column scales; later campaigns reuse them.
     const isTrained = campaign !== ''
     return { version, digest, size, unlearnt: isTrained ? undefined : unlearntIn(model.plan.data) }
   }
@@ -126,12 +126,12 @@ export class Models {
       await this.deletions.remove(plan.uid)
       model.planSerial = this.#plans += 1
       await this.recovery.onPlanApplied(model)
-      // An adoption replaces the object.
+      // An adoption may have replaced the Model object.
       return this.#models.get(plan.uid) ?? model
     })
   }
 
-  /** The EdgeModel no longer exists, although it was not deleted through the operator. */
+  /** Records that the EdgeModel no longer exists, although it was not deleted through the operator. */
   async markOrphaned(uid: string): Promise<void> {
     await this.#changes.run(async () => {
       const model = this.#models.get(uid)
@@ -143,12 +143,13 @@ export class Models {
     await this.#changes.run(async () => {
       const model = this.#models.get(uid)
       if (!model) {
-        // The volume was lost, but nodes may still have its versions.
+        // The hub may have lost this model with its volume, while nodes still have its versions.
         if (!this.deletions.has(uid)) await this.deletions.add({ uid, key: '', digests: [] })
         this.#context.updateNodes()
         return
       }
-      // Earlier objects of this name go too, or the next object would adopt them. Unless this one was still waiting to adopt them.
+      // Also delete earlier models of this name, or the next EdgeModel would adopt them. Keep them if this model was
+      // still waiting to adopt them.
       const hasReplaced = model.planSerial > 0 && model.history.record.uid !== ''
       const replaced = this.all().filter(
         (other) => hasReplaced && other !== model && other.key === model.key && !other.isActive,
@@ -158,7 +159,7 @@ export class Models {
     })
   }
 
-  /** Makes a round's parameters the next version. */
+  /** Publishes a round's parameters as the next version. */
   async publish(uid: string, publication: Publication): Promise<VersionRecord> {
     const model = this.#models.get(uid)
     if (!model) throw new RequestError('missing', 'ModelUnknown', `no plan was applied for model ${uid}`)
@@ -166,8 +167,8 @@ export class Models {
   }
 
   /**
-   * Signs what a node should serve later than what its agent says that it has: a version of an EdgeModel that is gone, say, from a time
-   * when the hub's clock was ahead.
+   * Re-signs a node's desired version with a time later than its agent's newest manifest. That manifest may belong to a
+   * deleted EdgeModel, for example, and date from when the hub's clock was ahead.
    */
   renewFor(model: Model, node: string): void {
     const { logger, onChange } = this.#context
@@ -181,14 +182,14 @@ export class Models {
     }
     this.#changes
       .run(renew)
-      .catch((error: unknown) => logger.warn({ err: error, node }, 'a manifest cannot be signed anew'))
+      .catch((error: unknown) => logger.warn({ err: error, node }, 'failed to re-sign version manifest'))
   }
 
   async stop(): Promise<void> {
     this.recovery.stop()
     await Promise.allSettled([...this.all().map(stopModel), ...this.#admissions, this.#publications.idle()])
     await this.#changes.idle()
-    // An adoption may have been under way.
+    // An adoption in progress may have registered another model.
     await Promise.allSettled(this.all().map(stopModel))
   }
 
@@ -200,7 +201,7 @@ export class Models {
     return model
   }
 
-  /** It stays frozen until recovery has looked at it. The caller elects the active models. */
+  /** The model stays frozen until recovery has checked it. The caller must elect the active models. */
   async #register(model: Model): Promise<void> {
     model.isFrozen = true
     const onChange = (changed: Model, nodes: readonly string[]): void => {
@@ -259,7 +260,7 @@ export class Models {
     const { signedUid: uid, key, versions, history } = model
     await stopModel(model)
     const digests = [...history.record.lost, ...versions].map(({ digest }) => digest)
-    // On a full disk the deletion can only be recorded afterwards.
+    // If the disk is full, the deletion can be recorded only after the files are removed.
     const isRecorded = await this.deletions.add({ uid, key, digests }).then(
       () => true,
       () => false,
@@ -272,7 +273,10 @@ export class Models {
     if (!isRecorded) await this.deletions.save()
   }
 
-  /** Writing the later plan into the earlier directory is the commit; loadModels() finishes the rest after a crash. */
+  /**
+   * Writing the later plan into the earlier directory is the commit point; loadModels() finishes the rest after a
+   * crash.
+   */
   async #adopt(earlier: Model, later: Model): Promise<void> {
     const { clock, onChange, updateNodes, sweep } = this.#context
     earlier.history.update({ uid: earlier.signedUid, orphanedAtMs: undefined, isRetired: undefined })

@@ -1,11 +1,11 @@
-// A connection that died without a word is noticed within 30 s, whichever end looks, in calls and in bytes.
+// Both ends must detect a silently dropped connection within 30 s, for gRPC streams and HTTP transfers.
 import { describe, expect, it } from 'vitest'
 import { KEEPALIVE } from '#federation/wire/channel.ts'
 import { DEFAULT_PACE, LOOKS_IN_A_WINDOW } from '#federation/wire/http.ts'
 import { FIRST_MESSAGE_MS } from '#federation/wire/stream.ts'
 import { DEFAULT_IDLE_MS, DEFAULT_KEEPALIVE_MS } from './options.ts'
 
-describe('a connection that died without a word', () => {
+describe('silently dropped connection', () => {
   it.each([
     { end: 'a pod or an agent, in a stream', milliseconds: KEEPALIVE.timeMs + KEEPALIVE.timeoutMs },
     { end: 'a pod or an agent, before the first message', milliseconds: FIRST_MESSAGE_MS },
@@ -15,7 +15,7 @@ describe('a connection that died without a word', () => {
     },
     { end: 'the hub, in a stream', milliseconds: 2 * DEFAULT_KEEPALIVE_MS },
     { end: 'the hub, in a transfer', milliseconds: DEFAULT_IDLE_MS },
-  ])('is noticed by $end within 30 s', ({ milliseconds }) => {
+  ])('is detected within 30 s by $end', ({ milliseconds }) => {
     expect(milliseconds).toBeGreaterThan(0)
     expect(milliseconds).toBeLessThanOrEqual(30_000)
   })

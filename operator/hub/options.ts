@@ -1,4 +1,4 @@
-// What the hub is given from outside: nothing here reads the environment, the wall clock or chance by itself.
+// The hub's injected dependencies and settings. The hub does not read the environment, wall clock or RNG itself.
 import type { KeyObject } from 'node:crypto'
 import type { Logger } from 'pino'
 import type { Registry } from 'prom-client'
@@ -11,15 +11,15 @@ import type { HubMemory } from './memory.ts'
 import type { ModelSource } from './model-source.ts'
 import type { Publisher } from './publishing/copied.ts'
 
-/** Together, a sign of life and the wait for its answer notice a dead connection within 28 s. */
+/** The ping interval plus the ping timeout detect a dead connection within 28 s. */
 export const DEFAULT_KEEPALIVE_MS = 14_000
 export const DEFAULT_IDLE_MS = 30_000
 export const DEFAULT_ORPHAN_GRACE_MS = 3_600_000
 
 export interface HubOptions {
-  /** A name that no other hub process has, nor an earlier one. */
+  /** Unique ID of this hub process; must differ after every restart. */
   readonly instance: string
-  /** Folder on the hub's volume; everything durable lies below it. */
+  /** Root directory of all persistent state, on the hub's volume. */
   readonly directory: string
   /** PEM. */
   readonly tls: { readonly key: string; readonly certificate: string }
@@ -30,37 +30,37 @@ export interface HubOptions {
   readonly operatorUsername: string
   /** User name that may call Distribution, such as `system:serviceaccount:tributary-system:tributary-agent`. */
   readonly agentUsername: string
-  /** Keys that the cluster signs service-account tokens with, for edge controllers; rejects when they cannot be had now. */
+  /** Fetches the cluster's service-account token keys, for edge controllers. Rejects if they are unavailable. */
   readonly tokenKeys: () => Promise<TokenKeys>
   readonly modelSource: ModelSource
-  /** Copies versions to other servers. Absent: there are no credentials for any. */
+  /** Exports versions to registries and buckets. Undefined if no credentials are configured. */
   readonly publisher?: Publisher | undefined
   /** Closed together with the hub. */
   readonly compiler: ModelCompiler
-  /** How many connections fit; 20,000 unless given. */
+  /** Determines the connection limit, which is 20,000 by default. */
   readonly memory?: Pick<HubMemory, 'expect' | 'mostConnections'>
-  /** What merging and checking updates compute with. */
+  /** Numeric kernels for validating and merging updates. */
   readonly kernels: Kernels
   readonly clock: Clock
   readonly logger: Logger
   readonly registry: Registry
-  /** 0 takes any free port. */
+  /** 0 picks a free port. */
   readonly port: number
   readonly healthPort: number
   /** Address to listen on; all by default. */
   readonly host?: string
-  /** How often a connection is asked for a sign of life; one that does not come within the same time ends it. Default 14 s. */
+  /** Keepalive ping interval, and also the ping timeout after which the connection is closed. Default 14 s. */
   readonly keepaliveMs?: number
-  /** How long an upload or download may stand still. Default 30 s. */
+  /** Idle timeout of uploads and downloads. Default 30 s. */
   readonly idleMs?: number
   /** How long nodes keep a model that has no EdgeModel, if the hub saw no deletion. Default 1 h. */
   readonly orphanGraceMs?: number
 }
 
 export interface RunningHub {
-  /** The port of gRPC and bytes. */
+  /** Serves gRPC and HTTP transfers. */
   readonly port: number
-  /** The port of health and metrics. */
+  /** Serves health checks and metrics. */
   readonly healthPort: number
   close(): Promise<void>
 }

@@ -1,5 +1,5 @@
-// The hub's downloads as a company's network has them: through a real proxy, from a server whose certificate the company's own
-// authority has signed. In a process of its own, because Node.js reads its authorities at the start.
+// Downloads in a corporate network: through a real proxy, from a server with a certificate from a private CA. The
+// client runs in a child process, because Node.js reads its CAs at startup.
 import { execFile } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
@@ -56,36 +56,36 @@ async function fetched(environment: Record<string, string>, path = '/model'): Pr
   return (await promisify(execFile)(process.execPath, args, { env })).stdout
 }
 
-describe('a model behind a proxy and a company authority', () => {
+describe('download through a proxy with a private CA', () => {
   it.each([
-    { name: 'the system', variable: 'SSL_CERT_FILE' },
+    { name: 'the system store', variable: 'SSL_CERT_FILE' },
     { name: 'a mounted file', variable: 'NODE_EXTRA_CA_CERTS' },
-  ])('is fetched when $name has the authority', async ({ variable }) => {
+  ])('succeeds when the CA is in $name', async ({ variable }) => {
     expect(await fetched({ [variable]: authority })).toBe('200 model')
     expect(proxy.asked).toEqual([host])
   })
 
-  it('is refused without the authority', async () => {
+  it('fails when the CA is not trusted', async () => {
     expect(await fetched({})).toContain('unable to verify the first certificate')
   })
 
-  it('is fetched without the proxy where that is excepted', async () => {
+  it('bypasses the proxy for a host in no_proxy', async () => {
     expect(await fetched({ NODE_EXTRA_CA_CERTS: authority, no_proxy: 'localhost' })).toBe('200 model')
     expect(proxy.asked).toEqual([])
   })
 
-  it('is unpacked, and no redirect is followed', async () => {
+  it('decompresses the response and does not follow redirects', async () => {
     const environment = { NODE_EXTRA_CA_CERTS: authority }
     expect(await fetched(environment, '/packed')).toBe('200 model')
     expect(await fetched(environment, '/elsewhere')).toBe('302 ')
   })
 
-  it('says which variable is wrong', async () => {
+  it('names an invalid proxy variable in the error', async () => {
     expect(await fetched({ HTTPS_PROXY: 'socks5://proxy' })).toContain('HTTPS_PROXY: expected the address')
   })
 })
 
-it('fails with the error of the resolver that denies a name', async () => {
+it("fails with the resolver's error when the resolver denies a host name", async () => {
   const denied = new SourceDeniedError('denied')
   const fetch = outboundFetch({}, (_name, _options, callback) => {
     setImmediate(callback, denied, [])
@@ -94,8 +94,8 @@ it('fails with the error of the resolver that denies a name', async () => {
   await expect(fetch(`https://${host}/model`, { redirect: 'error', signal })).rejects.toBe(denied)
 })
 
-describe('a file for another server', () => {
-  it('is sent whole, and the answer is the first one, also a redirect', async () => {
+describe('upload', () => {
+  it('sends the whole body and returns a redirect without following it', async () => {
     const received: Buffer[] = []
     const other = createPlainServer((request, response) => {
       request.on('data', (piece: Buffer) => received.push(piece))

@@ -1,5 +1,5 @@
-// How the hub speaks with other servers: with the system's authorities, those in NODE_EXTRA_CA_CERTS, and the proxy of
-// its environment. The client of the API server uses neither. No redirect is followed: the answer is the redirect.
+// The hub's HTTP client for external servers. Unlike the Kubernetes client, it uses the system CAs, NODE_EXTRA_CA_CERTS
+// and the proxy variables. Redirects are returned to the caller, never followed.
 import { lookup } from 'node:dns'
 import { once } from 'node:events'
 import {
@@ -27,7 +27,7 @@ export type Fetch = (
 export interface Outgoing {
   readonly method: 'GET' | 'HEAD' | 'POST' | 'PUT'
   readonly headers?: Readonly<Record<string, string>>
-  /** Writes the body; `content-length` must be among the headers. */
+  /** Writes the request body. `headers` must include `content-length`. */
   readonly body?: ((outgoing: Writable) => Promise<void>) | undefined
   readonly signal: AbortSignal
 }
@@ -38,21 +38,21 @@ export interface Answer {
   readonly body: Buffer
 }
 
-/** One request whose answer is small. */
+/** Sends one request and buffers the response, which must be small. */
 export type Send = (url: string, outgoing: Outgoing) => Promise<Answer>
 
-/** As large as a registry's manifests may be. */
+/** The maximum size of an OCI manifest. */
 const MOST_ANSWERED_BYTES = 4 * 1024 * 1024
-/** A server may take so long to look through a large file before it answers. */
+/** A server may need this long to process a large upload before it responds. */
 const PACE = { windowMs: 5 * 60_000, minimumBytes: 1 }
 
-/** @param resolve resolves the server's name, unless a proxy does */
+/** @param resolve DNS lookup for the server's name; unused when a proxy is configured */
 export function outboundFetch(environment: Environment, resolve = denyLinkLocal(lookup)): Fetch {
   return async (url, { signal }) => {
     const outgoing = open(environment, url, { signal }, resolve)
     outgoing.end()
     const [incoming] = (await once(outgoing, 'response')) as [IncomingMessage]
-    // Whatever breaks from here on is the body's trouble.
+    // Later errors surface on the response body.
     outgoing.on('error', () => undefined)
     const status = incoming.statusCode ?? 0
     if (status === 200) return new Response(Readable.toWeb(decoded(incoming)) as ReadableStream, { status })
@@ -94,7 +94,7 @@ function open(
   return request(url, { ...opening, agent, headers })
 }
 
-/** Some servers compress what nobody asked them to. */
+/** Some servers compress the response even without an Accept-Encoding header. */
 function decoded(incoming: IncomingMessage): Readable {
   const decoders = { gzip: createGunzip, deflate: createInflate, br: createBrotliDecompress }
   const encoding = incoming.headers['content-encoding']

@@ -1,4 +1,4 @@
-// Turns the parameters of a round into the next version of a model.
+// Publishes the parameters of a round as the next version of a model.
 import type { ModelCompiler } from '#federation/coordinator/compiler.ts'
 import type { Clock } from '#federation/coordinator/clock.ts'
 import { RequestError } from '#federation/coordinator/errors.ts'
@@ -15,9 +15,9 @@ export interface Publication extends Pick<VersionRecord, 'rounding'> {
   readonly campaign: string
   readonly round: number
   readonly baseDigest: string
-  /** The file that was compiled: the base, or the base with scales that were learnt. */
+  /** The compiled model file: the base version, with the surveyed column scales if there are any. */
   readonly modelDigest: string
-  /** Manifest of the campaign's compilation. */
+  /** The graph descriptor of the campaign's compiled graphs. */
   readonly compilationDigest: string
   readonly parametersDigest: string
   readonly metrics: Record<string, number>
@@ -44,7 +44,7 @@ export class Publications {
     this.#context = context
   }
 
-  /** The same round again gives the same version. Other changes of models do not wait for it. */
+  /** Idempotent: publishing the same round again returns the same version. Does not block other model changes. */
   async publish(model: Model, publication: Publication): Promise<VersionRecord> {
     const key = JSON.stringify([model.plan.uid, publication.campaign, publication.round])
     const running =
@@ -89,7 +89,9 @@ export class Publications {
     })
   }
 
-  /** What agents report beyond the hub's versions, except versions of deleted EdgeModels with this name. */
+  /**
+   * Version numbers that agents report above the hub's latest, excluding versions of deleted EdgeModels of this name.
+   */
   #unknownVersions(model: Model): number[] {
     const latest = model.latest?.version ?? 0
     return model.agents
@@ -105,7 +107,7 @@ function findPublished({ versions }: Model, { campaign, round }: Publication): V
   return versions.find((version) => version.campaign === campaign && version.round === round)
 }
 
-/** Otherwise the new version could get a number that another one has. */
+/** With an incomplete history, the new version could reuse an existing version number. */
 function assertHistoryIsComplete(model: Model): void {
   if (!model.isFrozen && !model.mayBeOutdated) return
   const why = model.pending?.message ?? 'the hub has not compared its versions with the EdgeModel yet'

@@ -1,5 +1,5 @@
-// What a campaign with rounded downloads publishes: the very bits that its nodes have evaluated, and few bytes from the version that agents
-// have. The arithmetic is the real one; a model is its parameters.
+// With quantized downloads, the published version must be bit-identical to what the nodes evaluated, and a small delta
+// from the agents' version. Quantization is real; a fake model file holds only its parameters.
 import { readFile } from 'node:fs/promises'
 import { afterEach, expect, it } from 'vitest'
 import type { ModelCompiler, ModelDeltaParts } from '#federation/coordinator/compiler.ts'
@@ -35,20 +35,20 @@ const quantize: ModelCompiler['quantize'] = async ({ type, seed, ...parts }) => 
 }
 
 let story: Story
-/** What the hub asked for when agents had to be told of a version. */
+/** The version deltas that the hub requested from the compiler. */
 let asked: Required<ModelDeltaParts>[]
 afterEach(async () => story.end())
 
 interface Campaign {
-  /** What the manifest says. */
+  /** The number of rounds in the manifest. */
   readonly rounds: number
-  /** After which it publishes. */
+  /** The rounds after which a version is published. */
   readonly published: readonly number[]
-  /** Called when a round was evaluated, and is not published yet. */
+  /** Called after a round is evaluated and before it is published. */
   readonly evaluated?: () => Promise<void>
 }
 
-/** @returns the versions, and the digest of what the nodes have evaluated before each */
+/** Runs the campaign. Returns each version with the digest of the model that the nodes evaluated. */
 async function versionsOf({ rounds, published, evaluated }: Campaign) {
   asked = []
   const modelDelta: ModelCompiler['modelDelta'] = async (parts) => {
@@ -83,7 +83,7 @@ async function versionsOf({ rounds, published, evaluated }: Campaign) {
   return made
 }
 
-/** The file that an agent with the version before makes of what was rounded. */
+/** Rebuilds the model file as an agent would, from the previous version and the quantized deltas. */
 async function followed({ base, rounding }: Required<ModelDeltaParts>): Promise<Buffer> {
   let values = floatsIn((await readFile(base)).subarray(tinyModel(new Float32Array(0)).length))
   for (const delta of rounding.deltas)
@@ -95,37 +95,40 @@ it.each([
   { name: 'that ends as planned', rounds: 2, published: [2], steps: 1 },
   { name: 'that ends early', rounds: 9, published: [2], steps: 2 },
   { name: 'that publishes every round', rounds: 2, published: [1, 2], steps: 1 },
-])('agents follow the rounding of a campaign $name to the bits that were evaluated', async (campaign) => {
-  const made = await versionsOf(campaign)
-  const base = (await story.model()).versions.at(-1)!
-  const { stream } = story.follow('a', [])
-  const before = [base, ...made.map(({ version }) => version)].at(-2)!
-  const names = {
-    namespace: 'city',
-    name: 'traffic',
-    failureReason: '',
-    failureMessage: '',
-    failedVersion: 0,
-  }
-  stream.write({
-    softwareVersion: 'test',
-    models: [{ ...names, version: before.version, digest: before.digest }],
-  })
-  await until(() => asked.length > 0)
-  stream.cancel()
-  const { version, evaluatedDigest } = made.at(-1)!
-  expect(version.digest).toBe(evaluatedDigest)
-  expect(version.metrics).toEqual({ loss: campaign.published.at(-1) })
-  expect(asked[0]?.rounding.deltas).toHaveLength(campaign.steps)
-  expect(digestOf(await followed(asked[0]!))).toBe(version.digest)
-})
+])(
+  'lets agents rebuild the evaluated model from the quantized deltas of a campaign $name',
+  async (campaign) => {
+    const made = await versionsOf(campaign)
+    const base = (await story.model()).versions.at(-1)!
+    const { stream } = story.follow('a', [])
+    const before = [base, ...made.map(({ version }) => version)].at(-2)!
+    const names = {
+      namespace: 'city',
+      name: 'traffic',
+      failureReason: '',
+      failureMessage: '',
+      failedVersion: 0,
+    }
+    stream.write({
+      softwareVersion: 'test',
+      models: [{ ...names, version: before.version, digest: before.digest }],
+    })
+    await until(() => asked.length > 0)
+    stream.cancel()
+    const { version, evaluatedDigest } = made.at(-1)!
+    expect(version.digest).toBe(evaluatedDigest)
+    expect(version.metrics).toEqual({ loss: campaign.published.at(-1) })
+    expect(asked[0]?.rounding.deltas).toHaveLength(campaign.steps)
+    expect(digestOf(await followed(asked[0]!))).toBe(version.digest)
+  },
+)
 
-it('a hub that was gone before it published gives the same version', async () => {
+it('publishes the evaluated model even if the hub restarts before publishing', async () => {
   const [made] = await versionsOf({ rounds: 1, published: [1], evaluated: async () => story.restart() })
   expect(made?.version.digest).toBe(made?.evaluatedDigest)
 })
 
-it('nodes are told to keep the parameters that the last round will be a small difference from', async () => {
+it("asks nodes to keep the parameters that the last round's delta will be based on", async () => {
   const [made] = await versionsOf({ rounds: 2, published: [2] })
   expect(made?.kept).toBe(digestOf(bytesOf(START)))
 })

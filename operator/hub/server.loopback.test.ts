@@ -1,4 +1,4 @@
-// The port that is shared by calls and bytes: both protocols at once, their limits, and peers that fall silent.
+// The port shared by gRPC and HTTP: protocol negotiation, size limits and unresponsive peers.
 import { connect as connectTls, type ConnectionOptions } from 'node:tls'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { HUB_SERVER_NAME } from '#federation/wire/names.ts'
@@ -12,7 +12,7 @@ const NODES = Array.from({ length: 30 }, (_, i) => `node-${i}`)
 const MIB = 1024 * 1024
 
 let story: Story
-/** With a campaign of many in its first round. */
+/** Starts a hub with a 30-node campaign in its first round. */
 async function begin(options: Parameters<typeof Story.begin>[0] = {}): Promise<void> {
   story = await Story.begin(options)
   await story.modelReady()
@@ -53,22 +53,22 @@ async function negotiated(options: ConnectionOptions): Promise<string | false | 
   })
 }
 
-describe('the shared port', () => {
+describe('shared gRPC and HTTP port', () => {
   beforeEach(async () => begin())
 
   it.each([
     { offered: ['h2'], want: 'h2' },
     { offered: ['http/1.1'], want: 'http/1.1' },
     { offered: ['h2', 'http/1.1'], want: 'h2' },
-  ])('speaks $want to a client that offers $offered', async ({ offered, want }) => {
+  ])('negotiates $want with a client that offers $offered', async ({ offered, want }) => {
     expect(await negotiated({ ALPNProtocols: offered })).toBe(want)
   })
 
-  it('refuses what is neither', async () => {
+  it('rejects other ALPN protocols', async () => {
     await expect(negotiated({ ALPNProtocols: ['imap'] })).rejects.toThrow()
   })
 
-  it('carries many streams over one connection while bytes go beside them', async () => {
+  it('multiplexes many streams over one connection while serving downloads', async () => {
     const pods = NODES.map((node) => story.participant(node))
     const assignments = await Promise.all(pods.map((pod) => pod.told('train')))
     const digest = assignments[0]?.parameters?.digest ?? ''
@@ -79,7 +79,7 @@ describe('the shared port', () => {
     await until(async () => (await connectedNodes()).length === 0)
   })
 
-  it('ends a stream whose message is larger than 4 MiB, and serves the next', async () => {
+  it('closes a stream that sends a message over 4 MiB, and serves the next stream', async () => {
     const huge = story.participant('node-0')
     await huge.told('train')
     const value = { round: 1, reason: 'X', message: 'x'.repeat(5 * MIB) }
@@ -88,12 +88,12 @@ describe('the shared port', () => {
     expect((await story.participant('node-0').told('train')).round).toBe(1)
   })
 
-  it('refuses headers beyond 32 KiB', async () => {
+  it('rejects headers over 32 KiB', async () => {
     const answer = await http(story.endpoint, { path: '/', headers: { filler: 'x'.repeat(40 * 1024) } })
     expect(answer.status).toBe(431)
   })
 
-  it('ends a stream that says hello twice', async () => {
+  it('closes a stream that sends a second hello', async () => {
     const pod = story.participant('node-0')
     await pod.told('train')
     pod.send({
@@ -103,10 +103,10 @@ describe('the shared port', () => {
   })
 })
 
-describe('a peer that falls silent', () => {
+describe('unresponsive peer', () => {
   beforeEach(async () => begin({ keepaliveMs: 2_000 }))
 
-  it('is noticed, and its successor is served', async () => {
+  it('is disconnected by keepalive and can reconnect', async () => {
     const link = await Link.open({ port: story.endpoint.port })
     const clients = clientsOf({ ...story.endpoint, port: link.port })
     const pod = new TestParticipant(clients.participation, podToken('node-0'), CAMPAIGN)
@@ -120,7 +120,7 @@ describe('a peer that falls silent', () => {
     link.close()
   })
 
-  it('does not disturb the newer stream of the same pod when it is finally given up', async () => {
+  it('does not affect a newer stream of the same pod when its old connection closes', async () => {
     const link = await Link.open({ port: story.endpoint.port })
     const clients = clientsOf({ ...story.endpoint, port: link.port })
     await new TestParticipant(clients.participation, podToken('node-0'), CAMPAIGN).told('train')
@@ -136,10 +136,10 @@ describe('a peer that falls silent', () => {
   })
 })
 
-describe('a campaign of many', () => {
+describe('campaign with many nodes', () => {
   beforeEach(async () => begin())
 
-  it('answers with every participant', async () => {
+  it('lists every participant in its state', async () => {
     expect((await story.campaign()).participants).toHaveLength(campaignPlan().participants.length + 28)
   })
 })

@@ -13,25 +13,25 @@ function denial(url: string, allowed: string[]): string | undefined {
   }
 }
 
-describe('a link-local address', () => {
+describe('link-local addresses', () => {
   it.each([
     ...['169.254.0.0', '169.254.255.255', '169.254.1.1.', '169.254.1.1:8443', 'models.example@169.254.1.1'],
     ...['0xa9fe0101', '2851995905', '0251.0376.1.1', '169.254.257', '169%2e254.1.1'],
     ...['[fe80::1]', '[FEBF::1]', '[::ffff:169.254.1.1]', '[0:0:0:0:0:ffff:a9fe:101]', '[::169.254.1.1]'],
     ...['[::ffff:0:169.254.1.1]', '[64:ff9b::169.254.1.1]', '[64:ff9b:1::a9fe:101]', '[2002:a9fe:101::1]'],
-  ])('is denied as %s, even when it is listed', (host) => {
+  ])('denies %s even if it is an allowed source', (host) => {
     expect(denial(`https://${host}/model`, ['*', `https://${host}`])).toContain('link-local')
   })
 
   it.each([
     ...['169.253.255.255', '169.255.0.0', '10.0.0.1', '127.0.0.1', '169.254.example', 'models.example'],
     ...['[fec0::1]', '[::1]', '[2001:db8::a9fe:101]', '[::ffff:192.0.2.1]'],
-  ])('is not %s', (host) => {
+  ])('allows %s, which is not link-local', (host) => {
     expect(denial(`https://${host}/model`, ['*'])).toBeUndefined()
   })
 })
 
-describe('the allowed sources', () => {
+describe('allowed sources', () => {
   const allowed = ['https://models.example/team', 'https://*.cdn.example', 'https://[2001:db8::1]:8443/a/']
 
   it.each([
@@ -40,7 +40,7 @@ describe('the allowed sources', () => {
     'https://MODELS.example.:443/team/group%2Fproject/a..b.onnx',
     'https://eu.west.cdn.example/a.onnx',
     'https://[2001:db8:0::1]:8443/a/b',
-  ])('include %s', (url) => {
+  ])('allows %s', (url) => {
     expect(denial(url, allowed)).toBeUndefined()
   })
 
@@ -55,15 +55,15 @@ describe('the allowed sources', () => {
     'https://models.example@other.example/team/a.onnx',
     'https://cdn.example/a.onnx',
     'https://othercdn.example/a.onnx',
-  ])('exclude %s', (url) => {
+  ])('denies %s', (url) => {
     expect(denial(url, allowed)).toBe(`the chart value hub.allowedSources allows only ${allowed.join(', ')}`)
   })
 
-  it('can be none', () => {
+  it('denies every URL when the list is empty', () => {
     expect(denial('https://models.example/a', [])).toContain('allows no https source')
   })
 
-  it('are written as https addresses, with a wildcard only for subdomains', () => {
+  it('accepts only HTTPS URLs as patterns, with wildcards only for subdomains', () => {
     const wrong = [
       '',
       'models.example',
@@ -81,7 +81,7 @@ describe('the allowed sources', () => {
   })
 })
 
-describe('a host name', () => {
+describe('denyLinkLocal', () => {
   const resolve = (...answer: Parameters<Parameters<LookupFunction>[2]>) =>
     new Promise<unknown>((done) => {
       const lookup = denyLinkLocal((_name, _options, callback) => {
@@ -94,7 +94,7 @@ describe('a host name', () => {
   const usual = { address: '192.0.2.1', family: 4 }
 
   it.each(['169.254.1.1', 'fe80::1%eth0', '::ffff:169.254.1.1'])(
-    'is denied if any address is %s',
+    'denies a host name if any of its addresses is %s',
     async (address) => {
       const message = `models.example resolves to the link-local address ${address}, which is always denied`
       expect(await resolve(null, address)).toEqual(new SourceDeniedError(message))
@@ -102,7 +102,7 @@ describe('a host name', () => {
     },
   )
 
-  it('keeps other addresses and errors', async () => {
+  it('passes other addresses and errors through', async () => {
     expect(await resolve(null, [usual])).toEqual([usual])
     const error = new Error('ENOTFOUND')
     expect(await resolve(error, undefined as never)).toBe(error)

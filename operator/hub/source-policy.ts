@@ -20,7 +20,7 @@ for (const prefix of ['::ffff:', '::', '::ffff:0:', '64:ff9b::', '64:ff9b:1::'])
   LINK_LOCAL.addSubnet(`${prefix}a9fe:0`, 112, 'ipv6')
 LINK_LOCAL.addSubnet('2002:a9fe::', 32, 'ipv6')
 
-/** False for a host name. */
+/** Returns false for a host name. */
 function isLinkLocal(host: string): boolean {
   const address = host.replace(/^\[(.*)\]$/, '$1').replace(/%.*/, '')
   const family = isIP(address)
@@ -52,7 +52,7 @@ function isBelow(path: string, prefix: string): boolean {
   return path === prefix || path.startsWith(prefix.endsWith('/') ? prefix : `${prefix}/`)
 }
 
-/** The socket connects to the very addresses that were checked, so a name cannot change in between. */
+/** Wraps a DNS lookup. The socket connects to exactly the checked addresses, which prevents DNS rebinding. */
 export function denyLinkLocal(lookup: LookupFunction): LookupFunction {
   return (hostname, options, callback) => {
     lookup(hostname, options, (error, result, family) => {

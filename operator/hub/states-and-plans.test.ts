@@ -28,14 +28,14 @@ import { modelPlan } from './testing/story.ts'
 const KIB = 1024
 const NODES = Array.from({ length: 10_000 }, (_, i) => `ip-${10_000 + i}.eu-central-1.compute.internal`)
 
-/** A hub with one campaign, whose state is what the test says. */
+/** Creates a hub with one campaign, whose state the test supplies. */
 function hubOf(state: () => CampaignState, instance = 'hub', finished = false): StatesAndPlans {
   const campaign = { plan: { finished } } as Partial<Campaign> as Campaign
   const campaigns = { get: () => campaign } as Partial<Campaigns> as Campaigns
   return new StatesAndPlans({ instance, campaigns, models: {} as Partial<Models> as Models, stateOf: state })
 }
 
-/** As it comes over the wire. */
+/** Reads the changes and round-trips them through the wire encoding. */
 function answerOf(hub: StatesAndPlans, request: StateRequest): StateChanges {
   return StateChanges.decode(StateChanges.encode(hub.changes(request)).finish())
 }
@@ -58,8 +58,8 @@ const step = fc.record({
   event: fc.constantFrom('none', 'none', 'answerLost', 'hubRestarts', 'operatorRestarts'),
 })
 
-describe('the state that the operator puts together', () => {
-  it('is the whole one, whatever changes and gets lost', async () => {
+describe('state that the operator reassembles from diffs', () => {
+  it("equals the hub's state despite restarts and lost responses", async () => {
     await fc.assert(
       fc.asyncProperty(fc.array(step, { maxLength: 12 }), async (steps) => {
         let state = CampaignState.fromPartial({})
@@ -73,7 +73,7 @@ describe('the state that the operator puts together', () => {
         let operator = new States(read)
         for (const [index, { participants, attempt, event }] of steps.entries()) {
           const current = attempt && RoundState.fromPartial({ ...attempt, attempt: index + 1 })
-          // An attempt goes on in half of the steps.
+          // Every second step continues the previous attempt.
           state = { ...state, participants, current: index % 2 === 0 ? current : state.current }
           if (event === 'hubRestarts') hub = hubOf(() => state, `hub-${(restarts += 1)}`)
           if (event === 'operatorRestarts') operator = new States(read)
@@ -86,7 +86,7 @@ describe('the state that the operator puts together', () => {
     )
   })
 
-  it('has all nodes of a finished campaign, which neither side keeps', async () => {
+  it('includes all nodes of a finished campaign, which neither side caches', async () => {
     const state = CampaignState.fromPartial({ participants: [{ node: 'a' }] })
     const hub = hubOf(() => state, 'hub', true)
     const asked: string[] = []
@@ -99,14 +99,14 @@ describe('the state that the operator puts together', () => {
   })
 })
 
-describe('ten thousand nodes', () => {
+describe('10,000 nodes', () => {
   let directory: string
   beforeEach(async () => {
     directory = await mkdtemp(join(tmpdir(), 'tributary-fleet-'))
   })
   afterEach(async () => rm(directory, { recursive: true, force: true }))
 
-  /** All agents fail with messages of 512 characters, each of which takes three bytes. */
+  /** Every agent fails with a message of 512 three-byte characters. */
   async function failingModel(): Promise<Model> {
     const model = await Model.create(directory, checkModelPlan(modelPlan({ servingNodes: NODES })))
     const failure = { failureReason: 'ModelNotLoadable', failureMessage: '不'.repeat(512), failedVersion: 2 }
@@ -115,7 +115,7 @@ describe('ten thousand nodes', () => {
     return model
   }
 
-  it('that all fail fit into messages of 512 KiB, and fifty of them say why', async () => {
+  it('sends the state in chunks under 512 KiB when all agents fail, with 50 failure messages', async () => {
     const model = await failingModel()
     const models = { get: () => model } as Partial<Models> as Models
     const hub = new StatesAndPlans({
@@ -134,16 +134,16 @@ describe('ten thousand nodes', () => {
     expect(told.filter(({ failureMessage }) => failureMessage !== '').map((agent) => agent.node)).toEqual(
       NODES.slice(0, 50),
     )
-    // An operator of an older release gets all of it at once.
+    // An older operator receives the whole state in one message.
     expect(ModelState.encode(model.state()).finish().byteLength).toBeLessThan(3 * KIB * KIB)
-    // Agents that repeat themselves are no news.
+    // Repeated identical reports are not changes.
     for (const { lastReportUnixMs, ...agent } of model.agents.all())
       expect(model.agents.report({ ...agent, lastReportMs: lastReportUnixMs + 30_000 })).toBe('nothing')
     const second = hub.changes({ kind: Kind.MODEL, uid: MODEL, version: first.version })
     expect(StateChanges.encode(second).finish().byteLength).toBeLessThan(KIB)
   })
 
-  it('that all take part are planned in messages of 512 KiB', () => {
+  it('splits a plan with all nodes into chunks under 512 KiB', () => {
     const round = {
       round: 1,
       attempt: 1,

@@ -1,5 +1,5 @@
-// The operator's calls whose messages grow with the fleet: states, of which it gets what changed, and plans, which are applied once all of
-// their bytes have come.
+// The Control calls whose messages grow with the fleet. States are sent as diffs; plans are streamed in chunks and
+// applied once complete.
 import { digestOf } from '#federation/wire/digest.ts'
 import {
   Change_Kind,
@@ -25,7 +25,7 @@ import { Told } from './told.ts'
 interface Context {
   readonly models: Models
   readonly campaigns: Campaigns
-  /** A name that no other hub process has. */
+  /** Unique ID of this hub process. */
   readonly instance: string
   readonly stateOf: (campaign: Campaign) => CampaignState
 }
@@ -35,7 +35,7 @@ const UNKNOWN = { version: '', whole: true, gone: [], plan: '', model: undefined
 export class StatesAndPlans {
   readonly #context: Context
   readonly #told: Told
-  /** Digests of the plans that were applied last: the operator does not send them again. */
+  /** Digest of each object's last applied plan, so that the operator can skip resending it. */
   readonly #plans = new WeakMap<Model | Campaign, string>()
 
   constructor(context: Context) {
@@ -50,7 +50,8 @@ export class StatesAndPlans {
       case Change_Kind.CAMPAIGN: {
         const changes = this.#ofCampaign(uid, version)
         if (!identity || !changes.campaign) return changes
-        // Empty rather than absent without a record: that tells the operator that this hub keeps records.
+        // Without a record this is empty, not absent, which shows the operator that this hub supports completion
+        // records.
         const completion = this.#context.campaigns.completions.find(identity)
         return { ...changes, campaign: { ...changes.campaign, completion } }
       }
@@ -73,7 +74,7 @@ export class StatesAndPlans {
     const { models, campaigns } = this.#context
     if (kind.$case === 'campaign' && kind.value.completion !== undefined)
       return campaigns.completions.save(checkCompletionPlan(kind.value))
-    // Should this fail half-way, the hub has neither plan for sure.
+    // Clear the digest first: if applying fails halfway, neither the old nor the new plan is known to be in effect.
     const known = (kind.$case === 'model' ? models : campaigns).get(kind.value.uid)
     if (known) this.forgetPlan(known)
     const planned =
@@ -83,7 +84,7 @@ export class StatesAndPlans {
     this.#plans.set(planned, digestOf(bytes))
   }
 
-  /** Another plan is applied, as by an operator of an older release. */
+  /** Call when a plan is applied by another route, such as the unary calls of an older operator. */
   forgetPlan(planned: Model | Campaign): void {
     this.#plans.delete(planned)
   }
@@ -115,18 +116,18 @@ export class StatesAndPlans {
       campaign: { ...state, participants: changed, current: shown },
     }
     if (!campaign.plan.finished) return answer
-    // Hardly anyone asks again: neither side keeps the nodes in memory.
+    // Finished campaigns are rarely read again, so neither side caches their node states.
     this.#told.forget(campaign)
     return { ...answer, version: '' }
   }
 }
 
-/** An agent repeats itself every 30 s: that is no news. */
+/** Clears the report time: agents resend their report every 30 s, which must not count as a change. */
 function ofAgent(state: AgentState): AgentState {
   return { ...state, lastReportUnixMs: 0 }
 }
 
-/** Without what changes while a node trains: the operator does not use it. */
+/** Clears the fields that change constantly during training. The operator does not use them. */
 function ofParticipant(state: ParticipantState): ParticipantState {
   return { ...state, lastSeenUnixMs: 0, steps: 0, totalSteps: 0 }
 }

@@ -1,6 +1,6 @@
-// A campaign of every strategy, from its configuration to the merged model, over real connections. The hub is killed when all
-// updates of a round but one are accepted, and again when the last one was acknowledged. What is merged must be what the
-// papers' formulas say, and have the bits of a hub that was left in peace.
+// Runs a campaign for every strategy over real connections. The hub is killed before the last update of each round, and
+// again after acknowledging it. The result must match the formula in the strategy's paper and be bit-identical to that
+// of an undisturbed hub.
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -28,7 +28,7 @@ const TIMEOUT_MS = 5 * 60_000
 const campaignOf = (index: number): string =>
   `f0000000-0000-4000-8000-${(0x100 + index).toString(16).padStart(12, '0')}`
 
-/** What a node sends in a round: the last node lies, all others agree more or less. */
+/** A node's update for a round. The last node is Byzantine; the others roughly agree. */
 function sentBy(node: string, round: number): Sent {
   const index = NODES.indexOf(node)
   const [common, own] = [new Float32Array(2 * PARAMETERS), new Float32Array(2 * PARAMETERS)]
@@ -47,14 +47,14 @@ function sentBy(node: string, round: number): Sent {
   }
 }
 
-/** By strategy, then by round: the digest of the merged parameters, and these. */
+/** The merged parameters and their digest, indexed by strategy and then by round. */
 type Merged = { digest: string; parameters: number[] }[][]
 
 class Campaigns {
   readonly #hub: MortalHub
   readonly #folder: string
   readonly #disturbed: boolean
-  /** Digests of what the campaigns' present round starts from. */
+  /** Digest of the parameters that each campaign's current round starts from. */
   readonly #bases = STRATEGIES.map(() => sha256(Buffer.alloc(4 * PARAMETERS)))
 
   constructor(hub: MortalHub, folder: string, disturbed: boolean) {
@@ -79,7 +79,7 @@ class Campaigns {
     return merged
   }
 
-  /** In peace the nodes send in their order, otherwise from the last to the first. */
+  /** The disturbed run uploads in reverse node order, to show that order does not matter. */
   async #finish(round: number): Promise<void> {
     const order = this.#disturbed ? NODES.toReversed() : NODES
     const last = order.at(-1) ?? ''
@@ -203,15 +203,15 @@ const named = STRATEGIES.map((strategy, index) => {
   return { name: [type, ...Object.entries(members).flat()].join(' '), index, strategy }
 })
 
-describe('a hub that is killed between acceptance and commit', () => {
-  it.each(named)('merges to the same bits by $name', ({ index }) => {
+describe('hub killed between accepting updates and committing the round', () => {
+  it.each(named)('merges bit-identically with $name', ({ index }) => {
     const digests = (of: Merged): string[] => of[index]?.map(({ digest }) => digest) ?? []
     expect(digests(calm)).toHaveLength(ROUNDS)
     expect(new Set(digests(calm)).size).toBe(ROUNDS)
     expect(digests(disturbed)).toEqual(digests(calm))
   })
 
-  it.each(named)('merges what the formula of $name says', ({ index, strategy }) => {
+  it.each(named)('matches the reference formula of $name', ({ index, strategy }) => {
     const formula = formulaOf(readStrategyConfiguration(strategy))
     let parameters: readonly number[] = Array<number>(PARAMETERS).fill(0)
     for (const [at, { parameters: merged }] of (disturbed[index] ?? []).entries()) {
@@ -225,7 +225,7 @@ describe('a hub that is killed between acceptance and commit', () => {
     }
   })
 
-  it('has a campaign of every strategy that merges by rounds', () => {
+  it('covers every strategy except FedBuff', () => {
     const all = Object.keys(ALL)
     const tried = new Set<string>(STRATEGIES.map(({ type }) => type))
     expect(all.filter((type) => !tried.has(type))).toEqual(['FedBuff'])

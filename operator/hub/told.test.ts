@@ -7,15 +7,20 @@ function state(node: string, value = 0): { node: string; value: number } {
   return { node, value }
 }
 
-describe('what the operator is told of many nodes', () => {
+describe('StateDiffer', () => {
   it.each([
-    { name: 'nothing new', next: [state('a'), state('b')], changed: [], gone: [] },
-    { name: 'a node that changed', next: [state('a'), state('b', 1)], changed: ['b'], gone: [] },
-    { name: 'a node that came', next: [state('a'), state('b'), state('c')], changed: ['c'], gone: [] },
-    { name: 'a node that went', next: [state('b')], changed: [], gone: ['a'] },
-    { name: 'all of that', next: [state('b', 1), state('c')], changed: ['b', 'c'], gone: ['a'] },
-    { name: 'the end of all', next: [], changed: [], gone: ['a', 'b'] },
-  ])('is $name', ({ next, changed, gone }) => {
+    { name: 'no changes', next: [state('a'), state('b')], changed: [], gone: [] },
+    { name: 'a changed node', next: [state('a'), state('b', 1)], changed: ['b'], gone: [] },
+    { name: 'an added node', next: [state('a'), state('b'), state('c')], changed: ['c'], gone: [] },
+    { name: 'a removed node', next: [state('b')], changed: [], gone: ['a'] },
+    {
+      name: 'changed, added and removed nodes together',
+      next: [state('b', 1), state('c')],
+      changed: ['b', 'c'],
+      gone: ['a'],
+    },
+    { name: 'the removal of all nodes', next: [], changed: [], gone: ['a', 'b'] },
+  ])('reports $name', ({ next, changed, gone }) => {
     const told = new Told('hub')
     const first = told.since(MODEL, '', { states: [state('a'), state('b')] })
     expect(first).toMatchObject({ whole: true, changed: [state('a'), state('b')], gone: [] })
@@ -25,20 +30,20 @@ describe('what the operator is told of many nodes', () => {
     expect(second.gone).toEqual(gone)
   })
 
-  it('is a node whose state has lost a field, as when a hold ends', () => {
+  it('reports a node whose state lost a field, as when a hold ends', () => {
     const told = new Told('hub')
     const first = told.since(MODEL, '', { states: [{ ...state('a'), heldSinceUnixMs: 1 }] })
     expect(told.since(MODEL, first.version, { states: [state('a')] }).changed).toEqual([state('a')])
   })
 
   it.each([
-    { name: 'an answer was lost', known: (first: string) => first },
-    { name: 'the operator has started anew', known: () => '' },
+    { name: 'a response was lost', known: (first: string) => first },
+    { name: 'the operator restarted', known: () => '' },
     {
-      name: 'the hub has started anew',
+      name: 'the hub restarted',
       known: () => new Told('earlier').since(MODEL, '', { states: [] }).version,
     },
-  ])('is everything when $name', ({ known }) => {
+  ])('returns all nodes when $name', ({ known }) => {
     const told = new Told('hub')
     const first = told.since(MODEL, '', { states: [state('a')] })
     told.since(MODEL, first.version, { states: [state('a', 1)] })
@@ -46,7 +51,7 @@ describe('what the operator is told of many nodes', () => {
     expect(next).toMatchObject({ whole: true, changed: [state('a', 1)] })
   })
 
-  it('names the nodes of an attempt once', () => {
+  it('returns the nodes of an attempt only once', () => {
     const told = new Told('hub')
     const [asked, others] = [['a'], ['b']]
     const first = told.since(MODEL, '', { states: [], asked })
@@ -56,7 +61,7 @@ describe('what the operator is told of many nodes', () => {
     expect(told.since(MODEL, second.version, { states: [], asked: others }).asked).toEqual(['b'])
   })
 
-  it('is apart for each model', () => {
+  it('tracks each model separately', () => {
     const told = new Told('hub')
     const { version } = told.since(MODEL, '', { states: [state('a')] })
     expect(told.since({ uid: 'other' }, version, { states: [state('a')] }).whole).toBe(true)

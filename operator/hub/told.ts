@@ -1,5 +1,5 @@
-// Remembers what the operator was told last of each model and campaign, so that the next answer has only the nodes whose state is another
-// since. Whoever names any other version is told of all nodes: after a restart of either side, or when an answer was lost.
+// Remembers the last state sent to the operator for each model and campaign, so that the next response contains only
+// changed nodes. A request with any other version (after a restart or a lost response) gets all nodes.
 import type { StateChanges } from '#federation/wire/generated/tributary.ts'
 
 interface NodeState {
@@ -22,16 +22,16 @@ export class Told {
   readonly #last = new WeakMap<object, Answer>()
   #answers = 0
 
-  /** @param process a name that no other hub process has */
+  /** @param instance unique ID of this hub process */
   constructor(process: string) {
     this.#process = process
   }
 
   /**
-   * What differs from the version that the operator has.
+   * Returns the changes since `version`, the version that the operator has.
    * @param subject the model or campaign
-   * @param states of all its nodes, which do not change afterwards
-   * @param asked nodes of the current attempt, the same list as long as it is the same attempt
+   * @param states the states of all its nodes; must not be mutated afterwards
+   * @param asked the nodes of the current attempt; must be the same array throughout an attempt
    */
   since<State extends NodeState>(
     subject: object,
@@ -55,15 +55,15 @@ export class Told {
     }
   }
 
-  /** The next answer has all nodes: for what is looked at so seldom that it is not worth the memory. */
+  /** Frees the snapshot of a rarely read subject. The next response contains all nodes. */
   forget(subject: object): void {
     this.#last.delete(subject)
   }
 }
 
-/** A node's state holds texts, numbers and truth values alone. */
+/** A shallow comparison is enough: node states contain only strings, numbers and booleans. */
 function isSame(before: NodeState | undefined, state: NodeState): boolean {
-  // A field that has gone is a change, too.
+  // A removed field is also a change.
   if (!before || Object.keys(before).length !== Object.keys(state).length) return false
   for (const name in state) {
     const field = name as keyof NodeState

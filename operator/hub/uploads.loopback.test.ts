@@ -1,4 +1,4 @@
-// Uploads byte by byte over real TLS: what is taken, resumed, acknowledged again and refused.
+// The upload protocol over real TLS: accepting, resuming, re-acknowledging and rejecting updates.
 import { appendFile, mkdir, readdir, stat, symlink } from 'node:fs/promises'
 import { join } from 'node:path'
 import { connect, type TLSSocket } from 'node:tls'
@@ -36,7 +36,7 @@ const token = podToken('a')
 let story: Story
 let update: TestUpdate
 
-/** A hub with a round that waits for the update of node a. */
+/** Starts a hub whose round is waiting for node a's update. */
 async function begin(changes: Partial<HubOptions> = {}): Promise<void> {
   story = await Story.begin(changes)
   story.test.files.set(MODEL_URI, tinyModel(new Float32Array(PARAMETERS)))
@@ -50,7 +50,7 @@ async function begin(changes: Partial<HubOptions> = {}): Promise<void> {
 beforeEach(async () => begin())
 afterEach(async () => story.end())
 
-/** Connections that stand still for so long are ended; whole uploads take a moment on a machine that does. */
+/** Restarts with a 3 s idle timeout, long enough that normal uploads survive a briefly stalled machine. */
 async function beginImpatient(): Promise<void> {
   await story.end()
   await begin({ idleMs: 3_000 })
@@ -98,7 +98,7 @@ async function openSocket(): Promise<TLSSocket> {
   return socket
 }
 
-/** Bytes of the update on the hub's disk, durable or not. */
+/** Number of bytes of the update on the hub's disk, whether synced or not. */
 async function spooled(): Promise<number> {
   const { campaign, round, participant, bytes } = update
   const name = `${sha256(bytes).slice('sha256:'.length)}.update`
@@ -109,7 +109,7 @@ async function spooled(): Promise<number> {
   )
 }
 
-/** Opens an upload and sends only a part of the body that its headers promise. */
+/** Starts an upload and sends only the first `sent` bytes of the declared body. */
 async function stalledUpload(sent: number): Promise<TLSSocket> {
   const socket = await openSocket()
   const headers = {
@@ -125,8 +125,8 @@ async function stalledUpload(sent: number): Promise<TLSSocket> {
   return socket
 }
 
-describe('an update', () => {
-  it('is accepted in one request, and acknowledged again when it is sent again', async () => {
+describe('update upload', () => {
+  it('is accepted in one request, and acknowledged again when it is resent', async () => {
     for (let turn = 0; turn < 2; turn++) {
       const answer = await send()
       expect(answer.status).toBe(201)
@@ -139,7 +139,7 @@ describe('an update', () => {
     expect((await story.campaign()).current).toMatchObject({ received: 1, samples: 5 })
   })
 
-  it('travels in pieces', async () => {
+  it('can be sent in chunks', async () => {
     const first = await send({}, { to: 30_000 })
     expect([first.status, first.headers[UPLOAD_HEADERS.offset]]).toEqual([204, '30000'])
     expect((await head()).headers).toMatchObject({ [UPLOAD_HEADERS.offset]: '30000' })
@@ -147,14 +147,14 @@ describe('an update', () => {
     expect((await send({}, { from: 30_001 })).status).toBe(201)
   })
 
-  it('resumes after a restart of the hub', async () => {
+  it('resumes after a hub restart', async () => {
     await send({}, { to: 30_000 })
     await story.restart()
     expect((await head()).headers).toMatchObject({ [UPLOAD_HEADERS.offset]: '30000' })
     expect((await send({}, { from: 30_000 })).status).toBe(201)
   })
 
-  it('is completed by an empty request when a crash came after its last byte', async () => {
+  it('is completed by an empty request if the hub crashed after the last byte', async () => {
     await send({}, { to: BYTES - 4 })
     const spooled = join(
       story.test.directory,
@@ -169,7 +169,7 @@ describe('an update', () => {
     expect((await send({}, { from: BYTES })).status).toBe(201)
   })
 
-  it('tells the right offset when the announced one is wrong', async () => {
+  it('returns the correct offset when the request has a wrong offset', async () => {
     await send({}, { to: 1_000 })
     const answer = await send({}, { from: 2_000 })
     expect(answer.status).toBe(409)
@@ -177,7 +177,7 @@ describe('an update', () => {
     expect(answer.headers[UPLOAD_HEADERS.offset]).toBe('1000')
   })
 
-  it('of other bytes is refused once one is accepted, naming both digests', async () => {
+  it('rejects different bytes after an update was accepted, and names both digests', async () => {
     await send()
     const other = someUpdate(2)
     const answer = await send({ bytes: other })
@@ -187,7 +187,7 @@ describe('an update', () => {
     expect(problem(answer).detail).toContain(sha256(other))
   })
 
-  it('of other bytes is told to the operator with both digests, once a node, also after a restart', async () => {
+  it('reports conflicting bytes to the operator once per node, also after a restart', async () => {
     await send()
     for (const seed of [2, 3]) expect((await send({ bytes: someUpdate(seed) })).status).toBe(409)
     const digests = { acceptedDigest: sha256(update.bytes), refusedDigest: sha256(someUpdate(2)) }
@@ -197,12 +197,12 @@ describe('an update', () => {
     expect((await story.campaign()).conflicts).toEqual(want)
   })
 
-  it('starts anew when a participant trained again before anything was accepted', async () => {
+  it('starts over if the participant retrained before its update was accepted', async () => {
     await send({}, { to: 1_000 })
     expect((await send({ bytes: someUpdate(2) })).status).toBe(201)
   })
 
-  it('may arrive in any order: the merged parameters have the same bits', async () => {
+  it('merges bit-identically regardless of arrival order', async () => {
     const digests: string[] = []
     for (const order of [
       ['a', 'b'],
@@ -225,10 +225,10 @@ describe('an update', () => {
   })
 })
 
-describe('an update that is written over one that was merged', () => {
+describe('upload that reuses the file of a merged update', () => {
   beforeEach(beginImpatient)
 
-  it('is resumed after a cut, and its own bits are merged', async () => {
+  it('resumes after an interruption and merges only the new bytes', async () => {
     const pods = { a: story.participant('a'), b: story.participant('b') }
     const sent = async (node: 'a' | 'b', seed: number): Promise<void> => {
       const given = await story.updateOf(pods[node], node, someUpdate(seed), 5)
@@ -261,48 +261,53 @@ describe('an update that is written over one that was merged', () => {
   })
 })
 
-describe('an update is refused', () => {
+describe('upload validation', () => {
   const broken = Buffer.from(someUpdate(1))
   broken.writeFloatLE(Number.NaN, 4 * 777)
   it.each([
     {
-      name: 'with a number that is not finite',
+      name: 'with a non-finite value',
       change: { bytes: broken },
       status: 422,
       said: 'value 777 is not a finite',
     },
     {
-      name: 'of another size',
+      name: 'of the wrong size',
       change: { bytes: floats(1, 2) },
       status: 422,
       said: '8 bytes; 20000 values take 80000 as Float32',
     },
     { name: 'without samples', change: { samples: 0 }, status: 422, said: 'update-samples is "0"' },
     { name: 'without steps', change: { steps: 0 }, status: 422, said: 'update-steps is "0"' },
-    { name: 'with half a sample', change: { samples: 1.5 }, status: 422, said: 'update-samples is "1.5"' },
     {
-      name: 'with a loss that is not a number',
+      name: 'with a fractional sample count',
+      change: { samples: 1.5 },
+      status: 422,
+      said: 'update-samples is "1.5"',
+    },
+    {
+      name: 'with a NaN loss',
       change: { loss: Number.NaN },
       status: 422,
       said: 'update-loss is "NaN"',
     },
     {
-      name: 'with a loss that no sum of losses would survive',
+      name: 'with a loss large enough to overflow a sum',
       change: { loss: 1e308 },
       status: 422,
       said: 'update-loss is "1e+308"; expected a finite number of at most',
     },
     {
-      name: 'with what its strategy does not ask for',
+      name: 'with a header that its strategy does not use',
       change: { initialLoss: 1 },
       status: 422,
-      said: 'update-initial-loss is not for FedAvg',
+      said: 'update-initial-loss is not allowed with FedAvg',
     },
     {
-      name: 'with more samples than any node has',
+      name: 'with too many samples',
       change: { samples: 1_000_000_001 },
       status: 422,
-      said: 'update-samples is "1000000001"; expected a whole number from 1 to 1000000000',
+      said: 'update-samples is "1000000001"; expected an integer from 1 to 1000000000',
     },
     {
       name: 'trained from other parameters',
@@ -316,37 +321,42 @@ describe('an update is refused', () => {
       status: 404,
       said: 'round 2 has not been opened',
     },
-    { name: 'for an unknown campaign', change: { campaign: 'nope' }, status: 404, said: 'no campaign nope' },
     {
-      name: 'in the name of another node',
+      name: 'for an unknown campaign',
+      change: { campaign: 'nope' },
+      status: 404,
+      said: 'campaign nope not found',
+    },
+    {
+      name: 'on behalf of another node',
       change: { participant: 'b' },
       status: 403,
       said: 'cannot send the update of b',
     },
-  ])('$name', async ({ change, status, said }) => {
+  ])('rejects an update $name', async ({ change, status, said }) => {
     const answer = await send(change)
     expect(answer.status).toBe(status)
     expect(problem(answer).detail).toContain(said)
     expect((await story.campaign()).current).toMatchObject({ received: 0 })
   })
 
-  it('when its bytes are not those of its digest, and may then be sent again', async () => {
+  it('rejects bytes that do not match the digest, and allows a retry', async () => {
     const path = updatePath(update.campaign, update.round, 'a')
     const headers = { ...uploadHeaders(update), 'content-length': String(BYTES) }
     const answer = await http(story.endpoint, { method: 'PATCH', path, token, headers }, someUpdate(9))
     expect(answer.status).toBe(422)
-    expect(problem(answer).detail).toContain('announced was')
+    expect(problem(answer).detail).toContain(`expected ${sha256(update.bytes)}`)
     expect((await send()).status).toBe(201)
   })
 
-  it('when a request is larger than a request may be', async () => {
+  it('rejects a request above the maximum chunk size', async () => {
     const path = updatePath(update.campaign, update.round, 'a')
     const headers = { ...uploadHeaders(update), 'content-length': String(MAXIMUM_CHUNK_BYTES + 1) }
     const answer = http(story.endpoint, { method: 'PATCH', path, token, headers }, Buffer.alloc(0))
     expect((await answer.catch(() => ({ status: 413 }))).status).toBe(413)
   })
 
-  it('when more bytes follow than were announced, whatever content-length says', async () => {
+  it('rejects a chunked body that is longer than the declared update', async () => {
     const path = updatePath(update.campaign, update.round, 'a')
     const headers = { ...uploadHeaders(update), 'transfer-encoding': 'chunked' }
     const body = Buffer.concat([update.bytes, floats(1)])
@@ -355,7 +365,7 @@ describe('an update is refused', () => {
     expect((await story.campaign()).current).toMatchObject({ received: 0 })
   })
 
-  it('when the volume is full, and the client is told so', async () => {
+  it('rejects an update with DiskFull when the volume is full', async () => {
     const folder = join(story.test.directory, 'campaigns', CAMPAIGN, 'rounds/1/updates/a')
     await mkdir(folder, { recursive: true })
     await symlink('/dev/full', join(folder, `${sha256(update.bytes).slice(7)}.update`))
@@ -364,14 +374,14 @@ describe('an update is refused', () => {
     expect(problem(answer).title).toBe('DiskFull')
   })
 
-  it('when the round is over: late', async () => {
+  it('rejects an update after its round has closed, and deletes its file', async () => {
     const { round } = campaignPlan()
     if (!round) throw new Error('unreachable')
     await send()
     await story.applyCampaign({ round: { ...round, attempt: 2, minimumUpdates: 1, deadlineSeconds: 1 } })
     await story.phase(RoundState_Phase.EVALUATING)
     const late = { ...update, participant: 'b' }
-    // What a request leaves that ended after the merge had dropped everything.
+    // Simulate a file left by a request that finished after the merge had cleaned up.
     const updates = join(story.test.directory, 'campaigns', CAMPAIGN, 'rounds/1/updates')
     await until(async () => (await readdir(join(updates, 'a'))).join() === 'update.json')
     const folder = join(updates, 'b')
@@ -385,15 +395,15 @@ describe('an update is refused', () => {
   })
 })
 
-describe('bytes that the disk could not keep, of which the kernel tells once', () => {
-  it('are not acknowledged by the next request that brings the rest of the update', async () => {
+describe('fsync error that the kernel reports only once', () => {
+  it('prevents the next request from completing the update with the lost bytes', async () => {
     await failNext('datasync', 'EIO')
     expect((await send()).status).toBe(503)
     expect((await send({}, { from: BYTES })).status).toBe(409)
     expect((await send()).status).toBe(201)
   })
 
-  it('do not count as arrived when it is asked for them again', async () => {
+  it('resets the offset that a HEAD request returns', async () => {
     expect((await send({}, { to: 10_000 })).status).toBe(204)
     await failNext('datasync', 'EIO')
     expect((await head()).status).toBe(503)
@@ -401,15 +411,15 @@ describe('bytes that the disk could not keep, of which the kernel tells once', (
   })
 })
 
-describe('a connection that hangs', () => {
-  it('is taken over by the next request for the same update', async () => {
+describe('stalled upload', () => {
+  it('is superseded by the next request for the same update', async () => {
     const hanging = await stalledUpload(10_000)
     await until(async () => (await spooled()) === 10_000)
     expect((await send({}, { from: 10_000 })).status).toBe(201)
     hanging.destroy()
   })
 
-  it('is ended by the question how much has arrived, and what it held can no longer be accepted', async () => {
+  it('is aborted by a HEAD request and can no longer complete', async () => {
     const hanging = await stalledUpload(BYTES - 1)
     await until(async () => (await spooled()) === BYTES - 1)
     const answered = new Promise<void>((resolve) =>
@@ -422,7 +432,7 @@ describe('a connection that hangs', () => {
     hanging.destroy()
   })
 
-  it('is ended when it stands still', async () => {
+  it('is closed after the idle timeout', async () => {
     await beginImpatient()
     const hanging = await stalledUpload(10_000)
     await new Promise<void>((resolve) => hanging.once('close', () => resolve()))
@@ -430,13 +440,13 @@ describe('a connection that hangs', () => {
   })
 })
 
-describe('a connection that never says what it wants', () => {
+describe('connection that never completes a request', () => {
   beforeEach(beginImpatient)
 
   it.each([
     { name: 'nothing', sent: '' },
     { name: 'half a header', sent: 'GET / HTTP/1.1\r\nhost: hub\r\n' },
-  ])('is ended after $name', async ({ sent }) => {
+  ])('is closed after sending $name', async ({ sent }) => {
     const socket = await openSocket()
     socket.write(sent)
     socket.resume()
@@ -444,11 +454,11 @@ describe('a connection that never says what it wants', () => {
   })
 })
 
-describe('a blob', () => {
+describe('blob download', () => {
   it.each([
     { name: 'whole', range: undefined, status: 200, want: [0, BYTES] },
     { name: 'from an offset', range: 'bytes=79990-', status: 206, want: [79_990, BYTES] },
-    { name: 'whole for a range that is not understood', range: 'bytes=0-5', status: 200, want: [0, BYTES] },
+    { name: 'in full if the range is unsupported', range: 'bytes=0-5', status: 200, want: [0, BYTES] },
   ])('is served $name', async ({ range, status, want }) => {
     const path = blobPath(update.parameters)
     const answer = await http(story.endpoint, { path, token, headers: range ? { range } : {} })
@@ -457,7 +467,7 @@ describe('a blob', () => {
     expect(answer.body.byteLength).toBe((want[1] ?? 0) - (want[0] ?? 0))
   })
 
-  it('is served no faster than it is asked for', async () => {
+  it('is throttled to the requested transfer limit', async () => {
     const waitMs = vi.spyOn(Pacer.prototype, 'waitMs').mockReturnValue(0)
     const headers = { [TRANSFER_LIMIT_HEADER]: String(BYTES) }
     const answer = await http(story.endpoint, { path: blobPath(update.parameters), token, headers })
@@ -466,7 +476,7 @@ describe('a blob', () => {
     waitMs.mockRestore()
   })
 
-  it.each(['fast', '1000'])('is not served at a speed of %s', async (limit) => {
+  it.each(['fast', '1000'])('rejects the invalid transfer limit %s', async (limit) => {
     const headers = { [TRANSFER_LIMIT_HEADER]: limit }
     const answer = await http(story.endpoint, { path: blobPath(update.parameters), token, headers })
     expect([answer.status, JSON.parse(answer.body.toString())]).toMatchObject([
@@ -475,7 +485,7 @@ describe('a blob', () => {
     ])
   })
 
-  it('is not served from beyond its end', async () => {
+  it('rejects a range beyond the end of the blob', async () => {
     const path = blobPath(update.parameters)
     const answer = await http(story.endpoint, { path, token, headers: { range: `bytes=${BYTES}-` } })
     expect([answer.status, answer.headers['content-range']]).toEqual([416, `bytes */${BYTES}`])

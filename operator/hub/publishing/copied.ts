@@ -1,4 +1,4 @@
-// What is copied of a version to other servers, and what may hinder it. Files are sent from the disk, in pieces.
+// Types shared by the exporters: the exported version, its content and export errors. Files are streamed from disk.
 import { open } from 'node:fs/promises'
 import type { Writable } from 'node:stream'
 import type { Reason } from '#crds/reasons.ts'
@@ -6,13 +6,13 @@ import type { BlobReference } from '#federation/coordinator/store/blobs.ts'
 import { digestOf } from '#federation/wire/digest.ts'
 import { sendFile } from '#federation/wire/send-file.ts'
 
-/** Bytes by the digest that both sides know them by. */
+/** Content-addressed bytes that can be written to a stream. */
 export interface Content extends BlobReference {
   readonly write: (outgoing: Writable) => Promise<void>
 }
 
 export interface CopiedVersion {
-  /** Of the EdgeModel. */
+  /** Namespace and name of the EdgeModel. */
   readonly namespace: string
   readonly name: string
   readonly version: number
@@ -23,12 +23,12 @@ export interface CopiedVersion {
   readonly manifest: Content
 }
 
-/** Copies what is not there yet. Resolves to the version's address there; throws PublishError. */
+/** Uploads the parts that the destination lacks and returns the version's address there. Throws ExportError. */
 export type Publisher = (storageUri: string, copied: CopiedVersion, signal: AbortSignal) => Promise<string>
 
-/** Why a version could not be copied, as the condition `Published` says it. */
+/** An export failure, with the reason to show in the `Published` condition. */
 export class PublishError extends Error {
-  override name = 'PublishError'
+  override name = 'ExportError'
   readonly reason: Reason
 
   constructor(reason: Reason, message: string) {

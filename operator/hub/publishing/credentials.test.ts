@@ -14,13 +14,13 @@ afterEach(async () => rm(folder, { recursive: true }))
 const name = async (auths: unknown): Promise<void> =>
   writeFile(join(folder, 'registries', '.dockerconfigjson'), JSON.stringify({ auths }))
 
-describe('the registries of a mounted Secret', () => {
+describe('registry credentials', () => {
   it.each([
     { address: 'registry.example', origin: 'https://registry.example' },
     { address: 'https://registry.example/v2/', origin: 'https://registry.example' },
     { address: 'http://registry.example', origin: 'http://registry.example' },
     { address: 'registry.example/models', origin: 'https://registry.example' },
-  ])('are found by $address', async ({ address, origin }) => {
+  ])('match an entry written as $address', async ({ address, origin }) => {
     await name({ [address]: { username: 'hub', password: 'secret' } })
     const found = await mountedCredentials(folder).registry('registry.example', 'models/city/digits')
     expect(found).toMatchObject({ origin, login: Buffer.from('hub:secret').toString('base64') })
@@ -28,32 +28,34 @@ describe('the registries of a mounted Secret', () => {
     expect(found.isNamed('https://elsewhere.example/')).toBe(false)
   })
 
-  it('have the entry that says most of the repository', async () => {
+  it('use the entry with the longest matching path', async () => {
     await name({ 'registry.example': { auth: 'all' }, 'registry.example/models': { auth: 'models' } })
     const credentials = mountedCredentials(folder)
     expect((await credentials.registry('registry.example', 'models/city/digits')).login).toBe('models')
     expect((await credentials.registry('registry.example', 'models-of-others/city/digits')).login).toBe('all')
   })
 
-  it('are read anew each time', async () => {
+  it('are reread on every call', async () => {
     const credentials = mountedCredentials(folder)
     await expect(credentials.registry('registry.example', 'a')).rejects.toThrow(
-      'hub.publish.registrySecret names has no entry for registry.example: add',
+      'hub.publish.registrySecret has no entry for registry.example: add',
     )
     await name({ 'registry.example': {} })
     expect((await credentials.registry('registry.example', 'a')).login).toBeUndefined()
   })
 
-  it('are not quoted when they cannot be read', async () => {
+  it('are not quoted in the error when they are malformed', async () => {
     await writeFile(join(folder, 'registries', '.dockerconfigjson'), 'password')
     const found = mountedCredentials(folder).registry('registry.example', 'a')
-    await expect(found).rejects.toThrow(/is not of type dockerconfigjson: kubectl create secret/)
+    await expect(found).rejects.toThrow(
+      /is not of type dockerconfigjson: create it with kubectl create secret/,
+    )
     await expect(found).rejects.not.toThrow(/password/)
   })
 })
 
-describe('the keys of buckets', () => {
-  it('are those of the mounted Secret', async () => {
+describe('bucket credentials', () => {
+  it('are read from the mounted Secret', async () => {
     const credentials = mountedCredentials(folder)
     await expect(credentials.bucket()).rejects.toMatchObject({ reason: 'CredentialsMissing' })
     await writeFile(join(folder, 's3', 'AWS_ACCESS_KEY_ID'), 'key\n')

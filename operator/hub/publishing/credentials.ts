@@ -1,5 +1,5 @@
-// The servers that the hub may copy versions to, and who it is there: two Secrets that the chart mounts. They are read anew for each
-// version, so that changed ones count at once. Messages quote nothing of them but hosts.
+// Export destinations and their credentials, from two Secrets that the chart mounts. They are reread for each version,
+// so changes apply immediately. Error messages never quote their contents, except host names.
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { z } from 'zod'
@@ -7,11 +7,11 @@ import { unlessMissing } from '#federation/disk-errors.ts'
 import { PublishError } from './copied.ts'
 
 export interface Registry {
-  /** With http:// where the Secret says so; else https://. */
+  /** Uses https:// unless the Secret's entry specifies http://. */
   readonly origin: string
-  /** `user:password` in base64. Undefined: nobody. */
+  /** Base64 of `user:password`. Undefined for anonymous access. */
   readonly login: string | undefined
-  /** Whether the Secret names the server of this address: a registry may send the hub to no other. */
+  /** Whether the Secret lists the URL's origin. A registry cannot direct the hub to any other server. */
   readonly isNamed: (url: string) => boolean
 }
 
@@ -24,13 +24,13 @@ export interface Bucket {
 }
 
 export interface Credentials {
-  /** @param host with its port @param repository below it */
+  /** @param host includes the port @param repository the repository path on that host */
   registry(host: string, repository: string): Promise<Registry>
   bucket(): Promise<Bucket>
 }
 
-const REGISTRIES = "the Secret that the chart's value hub.publish.registrySecret names"
-const BUCKETS = "the Secret that the chart's value hub.publish.s3Secret names"
+const REGISTRIES = 'the Secret in hub.publish.registrySecret'
+const BUCKETS = 'the Secret in hub.publish.s3Secret'
 
 const DockerConfig = z.object({
   auths: z.record(
@@ -43,7 +43,7 @@ const DockerConfig = z.object({
   ),
 })
 
-/** @param folder has `registries` and `s3`; either may be absent */
+/** @param dir contains the subdirectories `registries` and `s3`; either may be missing */
 export function mountedCredentials(folder: string): Credentials {
   const read = async (...names: string[]): Promise<string | undefined> =>
     readFile(join(folder, ...names), 'utf8').catch(unlessMissing)
@@ -74,7 +74,7 @@ const given = (text: string | undefined): string | undefined => (text === '' ? u
 interface Entry {
   readonly origin: string
   readonly host: string
-  /** Repositories that the entry is for: those below this path. */
+  /** The entry applies to repositories under this path prefix. */
   readonly path: string
   readonly login: string | undefined
 }
@@ -85,7 +85,7 @@ function registryOf(text: string, host: string, repository: string): Registry {
     .filter((entry) => entry.host === host && `${repository}/`.startsWith(entry.path))
     .sort((a, b) => b.path.length - a.path.length)[0]
   if (!meant) {
-    const remedy = 'add one, without a user where nobody has to log in'
+    const remedy = 'add one (without a user for anonymous access)'
     throw new PublishError('CredentialsMissing', `${REGISTRIES} has no entry for ${host}: ${remedy}`)
   }
   const origins = new Set(entries.map(({ origin }) => origin))
@@ -93,13 +93,13 @@ function registryOf(text: string, host: string, repository: string): Registry {
   return { origin: meant.origin, login: meant.login, isNamed }
 }
 
-/** As the kubelet reads them: an address may begin with its protocol, and end with a path. */
+/** Parses a Docker config as the kubelet does: an address may include a protocol and a path. */
 function entriesOf(text: string): Entry[] {
   let config: z.infer<typeof DockerConfig>
   try {
     config = DockerConfig.parse(JSON.parse(text))
   } catch {
-    const remedy = 'kubectl create secret docker-registry makes one'
+    const remedy = 'create it with kubectl create secret docker-registry'
     throw new PublishError('CredentialsMissing', `${REGISTRIES} is not of type dockerconfigjson: ${remedy}`)
   }
   return Object.entries(config.auths).flatMap(([address, { auth, username, password }]) => {

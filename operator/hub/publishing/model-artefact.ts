@@ -1,5 +1,5 @@
-// A version as an artefact of a registry, as the CNCF ModelPack specification has it: `oras pull` and its peers write the .onnx file. The
-// signed manifest refers to it, so that whoever copies the artefact finds it.
+// Packages a version as an OCI artifact following the CNCF ModelPack specification, so `oras pull` yields the .onnx
+// file. The signed manifest is attached as a referrer, so tools that copy the artifact can find it.
 import { MANIFEST_PAYLOAD_TYPE } from '#federation/artefact/manifest.ts'
 import type { BlobReference } from '#federation/coordinator/store/blobs.ts'
 import { bytesContent, type Content, type CopiedVersion } from './copied.ts'
@@ -18,7 +18,7 @@ const TITLE = 'org.opencontainers.image.title'
 
 export interface Artefact {
   readonly manifest: Content
-  /** What the manifest names: to be pushed before it. */
+  /** The blobs that the manifest references; push them first. */
   readonly blobs: readonly Content[]
 }
 
@@ -63,7 +63,7 @@ export function signatureArtefact({ manifest: signed }: CopiedVersion, subject: 
   return { manifest, blobs: [signed, config] }
 }
 
-/** The signature as an index of referrers names it. */
+/** The signature's entry in a referrers index. */
 export function signatureDescriptor({ manifest }: Artefact): Descriptor {
   return { ...described(manifest, IMAGE_MANIFEST), artifactType: MANIFEST_PAYLOAD_TYPE }
 }

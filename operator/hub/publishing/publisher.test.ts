@@ -49,8 +49,8 @@ interface Index {
 const REPOSITORY = '/v2/models/city/digits'
 const REGISTRY = 'oci://registry.example/models'
 
-describe('a version in a registry', () => {
-  it('has the tag of its number, the .onnx file, and its signed manifest as a referrer', async () => {
+describe('export to a registry', () => {
+  it('pushes the .onnx file under the version tag, with the signed manifest as a referrer', async () => {
     const registry = registryStandIn()
     expect(await publish(registry.send, REGISTRY)).toBe('registry.example/models/city/digits:v5')
     const model = read(registry, `${REPOSITORY}/manifests/v5`) as Manifest
@@ -70,14 +70,14 @@ describe('a version in a registry', () => {
     expect(registry.asked.at(-1)).toBe(`PUT ${REPOSITORY}/manifests/v5`)
   })
 
-  it('needs no tag for its referrers where the registry has a list of them', async () => {
+  it('uses no fallback tag if the registry supports the referrers API', async () => {
     const registry = registryStandIn({ hasReferrers: true })
     await publish(registry.send, REGISTRY)
     expect([...registry.kept.keys()].filter((path) => path.includes('/sha256-'))).toEqual([])
   })
 
   it.each([{ hasReferrers: true }, { hasReferrers: false }])(
-    'is pushed once, and signed anew with another key (referrers: $hasReferrers)',
+    'pushes a version once, and only a new signature after a key rotation (referrers: $hasReferrers)',
     async (options) => {
       const registry = registryStandIn(options)
       await publish(registry.send, REGISTRY)
@@ -91,7 +91,7 @@ describe('a version in a registry', () => {
     },
   )
 
-  it('replaces no other model', async () => {
+  it('does not overwrite a different model', async () => {
     const registry = registryStandIn()
     await publish(registry.send, REGISTRY)
     const other = publish(registry.send, REGISTRY, aVersion({ model: Buffer.from('another') }))
@@ -99,11 +99,11 @@ describe('a version in a registry', () => {
     await publish(registry.send, REGISTRY, aVersion({ model: Buffer.from('another'), version: 6 }))
   })
 
-  it('needs a registry that answers as one', async () => {
+  it('fails if the server does not respond like a registry', async () => {
     const body = Buffer.from('<html>a portal</html>')
     const send: Send = async () => Promise.resolve({ status: 200, headers: {}, body })
     const published = publish(send, REGISTRY)
-    await expect(published).rejects.toThrow('something else than it was asked for')
+    await expect(published).rejects.toThrow('the registry returned an unexpected response body')
   })
 
   const scope = 'repository:models/city/digits:pull,push'
@@ -115,27 +115,27 @@ describe('a version in a registry', () => {
       challenge: 'Bearer realm="https://registry.example/token",service="registry",scope="repository:x:pull"',
       authorization: `Bearer ${token}`,
     },
-  ])('is pushed with $name', async (options) => {
+  ])('authenticates with $name', async (options) => {
     expect(await publish(registryStandIn(options).send, REGISTRY)).toMatch(/:v5$/)
   })
 
-  it('is refused to whoever may not push, with the remedy', async () => {
+  it('reports missing push permission, with the remedy', async () => {
     const { send } = registryStandIn({ challenge: 'Basic realm="x"', authorization: 'Basic other' })
     await expect(publish(send, REGISTRY)).rejects.toMatchObject({
       reason: 'PublishDenied',
       message: expect.stringContaining(
-        'let the user in hub.publish.registrySecret push to models/city/digits',
+        'allow the user in hub.publish.registrySecret to push to models/city/digits',
       ) as unknown,
     })
   })
 
   it.each([
     {
-      name: 'for a token',
+      name: 'token endpoint',
       options: { challenge: 'Bearer realm="https://elsewhere.example/token"', authorization: 'Bearer x' },
     },
-    { name: 'with its files', options: { uploads: 'https://elsewhere.example' } },
-  ])('goes to no server that the installation does not name: $name', async ({ options }) => {
+    { name: 'upload location', options: { uploads: 'https://elsewhere.example' } },
+  ])('does not contact an unconfigured server: $name', async ({ options }) => {
     const { send } = registryStandIn(options)
     const seen: string[] = []
     const watched: Send = async (url, request) => {
@@ -147,10 +147,10 @@ describe('a version in a registry', () => {
   })
 })
 
-describe('a version in a bucket', () => {
+describe('export to a bucket', () => {
   const FOLDER = '/models/prod/city/digits/5'
 
-  it('lies in a folder of its number, with its signed manifest', async () => {
+  it('stores the model and its signed manifest under the version number', async () => {
     const server = bucketStandIn()
     expect(await publish(server.send, 's3://models/prod')).toBe('s3://models/prod/city/digits/5/model.onnx')
     expect(Object.fromEntries(server.kept)).toEqual({
@@ -160,7 +160,7 @@ describe('a version in a bucket', () => {
     expect(server.asked.at(-1)).toBe(`PUT ${FOLDER}/model.onnx`)
   })
 
-  it('is sent once, and replaces no other', async () => {
+  it('uploads a version once and does not overwrite a different model', async () => {
     const server = bucketStandIn()
     await publish(server.send, 's3://models/prod')
     await publish(server.send, 's3://models/prod')
@@ -169,13 +169,13 @@ describe('a version in a bucket', () => {
     await expect(other).rejects.toMatchObject({ reason: 'VersionTaken' })
   })
 
-  it('replaces nothing that somebody else has put there', async () => {
+  it('does not overwrite an object that the hub did not write', async () => {
     const server = bucketStandIn()
     server.kept.set(`${FOLDER}/model.onnx`, MODEL)
     await expect(publish(server.send, 's3://models/prod')).rejects.toMatchObject({ reason: 'VersionTaken' })
   })
 
-  it('says which rights are missing', async () => {
+  it('names the required permissions when access is denied', async () => {
     const send: Send = async () => Promise.resolve({ status: 403, headers: {}, body: Buffer.alloc(0) })
     await expect(publish(send, 's3://models')).rejects.toMatchObject({
       reason: 'PublishDenied',

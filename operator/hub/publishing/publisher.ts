@@ -1,5 +1,5 @@
-// Copies versions to where EdgeModels want them: oci:// a registry, s3:// a bucket. Each EdgeModel has a place of its own there, so that
-// nobody writes over the models of others by the hub's rights. Servers that the installation does not name are never spoken to.
+// Exports a version to an OCI registry (oci://) or an S3 bucket (s3://). Each EdgeModel gets its own path, so users
+// cannot overwrite each other's models with the hub's credentials. Only configured servers are contacted.
 import type { Send } from '../outbound.ts'
 import { PublishError, type Publisher } from './copied.ts'
 import type { Credentials } from './credentials.ts'
@@ -14,7 +14,7 @@ export interface PublisherOptions {
   readonly now: () => number
 }
 
-/** Of all requests for one version. */
+/** Timeout for all requests of one export together. */
 const TIMEOUT_MS = 3_600_000
 
 export function publisher({ credentials, send, now }: PublisherOptions): Publisher {
@@ -32,6 +32,6 @@ export function publisher({ credentials, send, now }: PublisherOptions): Publish
       await copyToBucket({ bucket: await credentials.bucket(), send, signal, now }, folder, copied)
       return `s3://${folder}/${MODEL_FILE}`
     }
-    throw new PublishError('PublishFailed', 'a storageUri begins with oci:// or s3://')
+    throw new PublishError('PublishFailed', 'storageUri must start with oci:// or s3://')
   }
 }

@@ -1,4 +1,4 @@
-// A hub with its real parts and a registry in memory: what the operator's plan names is there, also after a restart.
+// Exports from a real hub to an in-memory registry, including a restart.
 import { expect, it } from 'vitest'
 import { modelPlan, Story, until } from '../testing/story.ts'
 import { publisher } from './publisher.ts'
@@ -6,17 +6,17 @@ import { registryStandIn } from './testing/servers.ts'
 
 const REGISTRY = 'oci://registry.example/models'
 
-it('a version that is rolled out gets to the registry that the plan names, once', async () => {
+it('exports a rolled-out version once to the registry in the plan', async () => {
   const registry = registryStandIn()
   const login = { origin: 'https://registry.example', login: undefined, isNamed: () => true }
   const credentials = {
     registry: async () => Promise.resolve(login),
-    bucket: async () => Promise.reject(new Error('there is none')),
+    bucket: async () => Promise.reject(new Error('no bucket credentials')),
   }
   const copies = publisher({ credentials, send: registry.send, now: () => Date.now() })
   const story = await Story.begin({ publisher: copies })
   try {
-    // The version may come after the plan that names it.
+    // The plan may refer to a version before that version exists.
     const plan = modelPlan({ publishing: { storageUris: [REGISTRY], rolledOut: 1 } })
     await story.applyModel(plan)
     await until(async () => (await story.model()).places[0]?.version === 1)

@@ -44,7 +44,7 @@ function aModel(plan: CheckedModelPlan): Model {
   return { directory, plan, versions: [aVersion(1), aVersion(2)], deleted: new AbortController() }
 }
 
-/** A hub's life: what it copied, with places that are away for now. */
+/** Loads an export queue with a fake exporter, which records exports and fails for the destinations in `away`. */
 async function begin(model: PublishedModel, publisher?: Publisher) {
   const copied: string[] = []
   const away = new Set<string>()
@@ -82,13 +82,13 @@ async function begin(model: PublishedModel, publisher?: Publisher) {
   return { publishing, copied, away, pauses, until, end }
 }
 
-describe('publishing', () => {
+describe('ExportQueue', () => {
   it('rejects the record of a newer release', async () => {
     await writeFile(join(directory, 'publishing.json'), JSON.stringify({ formatVersion: 2, places: [] }))
     await expect(begin(aModel(planned(0, REGISTRY)))).rejects.toThrow(/publishing\.json: format version 2 /)
   })
 
-  it('copies a version to each place once it is rolled out', async () => {
+  it('exports a version to each destination once it is rolled out', async () => {
     const model = aModel(planned(0, REGISTRY, BUCKET))
     const hub = await begin(model)
     hub.publishing.poke()
@@ -104,7 +104,7 @@ describe('publishing', () => {
     await hub.end()
   })
 
-  it('forgets none when the hub starts anew, and copies none twice', async () => {
+  it('resumes pending exports after a restart without repeating finished exports', async () => {
     const model = aModel(planned(1, REGISTRY, BUCKET))
     const first = await begin(model)
     first.away.add(REGISTRY)
@@ -123,7 +123,7 @@ describe('publishing', () => {
     await second.end()
   })
 
-  it('tries again after a pause', async () => {
+  it('retries a failed export after a backoff', async () => {
     const hub = await begin(aModel(planned(1, REGISTRY)))
     hub.away.add(REGISTRY)
     hub.publishing.poke()
@@ -136,7 +136,7 @@ describe('publishing', () => {
     await hub.end()
   })
 
-  it('names the newest version again when an older one comes late', async () => {
+  it('reports the newest version again after a delayed export of an older version', async () => {
     const model = aModel(planned(1, REGISTRY))
     let isTaken = true
     const copied: number[] = []
@@ -160,7 +160,7 @@ describe('publishing', () => {
     await hub.end()
   })
 
-  it('tries at once when the manifest names another place', async () => {
+  it('skips the backoff when the destination changes', async () => {
     const model = aModel(planned(1, REGISTRY))
     const hub = await begin(model)
     hub.away.add(REGISTRY)
@@ -173,7 +173,7 @@ describe('publishing', () => {
     await hub.end()
   })
 
-  it('copies the manifest that another key has signed', async () => {
+  it('exports a version again after its manifest is re-signed', async () => {
     const model = aModel(planned(1, REGISTRY))
     const hub = await begin(model)
     hub.publishing.poke()
@@ -184,7 +184,7 @@ describe('publishing', () => {
     await hub.end()
   })
 
-  it('ends at once with its model', async () => {
+  it('stops immediately when its model is deleted', async () => {
     const waits: Publisher = async (_uri, _version, signal) =>
       new Promise((_resolve, reject) => signal.addEventListener('abort', () => reject(new Error('ended'))))
     const hub = await begin(aModel(planned(1, REGISTRY)), waits)

@@ -1,5 +1,5 @@
-// The versions of one model on their way to other servers. What is still to be copied is on the disk, so that a restart forgets none. What
-// fails is tried again, after longer and longer pauses, until it succeeds or the manifest no longer names the place.
+// The export queue of one model. Pending exports are persisted, so they survive a restart. A failed export is retried
+// with exponential backoff until it succeeds or its destination is removed from the manifest.
 import { join } from 'node:path'
 import type { Logger } from 'pino'
 import { z } from 'zod'
@@ -14,9 +14,9 @@ import { fileContent, PublishError, type Publisher } from './copied.ts'
 
 const Place = z.object({
   storageUri: z.string(),
-  /** Versions that are still to be copied, oldest first. */
+  /** Versions still to be exported, oldest first. */
   pending: z.array(z.int()),
-  /** The last one that was. */
+  /** The most recently exported version. */
   copied: z.object({ version: z.int(), manifest: z.string(), address: z.string() }).optional(),
 })
 type Place = z.infer<typeof Place>
@@ -24,15 +24,15 @@ const PublishingRecord = z.object({ formatVersion, places: z.array(Place) })
 
 export interface PublishingContext {
   readonly blobs: BlobStore
-  /** Absent in a hub that was given no credentials. */
+  /** Undefined if the hub has no export credentials. */
   readonly publisher: Publisher | undefined
   readonly clock: Clock
   readonly logger: Logger
-  /** The operator has to be told. */
+  /** Notifies the operator. */
   readonly onChange: () => void
 }
 
-/** What is asked of the model. */
+/** The part of Model that ExportQueue uses. */
 export interface PublishedModel {
   readonly directory: string
   readonly plan: CheckedModelPlan
@@ -47,7 +47,7 @@ export class Publishing {
   readonly #model: PublishedModel
   readonly #context: PublishingContext
   #places: readonly Place[]
-  /** Why a version is not there yet, by place and version. */
+  /** The last error of each pending export, by destination and version. */
   readonly #troubles = new Map<string, PublishError>()
   #isRunning = false
   #isNew = false
@@ -65,7 +65,7 @@ export class Publishing {
     return new Publishing(model, context, record?.places ?? [])
   }
 
-  /** The plan may be new, or the process. */
+  /** Starts any pending exports. Call it after startup and whenever the plan may have changed. */
   poke(): void {
     const wanted = this.#wanted()
     const isNew = JSON.stringify(wanted) !== JSON.stringify(this.#places)
@@ -78,7 +78,7 @@ export class Publishing {
     this.#running = this.#run()
   }
 
-  /** To be called when the model's signal has aborted. */
+  /** Call after the model's `deleted` signal has aborted. */
   async stop(): Promise<void> {
     this.#endPause()
     await this.#running
@@ -93,14 +93,16 @@ export class Publishing {
     })
   }
 
-  /** What is known of the places that the plan names, and the version that was rolled out since. */
+  /**
+   * Returns the state of each destination in the plan, with the rolled-out version queued if it is not exported yet.
+   */
   #wanted(): Place[] {
     const { storageUris = [], rolledOut = 0 } = this.#model.plan.publishing ?? {}
     const version = this.#model.versions.find((each) => each.version === rolledOut)
     return storageUris.map((storageUri) => {
       const place = this.#places.find((each) => each.storageUri === storageUri) ?? { storageUri, pending: [] }
       const { pending, copied } = place
-      // It is signed anew when the installation has another key.
+      // Compare the manifest too: a key rotation re-signs it, and it must then be exported again.
       const isThere = copied?.version === version?.version && copied?.manifest === version?.manifest.digest
       if (!version || isThere || pending.includes(version.version)) return place
       return { ...place, pending: [...pending, version.version] }
@@ -127,14 +129,14 @@ export class Publishing {
     return this.#isNew
   }
 
-  /** @returns whether nothing is left to do */
+  /** @returns true if no export is pending */
   async #copyAll(): Promise<boolean> {
     try {
       await this.#write(this.#wanted())
       for (const { storageUri, pending } of this.#places)
         for (const version of pending) await this.#copy(storageUri, version)
     } catch (error) {
-      this.#context.logger.error({ err: error }, 'what is published cannot be written down')
+      this.#context.logger.error({ err: error }, 'failed to persist export state')
       return false
     }
     return this.#places.every(({ pending }) => pending.length === 0)
@@ -156,15 +158,15 @@ export class Publishing {
           return { storageUri, pending: place.pending.filter((each) => each !== number), copied }
         }),
       )
-      logger.info({ address }, 'version published')
-      // An older version that comes late takes the place of the newest, which is then wanted again.
+      logger.info({ address }, 'exported version')
+      // A delayed older version replaces the newest in `copied`, so the newest must be queued again.
       this.poke()
     } catch (error) {
       if (isDeleted()) return
       const trouble = troubleOf(error)
       if (this.#troubles.get(key)?.message === trouble.message) return
       this.#troubles.set(key, trouble)
-      logger.warn({ err: error, storageUri, version: number }, 'a version cannot be published yet')
+      logger.warn({ err: error, storageUri, version: number }, 'failed to export version; retrying')
     }
     onChange()
   }
@@ -172,7 +174,7 @@ export class Publishing {
   async #publish(storageUri: string, version: VersionRecord): Promise<string> {
     const { publisher, blobs } = this.#context
     if (!publisher) {
-      const message = 'this hub was given no credentials for other servers'
+      const message = 'the hub has no credentials for registries or buckets'
       throw new PublishError('CredentialsMissing', message)
     }
     const { namespace, name } = this.#model.plan
@@ -204,8 +206,8 @@ export class Publishing {
 }
 
 /**
- * The plan with the version that was rolled out last where there is none now. In a large fleet an agent is behind all the time, and the plan
- * would be written for each.
+ * Keeps the previous `rolledOut` if the new plan has none. In a large fleet some agent is always briefly behind, and
+ * the plan would otherwise be rewritten each time.
  */
 export function withLastRolledOut(plan: CheckedModelPlan, before: CheckedModelPlan): CheckedModelPlan {
   const { publishing } = plan
@@ -216,7 +218,7 @@ export function withLastRolledOut(plan: CheckedModelPlan, before: CheckedModelPl
 function troubleOf(error: unknown): PublishError {
   if (error instanceof PublishError) return error
   const { message, code } = error as Partial<NodeJS.ErrnoException>
-  // Connections that fail on several addresses at once have no message.
+  // A connection that fails on several addresses throws an AggregateError with an empty message.
   return new PublishError('PublishFailed', [message, code, String(error)].find((text) => text) ?? '')
 }
 

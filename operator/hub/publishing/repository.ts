@@ -1,5 +1,5 @@
-// One repository of a registry, by the OCI Distribution Specification 1.1: what is there, and what is pushed. Whoever asks for a log-in gets
-// it by the entry of the registry. Redirects and other servers that the installation does not name get nothing.
+// A client for one repository, following the OCI Distribution Specification 1.1. It answers authentication challenges
+// with the registry's credentials, never follows redirects, and contacts only configured servers.
 import { z } from 'zod'
 import type { Answer, Outgoing, Send } from '../outbound.ts'
 import { type Content, PublishError } from './copied.ts'
@@ -27,10 +27,10 @@ export class Repository {
     this.#signal = sending.signal
   }
 
-  /** Unless it is there. */
+  /** Uploads a blob unless the repository already has it. */
   async push(content: Content): Promise<void> {
     const there = await this.#ask(`blobs/${content.digest}`, { method: 'HEAD' })
-    // Some registries lead to where they keep it.
+    // Some registries redirect to their storage backend if the blob exists.
     if (there.status === 200 || (there.status >= 300 && there.status < 400)) return
     if (there.status !== 404) throw this.#refusal('HEAD', there)
     const begun = await this.#ask('blobs/uploads/', { method: 'POST', headers: { 'content-length': '0' } })
@@ -43,7 +43,7 @@ export class Repository {
     if (sent.status !== 201) throw this.#refusal('PUT', sent)
   }
 
-  /** Undefined when there is none. @param reference a tag or a digest */
+  /** Returns undefined if the manifest does not exist. @param reference a tag or a digest */
   async manifest(reference: string): Promise<Buffer | undefined> {
     const headers = { accept: `${IMAGE_MANIFEST}, ${IMAGE_INDEX}` }
     const answer = await this.#ask(`manifests/${reference}`, { method: 'GET', headers })
@@ -58,7 +58,7 @@ export class Repository {
     if (answer.status !== 201) throw this.#refusal('PUT', answer)
   }
 
-  /** The index of what refers to a manifest; undefined where the registry keeps none. */
+  /** Returns the referrers index of a manifest, or undefined if the registry has no referrers API. */
   async referrers(digest: string): Promise<Buffer | undefined> {
     const answer = await this.#ask(`referrers/${digest}`, { method: 'GET', headers: { accept: IMAGE_INDEX } })
     return answer.status === 200 ? answer.body : undefined
@@ -68,10 +68,10 @@ export class Repository {
     return `${this.#registry.origin}/v2/${this.#name}/${path}`
   }
 
-  /** @param path below the repository, or an address that the registry gave */
+  /** @param path a path relative to the repository, or an absolute URL from the registry */
   async #ask(path: string, request: Request): Promise<Answer> {
     const url = path.includes('://') ? path : this.#urlOf(path)
-    // Where else it keeps its files, nobody needs to know who the hub is.
+    // Never send the registry's credentials to another origin, such as its storage backend.
     const isElsewhere = new URL(url).origin !== this.#registry.origin
     const answer = await this.#request(url, request, isElsewhere ? undefined : this.#authorization)
     const challenge = answer.headers['www-authenticate']
@@ -84,13 +84,13 @@ export class Repository {
     if (!this.#registry.isNamed(url)) {
       const remedy = 'add an entry for it to the Secret in hub.publish.registrySecret, without a user'
       const { origin } = new URL(url)
-      throw new PublishError('CredentialsMissing', `the registry sends the hub to ${origin}: ${remedy}`)
+      throw new PublishError('CredentialsMissing', `the registry directs the hub to ${origin}: ${remedy}`)
     }
     const headers = { ...request.headers, ...(authorization !== undefined && { authorization }) }
     return this.#send(url, { ...request, headers, signal: this.#signal })
   }
 
-  /** The value of the header `authorization`. */
+  /** Returns the `authorization` header for a challenge, fetching a bearer token if needed. */
   async #logIn(challenge: string): Promise<string | undefined> {
     const { login } = this.#registry
     const basic = login && `Basic ${login}`
@@ -109,18 +109,18 @@ export class Repository {
   #refusal(method: string, { status, body }: Answer): PublishError {
     const errors = Errors.safeParse(parsed(body))
     const code = errors.success ? ` ${errors.data.errors[0]?.code ?? ''}` : ''
-    const said = `the registry answered ${method} with ${status}${code}`
+    const said = `the registry responded to ${method} with ${status}${code}`
     if (status !== 401 && status !== 403) return new PublishError('PublishFailed', said)
-    const remedy = `let the user in hub.publish.registrySecret push to ${this.#name}`
+    const remedy = `allow the user in hub.publish.registrySecret to push to ${this.#name}`
     return new PublishError('PublishDenied', `${said}: ${remedy}`)
   }
 }
 
-/** Throws without a word of what the registry said. */
+/** Parses and validates a JSON response. The error never quotes the body. */
 export function parsedAs<Shape extends z.ZodType>(shape: Shape, body: Buffer): z.output<Shape> {
   const result = shape.safeParse(parsed(body))
   if (result.success) return result.data
-  throw new PublishError('PublishFailed', 'the registry answered with something else than it was asked for')
+  throw new PublishError('PublishFailed', 'the registry returned an unexpected response body')
 }
 
 function parsed(body: Buffer): unknown {

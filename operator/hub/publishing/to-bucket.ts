@@ -1,5 +1,5 @@
-// Copies a version into a folder of its own: NAMESPACE/NAME/N/model.onnx, as Triton and OpenVINO Model Server read models. The model comes
-// last: who finds it finds the signed manifest, too. Another model that is there already is left alone.
+// Exports a version to NAMESPACE/NAME/N/model.onnx, the layout that Triton and OpenVINO Model Server read. The model is
+// uploaded last, so its signed manifest is always present. A different existing model is never overwritten.
 import { AwsV4Signer } from 'aws4fetch'
 import { digestHex } from '#federation/wire/digest.ts'
 import type { Answer, Send } from '../outbound.ts'
@@ -14,11 +14,11 @@ export interface BucketContext {
   readonly now: () => number
 }
 
-/** By which the hub knows an object again: not every server names the digest of what it keeps. */
+/** Object metadata that holds the digest, because not every S3 server reports a checksum. */
 const DIGEST_HEADER = 'x-amz-meta-sha256'
 const NOTHING = 'e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855'
 
-/** @param folder bucket and path */
+/** @param prefix the bucket name and the key prefix */
 export async function copyToBucket(
   context: BucketContext,
   folder: string,
@@ -26,8 +26,8 @@ export async function copyToBucket(
 ): Promise<void> {
   const there = await digestAt(context, `${folder}/${MODEL_FILE}`)
   if (there !== undefined && there !== digestHex(model.digest)) {
-    const remedy = 'delete it there, or change the storageUri'
-    throw new PublishError('VersionTaken', `${MODEL_FILE} is something else there already: ${remedy}`)
+    const remedy = 'delete the object, or change the storageUri'
+    throw new PublishError('VersionTaken', `${MODEL_FILE} already exists with different content: ${remedy}`)
   }
   const signed = `${folder}/${SIGNED_MANIFEST_FILE}`
   if ((await digestAt(context, signed)) !== digestHex(manifest.digest))
@@ -35,7 +35,7 @@ export async function copyToBucket(
   if (there === undefined) await put(context, `${folder}/${MODEL_FILE}`, model, 'application/octet-stream')
 }
 
-/** Undefined when nothing is there; empty when somebody else has put it there. */
+/** Returns undefined if the object does not exist, and an empty string if the hub did not write it. */
 async function digestAt(context: BucketContext, path: string): Promise<string | undefined> {
   const answer = await request(context, { method: 'HEAD', path })
   if (answer.status === 404) return undefined
@@ -81,9 +81,9 @@ async function request(
 
 function refusal(method: string, { status, body }: Answer): PublishError {
   const [, code = ''] = /<Code>([A-Za-z]{1,64})<\/Code>/.exec(body.toString()) ?? []
-  const said = `the bucket's server answered ${method} with ${status} ${code}`.trimEnd()
+  const said = `the S3 server responded to ${method} with ${status} ${code}`.trimEnd()
   if (status !== 401 && status !== 403) return new PublishError('PublishFailed', said)
   const rights = 's3:GetObject, s3:PutObject and s3:ListBucket'
-  const remedy = `check the keys in hub.publish.s3Secret, which need ${rights} there`
+  const remedy = `check the keys in hub.publish.s3Secret, which need ${rights} on the bucket`
   return new PublishError('PublishDenied', `${said}: ${remedy}`)
 }

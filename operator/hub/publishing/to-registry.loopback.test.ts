@@ -1,4 +1,4 @@
-// Copies versions to a real registry: Debian's build of Distribution, which has no list of referrers.
+// Exports versions to a real registry: Debian's build of Distribution, which has no referrers API.
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
@@ -35,7 +35,7 @@ async function publish(model: string): Promise<string> {
   const credentials = {
     registry: async () =>
       Promise.resolve({ origin: `http://${host}`, login: undefined, isNamed: () => true }),
-    bucket: async () => Promise.reject(new Error('there is none')),
+    bucket: async () => Promise.reject(new Error('no bucket credentials')),
   }
   const contents = { model: bytesContent(Buffer.from(model)), manifest: bytesContent(Buffer.from(SIGNED)) }
   const version = { namespace: 'city', name: 'digits', version: 5, createdMs: 0, ...contents }
@@ -51,7 +51,7 @@ async function pull(path: string): Promise<string> {
 const firstOf = (text: string, list: 'layers' | 'manifests'): string =>
   (JSON.parse(text) as Record<string, { digest: string }[]>)[list]?.[0]?.digest ?? ''
 
-it('a client finds the model by its tag, and from there its signed manifest; no other model takes its place', async () => {
+it('exports a model that a client can pull by tag with its signed manifest, and never overwrites it', async () => {
   await expect.poll(async () => (await fetch(`http://${host}/v2/`)).status).toBe(200)
   expect(await publish('the model')).toBe(`${host}/models/city/digits:v5`)
   await publish('the model')

@@ -1,5 +1,5 @@
-// Copies a version into a repository of its EdgeModel, under the tag vN. The tag comes last: who finds it finds all. A tag that names
-// another model is left alone.
+// Exports a version to the EdgeModel's repository under the tag vN. The tag is pushed last, so a tagged version is
+// always complete. A tag that points to a different model is never overwritten.
 import { z } from 'zod'
 import type { BlobReference } from '#federation/coordinator/store/blobs.ts'
 import { digestOf } from '#federation/wire/digest.ts'
@@ -39,8 +39,8 @@ async function modelAt(
   const { layers } = parsedAs(Manifest, bytes)
   if (layers.some(({ digest }) => digest === model.digest))
     return { digest: digestOf(bytes), size: bytes.byteLength }
-  const remedy = 'delete it there, or change the storageUri'
-  throw new PublishError('VersionTaken', `the tag ${tag} names something else already: ${remedy}`)
+  const remedy = 'delete the tag, or change the storageUri'
+  throw new PublishError('VersionTaken', `tag ${tag} already points to different content: ${remedy}`)
 }
 
 async function pushUntagged(repository: Repository, { manifest, blobs }: Artefact): Promise<void> {
@@ -48,7 +48,7 @@ async function pushUntagged(repository: Repository, { manifest, blobs }: Artefac
   await repository.putManifest(manifest.digest, manifest, IMAGE_MANIFEST)
 }
 
-/** Registries that keep no list of referrers have it under a tag, which the one who pushes looks after. */
+/** Without a referrers API, the client must maintain the referrers index itself, under a fallback tag. */
 async function sign(repository: Repository, copied: CopiedVersion, model: BlobReference): Promise<void> {
   const signature = signatureArtefact(copied, model)
   const list = await repository.referrers(model.digest)

@@ -1,4 +1,4 @@
-// Clients of the hub for tests, as thin as they can be: each shows exactly what goes over the wire.
+// Minimal hub clients for tests, which show exactly what goes over the wire.
 import { credentials, Metadata, type ChannelOptions, type ServiceError } from '@grpc/grpc-js'
 import { createHash } from 'node:crypto'
 import { request as httpsRequest, type RequestOptions } from 'node:https'
@@ -85,14 +85,14 @@ export async function call<Request, Response>(
   })
 }
 
-/** A training pod's stream that remembers what it was told. */
+/** A fake training pod that records the assignments it receives. */
 export class TestParticipant {
   readonly assignments: Assignment[] = []
   readonly ended: Promise<Error | undefined>
   readonly #stream
   #waiting: (() => void)[] = []
 
-  /** @param said in its hello: what it trains and keeps, which controller it left */
+  /** @param overrides fields of the hello message: current round, retained updates, previous controller */
   constructor(
     client: ParticipationClient,
     token: string,
@@ -116,7 +116,7 @@ export class TestParticipant {
     this.#stream.write(message)
   }
 
-  /** The newest assignment once it is of the wanted kind (and round). */
+  /** Waits until the latest assignment has this kind (and round), and returns it. */
   async told<C extends NonNullable<Assignment['kind']>['$case']>(
     kind: C,
     round?: number,
@@ -130,7 +130,7 @@ export class TestParticipant {
     }
   }
 
-  /** Rounds whose kept updates the hub wants, once it wants any. */
+  /** Waits until the hub requests retained updates, and returns their rounds. */
   async wanted(): Promise<readonly number[]> {
     for (;;) {
       const wanted = this.assignments.at(-1)?.wanted
@@ -139,7 +139,7 @@ export class TestParticipant {
     }
   }
 
-  /** Until the newest thing it was told is to be idle for this reason. */
+  /** Waits until the latest assignment is `idle` with this reason. */
   async idle(reason: string): Promise<void> {
     while ((await this.told('idle')).reason !== reason) await this.#next()
   }

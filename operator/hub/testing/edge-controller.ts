@@ -1,4 +1,4 @@
-// An edge controller for tests, as thin as it can be: it introduces itself, remembers what it is told, and sends what it is given.
+// A minimal fake edge controller: it sends a hello, records its assignments and uploads the sums that a test gives it.
 import type { Metadata, ServiceError } from '@grpc/grpc-js'
 import type {
   AggregatorMessage,
@@ -19,7 +19,7 @@ export interface Sum {
   readonly bytes: Buffer
 }
 
-/** What a node sent: an update with whole facts. */
+/** One node's update, with its sample count. */
 export interface SentUpdate {
   readonly node: string
   readonly samples: number
@@ -30,7 +30,7 @@ export function bytesOf({ values }: Pick<SentUpdate, 'values'>): Buffer {
   return Buffer.from(Float32Array.from(values).buffer)
 }
 
-/** Σ samples · update of some nodes, added in float64. */
+/** Computes Σ samples · update over the nodes, in float64. */
 export function sumOf(updates: readonly SentUpdate[]): Sum {
   const sorted = updates.toSorted((a, b) => (a.node < b.node ? -1 : 1))
   const members = sorted.map(({ node, samples, values }) => {
@@ -80,7 +80,7 @@ export class TestEdgeController {
     this.#stream.write(message)
   }
 
-  /** The newest plan once it is as wanted. */
+  /** Waits until the latest plan satisfies the predicate, and returns it. */
   async told(wanted: (plan: TierPlan) => boolean): Promise<TierPlan> {
     for (;;) {
       const newest = this.assignments.at(-1)?.kind
@@ -89,7 +89,7 @@ export class TestEdgeController {
     }
   }
 
-  /** What the updates of a round were trained from, as it was told when the round was open. */
+  /** Waits for the digest of a round's initial parameters, as sent while the round was open. */
   async #startOf(round: number): Promise<string> {
     for (;;) {
       for (const { kind } of this.assignments) {
@@ -151,7 +151,7 @@ export class TestEdgeController {
   }
 }
 
-/** The machine-readable reason of an error that a call ended with. */
+/** Returns the machine-readable reason of a gRPC error. */
 export function reasonOf(error: { readonly metadata?: Metadata } | undefined): string {
   return String(error?.metadata?.get('tributary-reason')[0] ?? '')
 }

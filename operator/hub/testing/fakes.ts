@@ -1,4 +1,4 @@
-// Stand-ins for what the hub is given from outside: tokens that say who they are, models that are their parameters.
+// Fakes for the hub's dependencies: unsigned tokens that carry their claims, and model files that hold only parameters.
 import { readFile } from 'node:fs/promises'
 import type { ReviewedIdentity, TokenReviewer } from '#federation/coordinator/server/identity.ts'
 import { ModelRefused, type ModelCompiler } from '#federation/coordinator/compiler.ts'
@@ -15,7 +15,6 @@ export function podToken(node: string, pod = `pod-${node}`, namespace = 'city'):
   return tokenFor({ namespace, serviceAccount: 'default', podName: pod, nodeName: node })
 }
 
-/** Of a zone's edge controller. */
 export function edgeControllerToken(zone: string, epoch = 1, namespace = 'city'): string {
   return podToken(`node-of-${zone}`, `pod-of-${zone}-${epoch}`, namespace)
 }
@@ -34,7 +33,7 @@ function tokenFor(claims: {
   return Buffer.from(JSON.stringify(claims)).toString('base64url')
 }
 
-/** Believes every token that parses. */
+/** Accepts every token that parses. */
 export const reviewTestToken: TokenReviewer = async (token) => {
   let claims: Partial<Record<'namespace' | 'serviceAccount' | 'podName' | 'nodeName', string>>
   try {
@@ -48,7 +47,7 @@ export const reviewTestToken: TokenReviewer = async (token) => {
   return Promise.resolve<ReviewedIdentity>({ username, namespace, serviceAccount, podName, podUid, nodeName })
 }
 
-/** What the API server would say of its keys; the fake tokens are signed with none. */
+/** An empty key set, because the fake tokens are unsigned. */
 export const TEST_KEYS = { issuer: 'https://test.invalid', keySet: '{"keys":[]}' }
 
 const PREFIX = Buffer.from('TINY')
@@ -87,7 +86,7 @@ function parametersOf(model: Uint8Array): Buffer {
   throw new ModelRefused('OperatorNotSupported', 'operator Scan has no gradient')
 }
 
-/** A source that serves from memory. */
+/** A model source backed by a map. */
 export function memorySource(files: Map<string, Uint8Array>): ModelSource {
   return {
     load: async function* ({ storageUri }) {
@@ -98,7 +97,7 @@ export function memorySource(files: Map<string, Uint8Array>): ModelSource {
   }
 }
 
-/** Agents of no campaign, heard by nobody. */
+/** Creates a Fleet with no mirrors and no-op callbacks. */
 export function fleetOf(changes: Partial<FleetContext> = {}): Fleet {
   return new Fleet({
     clock: { now: () => 0 },

@@ -1,12 +1,12 @@
-// For tests: every strategy by the formula of its paper, element by element in float64 and in the space of the updates: no
-// inner products, no slices, nothing of the engine. Sources stand in the strategies' own files (federation/aggregation).
+// Reference implementations of the strategies, written directly from their papers: element-wise, in float64, and
+// sharing no code with the merging engine. The papers are cited in federation/aggregation.
 import type {
   Configured,
   StrategyConfiguration,
   StrategyConfigurationInput,
 } from '#federation/aggregation/configuration.ts'
 
-/** All that merge by rounds, with what their campaigns are tried with: 7 nodes, of which one may lie. */
+/** Every round-based strategy, configured for 7 nodes of which one may be Byzantine. */
 export const STRATEGIES: readonly StrategyConfigurationInput[] = [
   { type: 'FedAvg' },
   { type: 'FedAvgM', serverLearningRate: 0.5, serverMomentum: 0.75 },
@@ -30,10 +30,10 @@ export const STRATEGIES: readonly StrategyConfigurationInput[] = [
 
 type Vector = readonly number[]
 
-/** What one participant sent in a round. */
+/** One participant's update in a round. */
 export interface Sent {
   readonly change: Vector
-  /** SCAFFOLD's section. */
+  /** SCAFFOLD's control variate section. */
   readonly control: Vector
   readonly samples: number
   readonly steps: number
@@ -41,12 +41,12 @@ export interface Sent {
 }
 
 export interface FormulaContext {
-  /** From 1. */
+  /** 1-based. */
   readonly round: number
   readonly learningRate: number
 }
 
-/** The parameters after a round; remembers the server's state from round to round. */
+/** Returns the parameters after a round. Keeps the server state between calls. */
 export type Formula = (parameters: Vector, sent: readonly Sent[], context: FormulaContext) => Vector
 
 const zip = (a: Vector, b: Vector, f: (x: number, y: number) => number): Vector =>
@@ -69,7 +69,7 @@ const stateless = (aggregate: (sent: readonly Sent[], context: FormulaContext) =
   return (parameters, sent, context) => plus(parameters, aggregate(sent, context))
 }
 
-/** Each value by itself. */
+/** Builds a coordinate-wise strategy. */
 const coordinates = (choose: (sorted: Vector) => number) =>
   stateless((sent) => {
     const [first = []] = changes(sent)
@@ -102,7 +102,7 @@ const quotient = (rate: number, m: Vector, v: Vector, tau: number): Vector =>
 const blend = (beta: number, old: Vector, now: Vector): Vector =>
   zip(old, now, (x, y) => beta * x + (1 - beta) * y)
 
-/** The `count` of these nearest to `own`, of which it may be one itself. */
+/** Returns the `count` vectors nearest to `own`, which may include `own` itself. */
 function nearest(own: Vector, among: readonly Vector[], count: number): readonly Vector[] {
   const distance = (other: Vector): number => squaredNorm(minus(own, other))
   return among.toSorted((a, b) => distance(a) - distance(b)).slice(0, count)
@@ -225,7 +225,7 @@ const fedYogi = ({ serverLearningRate, beta1, beta2, tau }: Configured<'FedYogi'
 
 type Definitions = { [Type in StrategyConfiguration['type']]: (of: Configured<Type>) => () => Formula }
 
-/** FedBuff merges by arrival and not by round: it has tests of its own. */
+/** FedBuff merges on arrival rather than by round, and has its own tests. */
 const DEFINITIONS: Omit<Definitions, 'FedBuff'> = {
   FedAvg: () => stateless(bySamples),
   FedProx: () => stateless(bySamples),
@@ -249,9 +249,9 @@ const DEFINITIONS: Omit<Definitions, 'FedBuff'> = {
   NormClipping: normClipping,
 }
 
-/** Of an odd number of participants. */
+/** The formulas assume an odd number of participants. */
 export function formulaOf(configuration: StrategyConfiguration): Formula {
-  if (configuration.type === 'FedBuff') throw new Error('FedBuff has no formula of a round')
+  if (configuration.type === 'FedBuff') throw new Error('FedBuff has no per-round formula')
   const define = DEFINITIONS[configuration.type] as (of: StrategyConfiguration) => () => Formula
   return define(configuration)()
 }

@@ -1,4 +1,4 @@
-// A hub on loopback with clients for each of its sides, for tests.
+// Starts an in-process hub with fake dependencies on a loopback port.
 import { generateKeyPairSync, randomUUID, type KeyObject } from 'node:crypto'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'

@@ -1,4 +1,4 @@
-// A hub as a process of its own, for tests that kill it: settings as JSON in the only argument, ports on stdout.
+// Runs a hub as a child process, for tests that kill it. Takes JSON settings as its argument and prints its port.
 import { createPrivateKey } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
 import { flushCompileCache } from 'node:module'
@@ -17,7 +17,7 @@ export interface HubProcessSettings {
   readonly signingKey: string
   readonly modelFile: string
   readonly tokenKeys: TokenKeys | undefined
-  /** Since when its time passes so much faster than it is. */
+  /** The hub's clock runs `speed` times faster than real time, starting at `sinceMs`. */
   readonly time: { readonly sinceMs: number; readonly speed: number }
 }
 
@@ -35,6 +35,6 @@ const hub = await runHub({
   tokenKeys: async () => Promise.resolve(tokenKeys ?? TEST_KEYS),
   port,
 })
-// A process that is killed keeps nothing of what it compiled.
+// Flush now, because a killed process does not write its compile cache.
 flushCompileCache()
 process.stdout.write(`${hub.port}\n`)

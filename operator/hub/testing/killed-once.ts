@@ -1,4 +1,4 @@
-// A compiler's process that is killed the first time, as by a kernel without memory. It marks that with the file that it is given.
+// A compiler worker that dies on its first run, as if OOM-killed. It uses the job's model path as a marker file.
 import { existsSync, writeFileSync } from 'node:fs'
 import { ownRole } from '#federation/process/role.ts'
 import { serveParent } from '#federation/process/serve-parent.ts'
@@ -6,7 +6,7 @@ import type { CompilerWork } from '../compiler-jobs.ts'
 
 async function perform(work: unknown): Promise<unknown> {
   const { job } = work as CompilerWork
-  if (job.kind !== 'admit') throw new Error(`${job.kind} is not played here`)
+  if (job.kind !== 'admit') throw new Error(`this fake worker does not support ${job.kind}`)
   if (existsSync(job.model)) return Promise.resolve({ parameterCount: 1 })
   writeFileSync(job.model, '')
   process.kill(process.pid, 'SIGKILL')

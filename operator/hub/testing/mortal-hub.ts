@@ -1,4 +1,4 @@
-// Starts a hub as a child process, kills it without warning, and starts it again on the same volume and port.
+// Runs a hub as a child process that a test can kill abruptly and restart on the same volume and port.
 import { generateKeyPairSync } from 'node:crypto'
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -11,11 +11,11 @@ import type { Endpoint } from './clients.ts'
 import type { HubProcessSettings } from './hub-process.ts'
 
 export interface MortalHubOptions {
-  /** Modules that the process loads before anything of the hub. */
+  /** Modules to load before any hub code. */
   readonly preloads?: readonly URL[]
-  /** Besides the tests' own tokens, those that are signed with one of these keys are good. */
+  /** The hub accepts tokens signed with these keys, in addition to the fake tokens. */
   readonly tokenKeys?: TokenKeys
-  /** How much faster than it is time passes for the hub. */
+  /** Speed of the hub's clock relative to real time. */
   readonly clockSpeed?: number
 }
 

@@ -1,9 +1,9 @@
-// What a collector reports, for tests to change one thing in.
+// A default collector report that tests can override.
 import { CollectorReport, SensorReport } from '#federation/wire/generated/tributary.ts'
 
 export const PROFILE = 'f0000000-0000-4000-8000-0000000000d1'
 
-/** Of a collector with one sensor. */
+/** Builds the report of a collector with one sensor. */
 export function collectorReport(
   sensor: Partial<SensorReport> = {},
   changes: Partial<CollectorReport> = {},

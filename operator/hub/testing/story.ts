@@ -1,4 +1,4 @@
-// A hub, a model and a campaign to tell stories with: what the operator plans and what training pods do.
+// A test fixture with a hub, one model and one campaign. It plays the operator, the training pods and the agents.
 import {
   ModelState_Phase,
   RoundState_Phase,
@@ -125,13 +125,13 @@ export class Story {
     return this.campaign()
   }
 
-  /** @param kept rounds of updates that a controller may have been lost with */
+  /** @param kept rounds whose updates the pod retains because its controller may have been lost */
   participant(node: string, round = 0, kept: number[] = []): TestParticipant {
     const said = { round, kept: { updates: kept.map((number) => ({ round: number })) } }
     return new TestParticipant(this.#clients.participation, podToken(node), CAMPAIGN, said)
   }
 
-  /** What a node would send for the round that its pod was told to train. */
+  /** Waits for the pod's training assignment and builds the node's update for it. */
   async updateOf(pod: TestParticipant, node: string, bytes: Uint8Array, samples = 1): Promise<TestUpdate> {
     const { round, parameters } = await pod.told('train')
     const facts = { campaign: CAMPAIGN, round, participant: node, steps: 3, loss: 0.5 }
@@ -144,7 +144,7 @@ export class Story {
     pod.send({ kind: { $case: 'evaluation', value } })
   }
 
-  /** A campaign of one round makes the model's next version. */
+  /** Runs a one-round campaign and publishes the model's next version. */
   async publishNext(): Promise<void> {
     await this.applyCampaign()
     const [a, b] = [this.participant('a'), this.participant('b')]
@@ -158,7 +158,7 @@ export class Story {
     await this.publish(1)
   }
 
-  /** What a node's agent is told to serve; it first reports these models of the namespace. */
+  /** Connects a node's agent, reports the `loaded` models, and records the desired models that it receives. */
   follow(node: string, loaded: readonly string[] = []): Following {
     const stream = this.#clients.distribution.follow(bearer(agentToken(node)))
     const desired: DesiredModels[] = []
@@ -170,7 +170,7 @@ export class Story {
     return { desired, stream }
   }
 
-  /** Without a token the blob is read from the volume, with status 404 if it is not there. */
+  /** Downloads a blob. Without a token, reads it directly from the volume and returns status 404 if it is missing. */
   async blob(digest: string, token?: string): Promise<Answer> {
     if (token !== undefined) return http(this.endpoint, { path: blobPath(digest), token })
     const body = await new BlobStore(this.test.directory).read(digest).catch(() => undefined)
@@ -178,7 +178,7 @@ export class Story {
   }
 }
 
-/** Asks again and again, ever more seldom: asking takes processors from what is awaited. The test's own time-out is the end. */
+/** Polls with backoff, to leave CPU for the awaited work. Only the test's own timeout bounds the wait. */
 export async function until(condition: () => Promise<boolean> | boolean): Promise<void> {
   for (let pauseMs = 5; !(await condition()); pauseMs = Math.min(2 * pauseMs, LONGEST_PAUSE_MS))
     await new Promise((resolve) => setTimeout(resolve, pauseMs))

@@ -1,17 +1,17 @@
-// Stand-ins for a registry and for a server of buckets, in memory, as far as the hub speaks with them. What they do was seen of real ones:
-// Distribution 2.8 (no list of referrers), go-containerregistry 0.22 (with one), versitygw and rclone 1.73.
+// In-memory fakes of an OCI registry and an S3 server, limited to the calls that the hub makes. Modeled on Distribution
+// 2.8 (no referrers API), go-containerregistry 0.22 (referrers API), versitygw and rclone 1.73.
 import { PassThrough } from 'node:stream'
 import { buffer } from 'node:stream/consumers'
 import { digestOf } from '#federation/wire/digest.ts'
 import type { Answer, Outgoing, Send } from '../../outbound.ts'
 
-/** What was asked, without query and answer. */
+/** The method and path of a request, without the query. */
 type Asked = string
 
 export interface StandIn {
   readonly send: Send
   readonly asked: Asked[]
-  /** Everything that it keeps, by its address. */
+  /** Stored objects, by path. */
   readonly kept: Map<string, Buffer>
 }
 
@@ -35,10 +35,10 @@ function standIn(handle: Handler, kept: Map<string, Buffer>): StandIn {
 
 export interface RegistryOptions {
   readonly hasReferrers?: boolean
-  /** What it answers to whoever has not logged in, and the log-in that it takes. */
+  /** The WWW-Authenticate challenge for unauthenticated requests, and the Authorization header that is accepted. */
   readonly challenge?: string
   readonly authorization?: string
-  /** Where uploads go. */
+  /** The origin of upload URLs. */
   readonly uploads?: string
 }
 
