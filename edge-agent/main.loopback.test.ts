@@ -85,7 +85,7 @@ describe('train', () => {
     campaign.refusal = { code: status.UNAUTHENTICATED, details: 'the token is not valid' }
     const pod = await startPod()
     expect(await pod.exited).toBe(1)
-    expect(pod.log()).toContain('was not renewed, and the hub refuses it; this program ends')
+    expect(pod.log()).toContain('was not renewed, and the hub rejects it; exiting')
   })
 
   it('reports a training job that crashed the process twice and does not retry it', async () => {

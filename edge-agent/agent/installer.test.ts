@@ -255,10 +255,7 @@ describe('delta updates', async () => {
     ['builds the new version from the previous one', { from, delta, wants: 'delta' }],
     ['downloads the full model if the delta is corrupt', { from, delta: damaged, wants: 'delta model' }],
     ['downloads the full model if the hub lacks the delta', { from, delta: undefined, wants: 'model' }],
-    [
-      'downloads the full model if the delta has a different base',
-      { from: digestOf(next), delta, wants: 'model' },
-    ],
+    ['downloads the full model if the base differs', { from: digestOf(next), delta, wants: 'model' }],
   ])('%s', async (_, offered) => {
     await install(offer({ model: base }))
     const { wanted, manifest, ...published } = offer({ version: 2, model: next })

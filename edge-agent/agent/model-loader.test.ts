@@ -151,9 +151,7 @@ describe('a version that needs too much memory', () => {
     expect(agent.catalogue.report()).toMatchObject([
       { version: 1, failureReason: 'ModelUnusable', failedVersion: 2 },
     ])
-    expect(agent.catalogue.report()[0]?.failureMessage).toMatch(
-      /more memory than the \d+ MiB that it may have/,
-    )
+    expect(agent.catalogue.report()[0]?.failureMessage).toMatch(/more memory than the \d+ MiB limit/)
   })
 
   it('is not loaded again after crashing the server twice, even if already installed', async () => {

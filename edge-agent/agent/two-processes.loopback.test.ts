@@ -94,7 +94,7 @@ describe('server and fetcher as separate processes', () => {
     distribution.refusal = { code: status.UNAUTHENTICATED, details: 'the token is not valid' }
     const fetching = await fetchModels()
     expect(await fetching.exited).toBe(1)
-    expect(fetching.log()).toContain('was not renewed, and the hub refuses it; this program ends')
+    expect(fetching.log()).toContain('was not renewed, and the hub rejects it; exiting')
     expect(await answering()).toBe(1)
   })
 
