@@ -78,10 +78,7 @@ export function draw(
   return [...attempt.keep, ...drawn].sort(compareNames)
 }
 
-/**
- * With FedBuff, lists the nodes that are still training for an earlier round. They keep their slots only while
- * connected, so that a lost pod does not block a slot.
- */
+/** Lists nodes still training for an earlier FedBuff round. Only connected ones, so a lost pod blocks no slot. */
 export function trainingNodes(usable: readonly Candidate[], states: ParticipantState[]): string[] {
   const trains = ({ connected, trainsFrom }: ParticipantState): boolean => connected && trainsFrom > 0
   const training = new Set(states.filter(trains).map(({ node }) => node))

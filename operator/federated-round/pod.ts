@@ -93,10 +93,7 @@ function container(campaign: FederatedRound, env: EnvironmentVariable[], setting
   }
 }
 
-/**
- * Builds the init container that prepares the campaign directory and removes those of deleted campaigns. It mounts only
- * the campaign directories, not the data set.
- */
+/** Prepares the campaign directory and removes those of deleted campaigns. Does not mount the data set. */
 export function campaignPreparation(campaign: FederatedRound, settings: PodSettings): Container {
   const { deletedCampaigns: deleted = [] } = settings
   return preparation(settings, {

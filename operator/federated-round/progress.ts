@@ -21,3 +21,14 @@ export function targetReached(seen: Observation, round: RoundState): string | un
     return `${until.metric} ${value.toFixed(4)} is at most ${until.atMost}`
   return undefined
 }
+
+/** Returns the newest version that this campaign published, if it is from the given round or a later one. */
+export function publishedVersion({ hub }: Observation, roundNumber = 0): number | undefined {
+  if (hub.kind !== 'known' || hub.state.publishedVersion === 0) return undefined
+  return hub.state.publishedRound >= roundNumber ? hub.state.publishedVersion : undefined
+}
+
+export function shortRound({ hub }: Observation): RoundState | undefined {
+  const current = hub.kind === 'known' ? hub.state.current : undefined
+  return current?.phase === Phase.SHORT ? current : undefined
+}

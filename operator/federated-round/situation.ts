@@ -12,7 +12,7 @@ import { draw, trainingNodes } from './participants.ts'
 import type { Observation } from './decision.ts'
 import { isBuffered } from './plan.ts'
 import { poolOf, usableOf } from './pool.ts'
-import { lastDone, targetReached } from './progress.ts'
+import { lastDone, publishedVersion, shortRound, targetReached } from './progress.ts'
 import type { CampaignResult } from './record.ts'
 import { shownRejection } from './rejected-pods.ts'
 import { describeRestored, findLostProgress } from './restore.ts'
@@ -163,12 +163,6 @@ function publicationIsOwed(seen: Observation): Situation | undefined {
   return { kind: seen.model?.ignoresRollout ? 'hubOutdated' : 'publishing', round: done }
 }
 
-/** Returns the newest version that this campaign published, if it is from the given round or a later one. */
-export function publishedVersion({ hub }: Observation, roundNumber = 0): number | undefined {
-  if (hub.kind !== 'known' || hub.state.publishedVersion === 0) return undefined
-  return hub.state.publishedRound >= roundNumber ? hub.state.publishedVersion : undefined
-}
-
 function roundsAreDone(seen: Observation): Situation | undefined {
   const done = lastDone(seen)
   if (!done) return undefined
@@ -221,11 +215,6 @@ export function countNodes(seen: Observation, kept: string[] = []): { isEnough: 
     isEnough: usable.length + further.size >= minUpdates,
     message: `${usable.length} of ${poolOf(seen).length} matching nodes can train, a round needs ${minUpdates}`,
   }
-}
-
-function shortRound({ hub }: Observation): RoundState | undefined {
-  const current = hub.kind === 'known' ? hub.state.current : undefined
-  return current?.phase === Phase.SHORT ? current : undefined
 }
 
 /** Lists nodes whose update already counts in the next attempt or, with FedBuff, in the next round. */

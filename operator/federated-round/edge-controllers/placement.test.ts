@@ -1,80 +1,30 @@
 // Table tests of edge controller placement: from an observation to the epoch, node, pods, plan and status.
 import { describe, expect, it } from 'vitest'
 import { MOST_ZONES } from '#crds/federated-round-status.ts'
-import { RoundState_Phase as Phase, TierState } from '#federation/wire/generated/tributary.ts'
+import { RoundState_Phase as Phase, type TierState } from '#federation/wire/generated/tributary.ts'
 import type { NodeView } from '#operator/objects.ts'
 import {
   aHubState,
   anEdgeController,
   aNode,
-  aPod,
   aCampaign,
   aRoundState,
-  aSight,
   aZoneStatus,
   SECOND,
   T0,
 } from '#operator/testing/builders.ts'
+import { type Given, inZone, LABEL, nodes, outcome, sight } from '#operator/testing/zones.ts'
 import { decide } from '../decide.ts'
 import type { Observation } from '../decision.ts'
 import { transitions } from '../transitions.ts'
 import { edgeControllerName } from './placement.ts'
-import type { ZoneStatus } from './placement.ts'
 
-const LABEL = 'topology.kubernetes.io/zone'
-const inZone = (zone: string, name: string, changes: Partial<NodeView> = {}): NodeView =>
-  aNode(name, { labels: { site: 'north', [LABEL]: zone }, ...changes })
 const lostSince = (seconds: number): Partial<NodeView> => ({
   ready: 'Unknown',
   readySince: new Date(T0 + 10 * SECOND - seconds * SECOND).toISOString(),
 })
-const nodes = [inZone('north', 'a'), inZone('north', 'b'), inZone('south', 'c'), aNode('d')]
 
 const heard: Partial<TierState> = { lastSeenUnixMs: T0 }
-
-interface Given {
-  zones?: object
-  nodes?: NodeView[]
-  tiers?: ZoneStatus[]
-  controllers?: Observation['edgeControllers']
-  states?: Partial<TierState>[]
-  spec?: object
-}
-
-/** Observes a round running on nodes a to d, with `tiers` in the status. */
-function sight(given: Given): Observation {
-  const status = given.tiers && { tiers: given.tiers }
-  const fleet = given.nodes ?? nodes
-  return aSight({
-    campaign: aCampaign(
-      { hierarchy: { type: 'Zones', zones: given.zones ?? {} }, ...given.spec },
-      { status },
-    ),
-    nodes: fleet,
-    pods: fleet.map(({ name }) => aPod(name)),
-    edgeControllers: given.controllers ?? [],
-    hub: aHubState({
-      current: aRoundState({ participants: ['a', 'b', 'c', 'd'], wanted: 4 }),
-      tiers: (given.states ?? []).map((state) =>
-        TierState.fromPartial({ name: 'north', epoch: 1, ...state }),
-      ),
-    }),
-  })
-}
-
-function outcome(seen: Observation) {
-  const { actions, status } = decide(seen)
-  const plan = actions.flatMap((action) => (action.kind === 'applyCampaign' ? [action.plan] : []))[0]
-  return {
-    tiers: status?.tiers ?? [],
-    status,
-    plan: plan?.tiers ?? [],
-    created: actions
-      .flatMap((action) => (action.kind === 'createEdgeController' ? [action.edgeController] : []))
-      .map(({ zone, epoch }) => `${zone}/${epoch}`),
-    deleted: actions.flatMap((action) => (action.kind === 'deletePod' ? [action.name] : [])),
-  }
-}
 
 const north = (seen: Observation) => outcome(seen).tiers.find(({ zone }) => zone === 'north')
 const available = (seen: Observation) =>

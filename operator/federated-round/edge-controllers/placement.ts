@@ -48,8 +48,9 @@ export interface Placement {
 }
 
 /**
- * Place: a round is planned or running, so every zone gets a controller.¶Keep: between rounds or after a failure,
- * controllers stay where they are.¶None: the campaign is suspended or complete and needs no controllers.
+ * Place: a round is planned or running, so every zone gets a controller.
+ * Keep: between rounds or after a failure, controllers stay where they are.
+ * None: the campaign is suspended or complete and needs no controllers.
  */
 type Care = 'Place' | 'Keep' | 'None'
 
@@ -188,10 +189,7 @@ function usable({ seen, zones, nodes }: ZoneFacts): NodeView[] {
   )
 }
 
-/**
- * Picks the next node in hash order, which is deterministic but differs between zones and campaigns.¶@param last the
- * previously used node, or empty if there is none
- */
+/** Picks the node after `last` (empty at first) in a hash order that is fixed for each zone and campaign. */
 function next(nodes: NodeView[], salt: string, last: string): string | undefined {
   const rankOf = (name: string): string => createHash('sha256').update(`${salt}/${name}`).digest('hex')
   const ranked = nodes

@@ -3,7 +3,7 @@
 import type { AgentState } from '#federation/wire/generated/tributary.ts'
 import { isTrue } from '#operator/conditions.ts'
 import type { Observation } from '../decision.ts'
-import { publishedVersion } from '../situation.ts'
+import { publishedVersion } from '../progress.ts'
 import type { Situation } from '../situation.ts'
 import { stateOf } from './placement.ts'
 import type { Placement } from './placement.ts'

@@ -1,0 +1,55 @@
+import { TierState } from '#federation/wire/generated/tributary.ts'
+import { decide } from '#operator/federated-round/decide.ts'
+import type { Observation } from '#operator/federated-round/decision.ts'
+import type { ZoneStatus } from '#operator/federated-round/edge-controllers/placement.ts'
+import type { NodeView } from '#operator/objects.ts'
+import { aCampaign, aHubState, aNode, aPod, aRoundState, aSight } from './builders.ts'
+
+export const LABEL = 'topology.kubernetes.io/zone'
+export const inZone = (zone: string, name: string, changes: Partial<NodeView> = {}): NodeView =>
+  aNode(name, { labels: { site: 'north', [LABEL]: zone }, ...changes })
+export const nodes = [inZone('north', 'a'), inZone('north', 'b'), inZone('south', 'c'), aNode('d')]
+
+export interface Given {
+  zones?: object
+  nodes?: NodeView[]
+  tiers?: ZoneStatus[]
+  controllers?: Observation['edgeControllers']
+  states?: Partial<TierState>[]
+  spec?: object
+}
+
+/** Observes a round running on nodes a to d, with `tiers` in the status. */
+export function sight(given: Given): Observation {
+  const status = given.tiers && { tiers: given.tiers }
+  const fleet = given.nodes ?? nodes
+  return aSight({
+    campaign: aCampaign(
+      { hierarchy: { type: 'Zones', zones: given.zones ?? {} }, ...given.spec },
+      { status },
+    ),
+    nodes: fleet,
+    pods: fleet.map(({ name }) => aPod(name)),
+    edgeControllers: given.controllers ?? [],
+    hub: aHubState({
+      current: aRoundState({ participants: ['a', 'b', 'c', 'd'], wanted: 4 }),
+      tiers: (given.states ?? []).map((state) =>
+        TierState.fromPartial({ name: 'north', epoch: 1, ...state }),
+      ),
+    }),
+  })
+}
+
+export function outcome(seen: Observation) {
+  const { actions, status } = decide(seen)
+  const plan = actions.flatMap((action) => (action.kind === 'applyCampaign' ? [action.plan] : []))[0]
+  return {
+    tiers: status?.tiers ?? [],
+    status,
+    plan: plan?.tiers ?? [],
+    created: actions
+      .flatMap((action) => (action.kind === 'createEdgeController' ? [action.edgeController] : []))
+      .map(({ zone, epoch }) => `${zone}/${epoch}`),
+    deleted: actions.flatMap((action) => (action.kind === 'deletePod' ? [action.name] : [])),
+  }
+}
