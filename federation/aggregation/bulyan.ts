@@ -1,7 +1,7 @@
-// Bulyan of Krum (El Mhamdi, Guerraoui and Rouault, ICML 2018): Krum picks an update, which is set aside, and again among
-// the rest, until n − 2f are picked; of each value, the mean of the n − 4f picked ones nearest to their median is taken.
-// As in the paper, and in flwr.server.strategy.Bulyan, the picks are one after the other; flwr.serverapp.strategy.Bulyan
-// takes the n − 2f best scores at once. All updates count the same.
+// Bulyan over Krum (El Mhamdi, Guerraoui and Rouault, ICML 2018). Runs Krum repeatedly, removing each winner, until n −
+// 2f updates are selected. Then averages, per coordinate, the n − 4f selected values closest to the median. Selection
+// is iterative, as in the paper and flwr.server.strategy.Bulyan; flwr.serverapp.strategy.Bulyan takes the n − 2f best
+// scores at once. Updates have equal weight.
 import { KrumScores } from './krum.ts'
 import { everywhere, plainRule } from './mean.ts'
 import { squaredDistances } from './neighbours.ts'

@@ -24,19 +24,24 @@ function verdictOn(bytes: Uint8Array, expected: { size: number; digest?: string 
   return check.verdict({ digest: digestOf(bytes), ...expected })
 }
 
-describe('an update', () => {
+describe('UpdateCheck', () => {
   const good = bytesOf([1, -0, 3.4e38, 1e-45])
   it.each([
-    { name: 'is refused when too long', bytes: good, size: 12, want: 'has 16 bytes; the parameters take 12' },
+    { name: 'rejects an update that is too long', bytes: good, size: 12, want: 'has 16 bytes; expected 12' },
     {
-      name: 'is refused when too short',
+      name: 'rejects an update that is too short',
       bytes: good,
       size: 20,
-      want: 'has 16 bytes; the parameters take 20',
+      want: 'has 16 bytes; expected 20',
     },
-    { name: 'is refused for NaN', bytes: bytesOf([1, Number.NaN]), size: 8, want: 'value 1 is not a finite' },
     {
-      name: 'is refused for infinity',
+      name: 'rejects an update that contains NaN',
+      bytes: bytesOf([1, Number.NaN]),
+      size: 8,
+      want: 'value 1 is not a finite',
+    },
+    {
+      name: 'rejects an update that contains infinity',
       bytes: bytesOf([-Infinity]),
       size: 4,
       want: 'value 0 is not a finite',
@@ -48,26 +53,29 @@ describe('an update', () => {
     })
   })
 
-  it('counts when size, digest and numbers are right, and has its norm', () => {
+  it('accepts a valid update and returns its squared norm', () => {
     expect(verdictOn(bytesOf([3, -4]), { size: 8 })).toEqual({ ok: true, squaredNorm: 25 })
   })
 
-  it('is refused when its bytes are not the announced ones', () => {
+  it('rejects an update whose digest does not match', () => {
     const verdict = verdictOn(good, { size: 16, digest: digestOf(Buffer.from('other')) })
-    expect(verdict).toMatchObject({ ok: false, detail: expect.stringContaining('announced was') as string })
+    expect(verdict).toMatchObject({
+      ok: false,
+      detail: expect.stringContaining('; expected sha256:') as string,
+    })
   })
 
-  it('counts even if a sum of its values would exceed float32', () => {
+  it('accepts an update whose values would overflow float32 if summed', () => {
     const verdict = verdictOn(bytesOf(new Array<number>(1000).fill(-3.4e38)), { size: 4000 })
     expect(verdict).toMatchObject({ ok: true })
   })
 })
 
-describe('a check that did not see the beginning', () => {
+describe('UpdateCheck on a resumed upload', () => {
   const values = Array.from({ length: 700_001 }, (_, i) => Math.sin(i))
   const bytes = bytesOf(values)
 
-  it.each([0, 1, 1_048_577, bytes.length])('reads the first %i bytes from the disk', async (known) => {
+  it.each([0, 1, 1_048_577, bytes.length])('replays the first %i bytes from disk', async (known) => {
     const path = join(directory, 'update')
     await writeFile(path, bytes.subarray(0, known))
     const check = newCheck()
@@ -81,7 +89,7 @@ describe('a check that did not see the beginning', () => {
     )
   })
 
-  it('fails when the disk holds less than it should', async () => {
+  it('fails when the partial file is shorter than the resume offset', async () => {
     const path = join(directory, 'short')
     await writeFile(path, bytes.subarray(0, 10))
     const file = await open(path)
@@ -90,8 +98,8 @@ describe('a check that did not see the beginning', () => {
   })
 })
 
-describe('the scan of float32 values', () => {
-  it('finds the first that is not finite, and the same norm, for every bit pattern and every way to cut the stream', () => {
+describe('Float32Scan', () => {
+  it('reports the first non-finite value, or the same norm, for any bit pattern and chunking', () => {
     const special = fc.constantFrom(0x7f800000, 0xff800000, 0x7fc00000)
     const patterns = fc.array(fc.oneof({ weight: 6, arbitrary: fc.nat(0xffffffff) }, special), {
       maxLength: 12,

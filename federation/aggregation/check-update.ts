@@ -1,12 +1,12 @@
-// Checks an update before it counts: exactly the announced bytes, and finite numbers only. It looks at the bytes once,
-// as they arrive, in pieces of any length. Its memory does not depend on the size of the update.
+// Validates an update's size and digest and checks that all values are finite. Works in a single streaming pass over
+// chunks of any length, in constant memory.
 import { createHash } from 'node:crypto'
 import { GRAM_LANES, sumOfLanes, type Kernels } from '#kernels/kernels.ts'
 
 export interface ExpectedUpdate {
-  /** Bytes of the update. */
+  /** In bytes. */
   readonly size: number
-  /** `sha256:<64 hex>` as announced by the sender. */
+  /** `sha256:<64 hex>`, as declared by the sender. */
   readonly digest: string
 }
 
@@ -14,11 +14,11 @@ export type UpdateVerdict =
   /** `squaredNorm`: the sum of the squares of all values. */
   { readonly ok: true; readonly squaredNorm: number } | { readonly ok: false; readonly detail: string }
 
-/** Looks at an update's values while its bytes arrive. Each encoding has its own. */
+/** Validates an update's values as they stream in. Each codec has an implementation. */
 export interface ValueScan {
-  /** Takes the next bytes, cut anywhere. */
+  /** Consumes the next chunk, which may end in the middle of a value. */
   push(bytes: Uint8Array): void
-  /** Why the values seen so far may not count; undefined when they may. */
+  /** The validation error for the values seen so far, if any. */
   readonly problem: string | undefined
   /** The sum of the squares of the values seen so far. */
   readonly squaredNorm: number
@@ -35,7 +35,7 @@ export class UpdateCheck {
     this.#scan = scan
   }
 
-  /** Bytes taken so far. */
+  /** Bytes consumed so far. */
   get size(): number {
     return this.#size
   }
@@ -46,14 +46,14 @@ export class UpdateCheck {
     this.#size += bytes.byteLength
   }
 
-  /** Ends the check: the update may count, or the reason why not. */
+  /** Finishes validation. Call it once, after the last chunk. */
   verdict(expected: ExpectedUpdate): UpdateVerdict {
     if (this.#size !== expected.size) {
-      return refusal(`the update has ${this.#size} bytes; the parameters take ${expected.size}`)
+      return refusal(`the update has ${this.#size} bytes; expected ${expected.size}`)
     }
     const digest = `sha256:${this.#hash.digest('hex')}`
     if (digest !== expected.digest) {
-      return refusal(`the bytes have digest ${digest}; announced was ${expected.digest}`)
+      return refusal(`the update has digest ${digest}; expected ${expected.digest}`)
     }
     const { problem, squaredNorm } = this.#scan
     return problem === undefined ? { ok: true, squaredNorm } : refusal(problem)
@@ -64,11 +64,11 @@ function refusal(detail: string): UpdateVerdict {
   return { ok: false, detail }
 }
 
-/** Values of codec Float32: little-endian, nothing between them. The squares are added in the kernels' eight lanes. */
+/** Scans the Float32 codec: packed little-endian values. Squares are summed in the kernels' eight lanes. */
 export class Float32Scan implements ValueScan {
   readonly #kernels: Pick<Kernels, 'addSquares'>
   readonly #lanes = new Float64Array(GRAM_LANES)
-  /** The first bytes of a value that a piece ended in. */
+  /** The leading bytes of a value that is split across two chunks. */
   readonly #begun = new Uint8Array(BYTES_PER_VALUE)
   #begunBytes = 0
   #values = 0
@@ -100,10 +100,10 @@ export class Float32Scan implements ValueScan {
     this.#begunBytes = bytes.length - whole
   }
 
-  /** @param bytes whole values */
+  /** @param bytes complete values only */
   #take(bytes: Uint8Array): void {
     this.#kernels.addSquares(this.#lanes, bytes, this.#values)
-    // Squares of finite float32 values, and their sums, are finite in float64. So one look at the lanes is enough.
+    // Sums of squares of finite float32 values cannot overflow float64, so checking the sum covers every value.
     if (this.#firstNotFinite === undefined && !Number.isFinite(this.squaredNorm)) {
       this.#firstNotFinite = this.#values + firstNotFinite(bytes)
     }

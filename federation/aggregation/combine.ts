@@ -1,5 +1,5 @@
-// Combines one slice of all updates as a strategy said, and leaves the aggregate in float64. Reads only updates that
-// count, a few or all at a time. Weighted sums run in the order of the updates.
+// Combines one slice of the updates into a float64 aggregate, as the strategy specifies. Skips updates with zero
+// weight. Weighted sums are accumulated in update order.
 import type { Kernels } from '#kernels/kernels.ts'
 import type { Rows } from './rows.ts'
 import { UPDATES_PER_PASS, type Slice } from './slices.ts'
@@ -8,7 +8,7 @@ import type { Combination } from './strategy.ts'
 type WeightedSum = Extract<Combination, { how: 'WeightedSum' }>
 type Sorted = Exclude<Combination, WeightedSum>
 
-/** The updates of a weighted sum that count, all together and a pass at a time. */
+/** The nonzero terms of a weighted sum, as a single list and batched into passes. */
 interface Terms {
   readonly members: readonly number[]
   readonly weights: Float64Array
@@ -26,7 +26,7 @@ export class Combiner {
     this.#kernels = kernels
   }
 
-  /** Fills `sums`. @returns the divisor that is still missing */
+  /** Fills `sums`. @returns the divisor, which the caller must apply */
   async combine(combination: Combination, slice: Slice, sums: Float64Array): Promise<number> {
     if (combination.how !== 'WeightedSum') {
       await this.#sortedValues(combination, slice, sums)

@@ -1,5 +1,5 @@
-// The strategies that merge updates: one table, with a row for each. Plans, manifests, their checks and `kubectl explain` follow
-// from it. How a strategy works, and its source, is in its own file.
+// The table of aggregation strategies, from which plan and manifest schemas, validation and `kubectl explain` text are
+// derived. Each strategy's own file describes the algorithm and cites its paper.
 import { z } from 'zod'
 import { configurationOf, type Row, type TypeIn } from '#training/choice.ts'
 import type { Objective } from '#training/configuration.ts'
@@ -21,7 +21,7 @@ import { scaffold } from './scaffold.ts'
 import type { MergingRule } from './strategy.ts'
 import { trimmedMean } from './trimmed-mean.ts'
 
-/** A number of updates: the sum of parameters, each times its factor, and of `plus`. */
+/** An update count as a linear formula: Σ factor × parameter + `plus`. */
 export interface Bound {
   readonly factors: Readonly<Record<string, number>>
   readonly plus: number
@@ -29,40 +29,47 @@ export interface Bound {
 
 export interface StrategyRow<Parameters extends z.core.$ZodShape> extends Row<Parameters> {
   readonly merge: (parameters: z.output<z.ZodObject<Parameters>>) => MergingRule
-  /** Fewest updates that can be merged. All must hold; 1 when absent. */
+  /** Lower bounds on the number of updates, all of which must hold. Defaults to 1. */
   readonly fewest?: readonly Bound[]
-  /** True when every two updates are compared, which limits their number. */
+  /** True if the strategy compares updates pairwise, which caps their number. */
   readonly comparesUpdates?: true
-  /** True when an edge controller may send Σ samples · update of its nodes, and Σ samples, in their place. */
+  /** True if an edge controller may replace its nodes' updates with Σ samples · update and Σ samples. */
   readonly allowsTiers?: true
-  /** What nodes minimise besides the loss. */
+  /** The term that nodes add to their local loss. */
   readonly objective?: (parameters: z.output<z.ZodObject<Parameters>>) => Objective
 }
 
 const row = <P extends z.core.$ZodShape>(strategy: StrategyRow<P>): StrategyRow<P> => strategy
 
 const serverLearningRate = (value: number) =>
-  z.number().gt(0).max(1e6).default(value).describe('Step size of the server.')
+  z.number().gt(0).max(1e6).default(value).describe('Learning rate of the server optimizer.')
 const decay = (value: number, what: string) => z.number().min(0).lt(1).default(value).describe(what)
 const tau = z
   .number()
   .gt(0)
   .max(1)
   .default(1e-3)
-  .describe('Keeps the divisor away from 0; the larger, the less adaptive.')
-const byzantine = z.int().min(0).max(1024).describe('Participants that may lie, at most.')
+  .describe('Added to the denominator for stability. Larger values reduce adaptivity.')
+const byzantine = z
+  .int()
+  .min(0)
+  .max(1024)
+  .describe('Maximum number of malicious or faulty participants to tolerate.')
 const adaptive = (rate: number) => ({
   serverLearningRate: serverLearningRate(rate),
-  beta1: decay(0.9, 'Decay of the first moment.'),
-  beta2: decay(0.99, 'Decay of the second moment.'),
+  beta1: decay(0.9, 'Decay rate of the first moment.'),
+  beta2: decay(0.99, 'Decay rate of the second moment.'),
   tau,
 })
 
-const onTheMean = { meaning: 'a server optimiser on that mean', allowsTiers: true } as const
-const forUnlikeData = { meaning: 'for nodes whose data differ' } as const
-const againstLiars = { meaning: 'for participants that may lie' } as const
+const onTheMean = { meaning: 'a server optimizer applied to the weighted mean', allowsTiers: true } as const
+const forUnlikeData = { meaning: 'for heterogeneous (non-IID) data' } as const
+const againstLiars = { meaning: 'robust to malicious or faulty participants' } as const
 
-/** Fewest updates: Yin et al. 2018 (trimmed mean), Blanchard et al. 2017 (Krum), El Mhamdi et al. 2018 (Bulyan), Allouah et al. 2023. */
+/**
+ * Minimum counts are from Yin et al. 2018 (trimmed mean), Blanchard et al. 2017 (Krum), El Mhamdi et al. 2018 (Bulyan),
+ * Allouah et al. 2023.
+ */
 export const STRATEGIES = {
   FedAvg: row({
     meaning: 'mean of the updates weighted by training samples (McMahan et al. 2017)',
@@ -74,7 +81,7 @@ export const STRATEGIES = {
     ...onTheMean,
     parameters: {
       serverLearningRate: serverLearningRate(1),
-      serverMomentum: decay(0.9, 'Momentum of the server.'),
+      serverMomentum: decay(0.9, 'Momentum of the server optimizer.'),
     },
     merge: fedAvgM,
   }),
@@ -108,33 +115,35 @@ export const STRATEGIES = {
         .number()
         .min(0)
         .max(100)
-        .describe('0 is a plain mean; the larger, the more nodes with a high loss count.'),
+        .describe(
+          'Fairness exponent. 0 gives a plain mean; larger values give more weight to nodes with a high loss.',
+        ),
     },
     merge: qFedAvg,
   }),
   FedDyn: row({
     ...forUnlikeData,
     parameters: {
-      alpha: z.number().gt(0).max(1e6).describe("Weight of the dynamic regulariser in a node's loss."),
+      alpha: z.number().gt(0).max(1e6).describe("Weight of the dynamic regularizer in a node's loss."),
     },
     objective: ({ alpha }) => ({ type: 'FedDyn', alpha }),
     merge: fedDyn,
   }),
   FedBuff: row({
-    meaning: 'for nodes of unlike speed, nobody is waited for',
+    meaning: 'asynchronous, does not wait for slow nodes',
     parameters: {
       bufferSize: z
         .int()
         .min(1)
         .max(10000)
-        .describe('Updates that close a round, whoever else still trains.'),
+        .describe('Number of updates that closes a round, even if other nodes are still training.'),
       maxStaleness: z
         .int()
         .min(0)
         .max(100)
         .default(20)
         .describe(
-          'Rounds that may have closed since an update began; what is older is dropped. The parameters of so many rounds are kept.',
+          'Maximum age of an update, in rounds; older updates are dropped. Parameters are retained for this many rounds.',
         ),
       serverLearningRate: serverLearningRate(1),
     },
@@ -143,7 +152,9 @@ export const STRATEGIES = {
   Median: row({ ...againstLiars, parameters: {}, merge: median }),
   TrimmedMean: row({
     ...againstLiars,
-    parameters: { trimmed: z.int().min(0).max(10000).describe('Values left out at each end.') },
+    parameters: {
+      trimmed: z.int().min(0).max(10000).describe('Number of values dropped from each end, per coordinate.'),
+    },
     fewest: [{ factors: { trimmed: 2 }, plus: 1 }],
     merge: trimmedMean,
   }),
@@ -158,11 +169,11 @@ export const STRATEGIES = {
     ...againstLiars,
     parameters: {
       byzantine,
-      selected: z.int().min(1).max(1024).describe('Updates that are averaged.'),
+      selected: z.int().min(1).max(1024).describe('Number of best-scoring updates to average.'),
     },
     fewest: [
       { factors: { byzantine: 2 }, plus: 3 },
-      // With fewer, one of a liar would have to be among the selected.
+      // With fewer updates, the selection would have to include a Byzantine update.
       { factors: { byzantine: 1, selected: 1 }, plus: 0 },
     ],
     comparesUpdates: true,
@@ -178,13 +189,13 @@ export const STRATEGIES = {
   GeometricMedian: row({
     ...againstLiars,
     parameters: {
-      maxIterations: z.int().min(1).max(1000).default(100).describe('Iterations at most.'),
+      maxIterations: z.int().min(1).max(1000).default(100).describe('Maximum number of iterations.'),
       tolerance: z
         .number()
         .min(0)
         .lt(1)
         .default(1e-6)
-        .describe('Stops when the sum of distances falls by less than this share of itself.'),
+        .describe('Stops when the relative decrease in the sum of distances falls below this value.'),
     },
     comparesUpdates: true,
     merge: geometricMedian,
@@ -198,7 +209,7 @@ export const STRATEGIES = {
         .gt(0)
         .max(1e18)
         .optional()
-        .describe('Norm to clip to; found among the updates when absent.'),
+        .describe('Norm to clip updates to. If omitted, it is chosen adaptively from the updates.'),
     },
     fewest: [{ factors: { byzantine: 2 }, plus: 1 }],
     comparesUpdates: true,
@@ -208,18 +219,18 @@ export const STRATEGIES = {
 
 export const StrategyConfiguration = configurationOf(STRATEGIES)
 export type StrategyConfiguration = z.infer<typeof StrategyConfiguration>
-/** What may be written: members with a default may be left out. */
+/** The input form, in which fields with defaults are optional. */
 export type StrategyConfigurationInput = z.input<typeof StrategyConfiguration>
 export type StrategyType = TypeIn<typeof STRATEGIES>
 /** The configuration of one strategy. */
 export type Configured<Type extends StrategyType> = Extract<StrategyConfiguration, { type: Type }>
 
-/** Reads a plan's JSON. Throws an error that names each wrong member, its value and what would be right. */
+/** Parses a plan's strategy. The error lists each invalid field, its value and the expected value. */
 export function readStrategyConfiguration(value: unknown): StrategyConfiguration {
   const result = StrategyConfiguration.safeParse(value, { reportInput: true })
   if (result.success) return result.data
   const problems = result.error.issues.map(({ path, message, input }) => {
-    const found = input === undefined ? '' : ` (it is ${JSON.stringify(input)})`
+    const found = input === undefined ? '' : ` (got ${JSON.stringify(input)})`
     return `${['strategy', ...path.map(String)].join('.')}: ${message}${found}`
   })
   throw new Error(problems.join('; '))

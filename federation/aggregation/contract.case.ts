@@ -1,5 +1,5 @@
-// What must hold for every strategy, as one table of cases and one list of tests: the same set of updates gives the same
-// bits however it arrives and is cut, nothing is counted twice, memory is bounded, and state is carried over.
+// Contract tests for every strategy: results are bit-identical for any arrival order and slice length, no update counts
+// twice, memory is bounded, and server state carries over between rounds.
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import type { StrategyConfigurationInput } from './configuration.ts'
@@ -15,9 +15,9 @@ import { mergeInMemory, type Merged, type TestUpdate } from './testing/merging.t
 
 export interface ContractCase {
   readonly configuration: StrategyConfigurationInput
-  /** The fewest updates that can be merged. */
+  /** Minimum number of updates. */
   readonly fewest: number
-  /** From zeros, what a round of equal updates of 1 makes of each parameter, and what a second round makes of that. */
+  /** Expected parameter value after rounds 1 and 2, starting from 0, when every update value is 1. */
   readonly rounds: readonly [number, number]
   /** Server state after these two rounds. */
   readonly state?: readonly number[]
@@ -66,7 +66,7 @@ export const contractCases: readonly ContractCase[] = [
   },
 ]
 
-/** Updates that differ in everything: values of many magnitudes, samples, steps, losses, staleness. */
+/** Updates with varied magnitudes, sample counts, steps, losses and staleness. */
 function variedUpdates(strategy: Strategy, count: number, length: number): TestUpdate[] {
   const total = length * (1 + strategy.sections.length)
   return Array.from({ length: count }, (_, k) => ({
@@ -99,7 +99,7 @@ export function testStrategy(contract: ContractCase): void {
 }
 
 function testSet(strategy: Strategy, { fewest }: ContractCase): void {
-  it('gives the same bits whatever the order of arrival', async () => {
+  it('gives bit-identical results for any arrival order', async () => {
     const updates = variedUpdates(strategy, fewest + 4, 50)
     const want = await mergeInMemory({ strategy, updates, parameterCount: 50, trainableCount: 50 })
     await fc.assert(
@@ -111,7 +111,7 @@ function testSet(strategy: Strategy, { fewest }: ContractCase): void {
     )
   })
 
-  it('refuses two updates of one participant', async () => {
+  it('rejects two updates from the same participant', async () => {
     const updates = equalUpdates(strategy, fewest + 1, [1])
     const twice = [...updates, updates[0]!]
     await expect(mergeInMemory({ strategy, updates: twice, parameterCount: 1 })).rejects.toThrow(
@@ -119,7 +119,7 @@ function testSet(strategy: Strategy, { fewest }: ContractCase): void {
     )
   })
 
-  it('refuses fewer updates than it needs, and says how many it needs', async () => {
+  it('rejects too few updates and reports the minimum', async () => {
     const updates = equalUpdates(strategy, fewest - 1, [1])
     await expect(mergeInMemory({ strategy, updates, parameterCount: 1 })).rejects.toThrow(
       new RegExp(`^${strategy.type} .*needs at least ${fewest} updates?\\b.*; there are ${fewest - 1}$`),
@@ -127,7 +127,7 @@ function testSet(strategy: Strategy, { fewest }: ContractCase): void {
     expect(strategy.precondition(fewest)).toBeUndefined()
   })
 
-  it('is changed by tiers that send means, if it does not allow tiers', async () => {
+  it('gives a different result on per-zone means if it does not support zones', async () => {
     if (strategy.allowsTiers || strategy.precondition(2) !== undefined) return
     const updates = variedUpdates(strategy, fewest + 4, 20)
     const means = [updates.slice(0, 2), updates.slice(2)].map((group, k): TestUpdate => {
@@ -152,7 +152,7 @@ function expectClose(got: Float32Array, want: readonly number[], tolerance = 1e-
 }
 
 function testValues(strategy: Strategy, { fewest, rounds, state }: ContractCase): void {
-  it('takes two rounds of equal updates to where its formula says, with its state carried over', async () => {
+  it('matches its formula over two rounds, carrying server state over', async () => {
     const count = Math.max(3, fewest)
     const updates = equalUpdates(strategy, count, [1, 1, 1])
     const context = { round: 1, participants: 2 * count, learningRate: 0.1 }
@@ -170,7 +170,7 @@ function testValues(strategy: Strategy, { fewest, rounds, state }: ContractCase)
     for (const [k, value] of (state ?? []).entries()) expectClose(second.state[k]!, [value, value, value])
   })
 
-  it('makes the same of one more of the same updates', async () => {
+  it('gives the same result when one more identical update is added', async () => {
     const values = [0.1, -3e-8, 12345.678, 7e9].map(Math.fround)
     const merged = async (count: number): Promise<Merged> =>
       mergeInMemory({
@@ -183,7 +183,7 @@ function testValues(strategy: Strategy, { fewest, rounds, state }: ContractCase)
     expectSame(await merged(Math.max(fewest, 2) + 1), fewer)
   })
 
-  it('leaves the parameters as they are when all updates are zeros', async () => {
+  it('leaves the parameters unchanged when all updates are zero', async () => {
     const base = Float32Array.of(1, -2.5, 3e30, 1e-42)
     const updates = equalUpdates(strategy, fewest, [0, 0, 0, 0])
     const trainableCount = strategy.sections.length > 0 ? 4 : 3
@@ -192,7 +192,7 @@ function testValues(strategy: Strategy, { fewest, rounds, state }: ContractCase)
     for (const vector of merged.state) expect(vector.every((value) => value === 0)).toBe(true)
   })
 
-  it('makes finite parameters of finite updates, round after round', async () => {
+  it('keeps the parameters finite over several rounds of finite updates', async () => {
     const value = fc.oneof(
       fc.float({ min: -1e9, max: 1e9, noNaN: true }),
       fc.constantFrom(0, 1e-45, -1e-45, 1e9, -1e9).map(Math.fround),
@@ -215,7 +215,7 @@ function testValues(strategy: Strategy, { fewest, rounds, state }: ContractCase)
   })
 }
 
-/** Remembers every buffer that the engine reads into, computes with or writes from, by pass. */
+/** Records every buffer that the engine uses, per pass. */
 class BufferCount {
   readonly passes = { measuring: new Set<ArrayBufferLike>(), combining: new Set<ArrayBufferLike>() }
   pass: 'measuring' | 'combining' = 'measuring'
@@ -265,7 +265,7 @@ class BufferCount {
 }
 
 function testEngine(strategy: Strategy, { fewest }: ContractCase): void {
-  it('gives the same bits whatever the length of a slice', async () => {
+  it('gives bit-identical results for any slice length', async () => {
     const length = 2500
     const base = Float32Array.from({ length }, (_, i) => Math.cos(i))
     const shape = {
@@ -279,36 +279,33 @@ function testEngine(strategy: Strategy, { fewest }: ContractCase): void {
     expectSame(await mergeInMemory({ ...shape, memoryBytes: 40_000 }), whole)
   })
 
-  it.each([fewest, fewest + 20])(
-    'keeps its buffers within the memory that it is given, for %i updates',
-    async (count) => {
-      const length = 20_000
-      const memoryBytes = 128 * 1024
-      const buffers = new BufferCount()
-      const updates = variedUpdates(strategy, count, length)
-      const sink = async (bytes: Uint8Array): Promise<void> => buffers.saw(bytes)
-      await mergeUpdates({
-        strategy,
-        updates: updates.map(({ values, ...update }) => ({
-          samples: 1,
-          ...update,
-          open: buffers.source(values as Float32Array, false),
-        })),
-        base: buffers.source(new Float32Array(length), true),
-        parameterCount: length,
-        trainableCount: length,
-        context: { round: 1, participants: count, learningRate: 0.1 },
-        kernels: buffers.kernels,
-        memoryBytes,
-        write: sink,
-        writeState: strategy.serverState.map(() => sink),
-      })
-      expect(buffers.mostBytes).toBeLessThanOrEqual(memoryBytes)
-      expect(buffers.mostBytes).toBeGreaterThan(memoryBytes / 20)
-    },
-  )
+  it.each([fewest, fewest + 20])('stays within its memory budget for %i updates', async (count) => {
+    const length = 20_000
+    const memoryBytes = 128 * 1024
+    const buffers = new BufferCount()
+    const updates = variedUpdates(strategy, count, length)
+    const sink = async (bytes: Uint8Array): Promise<void> => buffers.saw(bytes)
+    await mergeUpdates({
+      strategy,
+      updates: updates.map(({ values, ...update }) => ({
+        samples: 1,
+        ...update,
+        open: buffers.source(values as Float32Array, false),
+      })),
+      base: buffers.source(new Float32Array(length), true),
+      parameterCount: length,
+      trainableCount: length,
+      context: { round: 1, participants: count, learningRate: 0.1 },
+      kernels: buffers.kernels,
+      memoryBytes,
+      write: sink,
+      writeState: strategy.serverState.map(() => sink),
+    })
+    expect(buffers.mostBytes).toBeLessThanOrEqual(memoryBytes)
+    expect(buffers.mostBytes).toBeGreaterThan(memoryBytes / 20)
+  })
 
-  it('stops when it is told to, before it begins and on the way', async () => {
+  it('honors an abort signal both before and during the merge', async () => {
     const updates = variedUpdates(strategy, fewest, 5000)
     const shape = { strategy, updates, parameterCount: 5000, trainableCount: 5000, memoryBytes: 1 }
     await expect(mergeInMemory({ ...shape, signal: AbortSignal.abort() })).rejects.toThrow(/abort/)

@@ -1,7 +1,7 @@
-// FedAdam (Reddi et al., "Adaptive Federated Optimization", ICLR 2021, Algorithm 2): m ← β₁m + (1−β₁)Δ, v ← β₂v + (1−β₂)Δ²
-// and x ← x + η·m/(√v + τ), where Δ is the mean of the updates weighted by samples.
-// As in Flower, and unlike the paper, v starts at 0 and not at τ², and η is multiplied by √(1−β₂^(t+1))/(1−β₁^(t+1)) in
-// round t = 1, 2, … (Adam's correction of the bias, one round ahead), so that plans tuned with Flower do the same here.
+// FedAdam (Reddi et al., "Adaptive Federated Optimization", ICLR 2021, Algorithm 2): m ← β₁m + (1−β₁)Δ, v ← β₂v +
+// (1−β₂)Δ² and x ← x + η·m/(√v + τ), where Δ is the sample-weighted mean update.
+// Follows Flower rather than the paper, so that hyperparameters tuned in Flower carry over: v starts at 0, not τ², and
+// in round t = 1, 2, … η is scaled by √(1−β₂^(t+1))/(1−β₁^(t+1)) (Adam's bias correction, one round ahead).
 import { fedAvg } from './fed-avg.ts'
 import type { MergingRule, ServerSlice, StepContext } from './strategy.ts'
 

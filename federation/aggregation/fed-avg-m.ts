@@ -1,5 +1,5 @@
-// Federated averaging with server momentum (Hsu, Qi and Brown, 2019): m ← β·m + Δ and x ← x + η·m, where Δ is the mean of
-// the updates weighted by samples. As in Flower's FedAvgM, whose vector is −m.
+// Federated averaging with server momentum (Hsu, Qi and Brown, 2019): m ← β·m + Δ and x ← x + η·m, where Δ is the
+// sample-weighted mean update. Matches Flower's FedAvgM, which stores −m.
 import { fedAvg } from './fed-avg.ts'
 import type { MergingRule, ServerSlice } from './strategy.ts'
 

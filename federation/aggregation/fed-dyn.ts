@@ -1,6 +1,6 @@
-// FedDyn (Acar et al., ICLR 2021, Algorithm 1): h ← h − α·(1/m)·ΣΔ over the updates, m being all participants of the
-// campaign, and x ← x + mean(Δ) − h/α. As in the paper, all participants count the same, whatever their samples. The
-// dynamic regulariser itself is in the participants' training step.
+// FedDyn (Acar et al., ICLR 2021, Algorithm 1): h ← h − α·(1/m)·ΣΔ and x ← x + mean(Δ) − h/α, where m is the number of
+// participants in the campaign. As in the paper, sample counts are ignored. The dynamic regularizer is part of the
+// local training step.
 import { equalMean, everywhere, plainRule } from './mean.ts'
 import type { CombineInput, MergingRule, ServerSlice, StepContext } from './strategy.ts'
 

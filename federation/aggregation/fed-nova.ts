@@ -1,6 +1,6 @@
-// FedNova (Wang et al., NeurIPS 2020): each update is divided by its number of local steps τ, the mean of
-// these, weighted by samples, is multiplied by the mean number of steps: x ← x + (Σ pᵢτᵢ)·Σ pᵢΔᵢ/τᵢ with pᵢ = samples/total.
-// This is the paper's rule for local SGD, whose ‖a‖₁ is τ; for other local optimisers it is the usual approximation.
+// FedNova (Wang et al., NeurIPS 2020) normalizes each update by its number of local steps τ:
+// x ← x + (Σ pᵢτᵢ)·Σ pᵢΔᵢ/τᵢ, where pᵢ = samples/total.
+// This is the paper's rule for local SGD, where ‖a‖₁ = τ, and the usual approximation for other local optimizers.
 import { meanBySamples, plainRule } from './mean.ts'
 import type { CombineInput, Combinations, MergingRule, UpdateDescription } from './strategy.ts'
 
@@ -10,7 +10,7 @@ export function fedNova(): MergingRule {
     problemWith: ({ participant, steps }: UpdateDescription) =>
       steps !== undefined && Number.isSafeInteger(steps) && steps > 0
         ? undefined
-        : `steps of ${participant} are ${steps}; FedNova divides by them and needs a whole number of at least 1`,
+        : `steps of ${participant} is ${steps}; FedNova requires an integer of at least 1`,
     combine: ({ updates }: CombineInput): Combinations => {
       const running = meanBySamples(updates)
       const total = updates.reduce((sum, { samples }) => sum + samples, 0)
@@ -25,7 +25,7 @@ export function fedNova(): MergingRule {
   }
 }
 
-/** At least 1: `problemWith` lets no other update pass. */
+/** At least 1, because `validateUpdate` rejects anything else. */
 function stepsOf(update: UpdateDescription): number {
   return update.steps ?? 1
 }

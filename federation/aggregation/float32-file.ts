@@ -1,12 +1,12 @@
-// Reads files of little-endian float32 values: parameters, server state, raw updates. A file that is too short is an
-// error, never zeros.
+// Reads files of little-endian float32 values (parameters, server state, raw updates). A truncated file is an error and
+// is never padded with zeros.
 import { close, fstat, open, read } from 'node:fs'
 import { promisify } from 'node:util'
 import type { OpenReader } from './reader.ts'
 
 const BYTES_PER_VALUE = Float32Array.BYTES_PER_ELEMENT
 
-// Plain descriptors, not FileHandles: a merge keeps one for each update.
+// Uses raw file descriptors rather than FileHandles, because a merge holds one per update.
 const files = {
   close: promisify(close),
   open: promisify(open),
@@ -27,7 +27,7 @@ export function float32File(path: string): OpenReader {
   }
 }
 
-/** Values are read as they lie in memory: every platform of Node.js is little-endian but s390x. */
+/** Uses native byte order. Every Node.js platform except s390x is little-endian. */
 function bytesOf(values: Float32Array): Uint8Array {
   return new Uint8Array(values.buffer, values.byteOffset, values.byteLength)
 }

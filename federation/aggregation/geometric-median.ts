@@ -1,13 +1,13 @@
-// Geometric median (Pillutla, Kakade and Harchaoui, "Robust Aggregation for Federated Learning", IEEE TSP 2022, Algorithm 2):
-// the point with the least sum of distances to the updates, by Weiszfeld's iteration smoothed with ν = 1e-6. It starts at
-// 0, that is at the present parameters, and ends when the sum falls by less than `tolerance` of itself.
-// Every point of the iteration is a weighted mean of the updates, so that distances follow from their inner products and
-// the updates are read twice in all. As in ByzFL, all updates count the same: a weight by samples, as in the paper,
-// would give whoever claims many samples the majority.
+// Geometric median (Pillutla, Kakade and Harchaoui, "Robust Aggregation for Federated Learning", IEEE TSP 2022,
+// Algorithm 2): the point that minimizes the sum of distances to the updates. Weiszfeld's iteration, smoothed with ν =
+// 1e-6, starts at 0 (the current parameters) and stops when the sum's relative decrease is below `tolerance`.
+// Every iterate is a weighted mean of the updates, so distances follow from the Gram matrix and each update is read
+// only twice. Updates have equal weight, as in ByzFL: with the paper's sample weights, a participant could gain the
+// majority by claiming many samples.
 import { everywhere, plainRule } from './mean.ts'
 import type { CombineInput, MergingRule } from './strategy.ts'
 
-/** The least distance that an update is taken to have: ν of the paper. */
+/** Lower bound on distances (ν in the paper). */
 const SMOOTHING = 1e-6
 
 export function geometricMedian(options: {
@@ -30,7 +30,7 @@ export interface WeiszfeldOptions {
   readonly smoothing: number
 }
 
-/** Weights, of any sum, of the n updates in their geometric median. */
+/** Returns the weights that express the geometric median as a weighted mean of the n updates. */
 export function weiszfeld(gram: Float64Array, n: number, options: WeiszfeldOptions): Float64Array {
   let weights = new Float64Array(n)
   let before = Infinity

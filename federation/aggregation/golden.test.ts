@@ -1,5 +1,5 @@
-// Results equal those of Flower's and ByzFL's own implementations, and of a second implementation of the papers, to
-// 1e-6. The scripts in testdata/ made the files.
+// Compares results, to 1e-6, with Flower, ByzFL and an independent implementation of the papers. The scripts in
+// testdata/ generated the golden files.
 import { readFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
 import { readStrategyConfiguration, type StrategyConfigurationInput } from './configuration.ts'
@@ -36,7 +36,7 @@ function golden(name: string): unknown {
   return JSON.parse(readFileSync(new URL(`testdata/${name}`, import.meta.url), 'utf8'))
 }
 
-/** The largest difference, relative to values above 1. */
+/** The largest error: absolute for values up to 1, relative above. */
 function distance(got: Float32Array, want: readonly number[]): number {
   expect(got).toHaveLength(want.length)
   return Math.max(...want.map((value, i) => Math.abs(got[i]! - value) / Math.max(1, Math.abs(value))))
@@ -67,7 +67,7 @@ describe.each(['flower.json', 'papers.json'])('%s', (name) => {
 
 const robust = golden('byzfl.json') as RobustFile
 
-/** The configuration that does what the aggregator of make_byzfl.py does with `byzantine` of `count` updates. */
+/** Maps each aggregator in make_byzfl.py to the equivalent strategy configuration. */
 const sameAs: Record<string, (byzantine: number, count: number) => StrategyConfigurationInput> = {
   Median: () => ({ type: 'Median' }),
   TrimmedMean: (byzantine) => ({ type: 'TrimmedMean', trimmed: byzantine }),
@@ -83,7 +83,7 @@ const sameAs: Record<string, (byzantine: number, count: number) => StrategyConfi
 }
 
 describe('byzfl.json', () => {
-  it.each([...robust.aggregators.entries()])('%i: %s, in all cases', async (position, name) => {
+  it.each([...robust.aggregators.entries()])('%i: %s matches ByzFL in every case', async (position, name) => {
     expect(robust.cases).toHaveLength(500)
     const wrong: string[] = []
     for (const [seed, , , byzantine, results] of robust.cases) {
@@ -101,7 +101,7 @@ describe('byzfl.json', () => {
     expect(wrong).toEqual([])
   })
 
-  it('has the worked examples too', async () => {
+  it('matches the worked examples', async () => {
     const rows = [
       [1, 2, 3],
       [4, 5, 6],

@@ -1,7 +1,8 @@
-// Krum and Multi-Krum (Blanchard et al., NeurIPS 2017): the score of an update is the sum of squared distances to its
-// n − f − 2 nearest others; Krum takes the update with the least score, Multi-Krum the mean of the `selected` least.
-// As in the paper, all updates count the same; Flower weighs the selected by the samples that they claim. ByzFL's score is
-// over n − f − 1 others: its Krum(f + 1) is Krum with byzantine f here. Distances are over all parameters of an update.
+// Krum and Multi-Krum (Blanchard et al., NeurIPS 2017). An update's score is the sum of squared distances, over all
+// parameters, to its n − f − 2 nearest neighbors. Krum picks the lowest score; Multi-Krum averages the `selected`
+// lowest.
+// Updates have equal weight, as in the paper; Flower weights the selected updates by their claimed samples. ByzFL
+// scores over n − f − 1 neighbors, so its Krum(f + 1) equals Krum with byzantine f here.
 import { everywhere, meanOf, plainRule } from './mean.ts'
 import { squaredDistances } from './neighbours.ts'
 import type { CombineInput, MergingRule } from './strategy.ts'
@@ -29,13 +30,13 @@ export function multiKrum({
   }
 }
 
-/** Krum's scores among members that become fewer. */
+/** Krum scores for a shrinking set of updates. */
 export class KrumScores {
-  /** Updates that are left, in order. */
+  /** Indices of the remaining updates, ascending. */
   members: number[]
   readonly #byzantine: number
   readonly #distances: Float64Array
-  /** For each update, the distances to the other members in ascending order, and behind them as many void ones as are gone. */
+  /** Per update, the sorted distances to the other members, followed by one unused slot per removed member. */
   readonly #sorted: readonly Float64Array[]
   readonly #scores: Float64Array
 
@@ -50,7 +51,7 @@ export class KrumScores {
     this.#score()
   }
 
-  /** Sum of squared distances to the nearest n − f − 2 other members, at least one if there is any. */
+  /** Sum of squared distances to the n − f − 2 nearest members (at least one, if any remain). */
   of(member: number): number {
     return this.#scores[member] as number
   }
@@ -77,7 +78,7 @@ export class KrumScores {
   }
 }
 
-/** All but the one at `own`. */
+/** A sorted copy of `row` without index `own`. */
 function sortedWithout(row: Float64Array, own: number): Float64Array {
   const others = new Float64Array(row.length - 1)
   others.set(row.subarray(0, own))

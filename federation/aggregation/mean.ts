@@ -1,7 +1,7 @@
-// What most strategies share: means of the updates, and the server's step that adds one to the parameters.
+// Building blocks shared by the strategies: means of updates and the basic server step.
 import type { Combination, Combinations, MergingRule, ServerSlice, UpdateDescription } from './strategy.ts'
 
-/** The parts of a rule that most strategies leave alone. */
+/** Defaults for the optional parts of a merging rule. */
 export const plainRule = {
   sections: [],
   needsInitialLoss: false,
@@ -10,38 +10,37 @@ export const plainRule = {
   problemWith: () => undefined,
 } as const satisfies Omit<MergingRule, 'combine'>
 
-/** FedBuff's s(τ): what of an update counts that is so many merges old. */
+/** FedBuff's s(τ): the weight multiplier for an update that is `staleness` merges old. */
 export function discountOf(staleness: number): number {
   return 1 / Math.sqrt(1 + staleness)
 }
 
 /**
- * Mean weighted by training samples. The weights are whole numbers, divided by at the end: the mean of equal updates is
- * that update, to the last bit. What a discount takes from an update's weight goes to nobody else: the mean gets shorter, as
- * with FedBuff.
+ * Sample-weighted mean. Uses integer weights and divides last, so the mean of identical updates is exact. Weight
+ * removed by a discount is not redistributed: the step gets shorter, as in FedBuff.
  */
 export function meanBySamples(updates: readonly UpdateDescription[]): Combination {
   const weights = Float64Array.from(updates, ({ samples, discount = 1 }) => samples * discount)
   const divisor = updates.reduce((sum, { samples }) => sum + samples, 0)
   if (!(divisor > 0)) {
-    throw new RangeError(`samples of all updates together are ${divisor}; a weighted mean needs at least 1`)
+    throw new RangeError(`the updates have ${divisor} samples in total; a weighted mean needs at least 1`)
   }
   return { how: 'WeightedSum', weights, divisor }
 }
 
-/** Mean in which all updates count the same. */
+/** Unweighted mean. */
 export function equalMean(count: number): Combination {
   return { how: 'WeightedSum', weights: new Float64Array(count).fill(1), divisor: count }
 }
 
-/** Equal mean of some of `count` updates. */
+/** Unweighted mean of a subset of `count` updates. */
 export function meanOf(members: readonly number[], count: number): Combination {
   const weights = new Float64Array(count)
   for (const member of members) weights[member] = 1
   return { how: 'WeightedSum', weights, divisor: members.length }
 }
 
-/** The same for trainable values and running state, and no sections. */
+/** Applies one combination to both trainable values and running state, with no extra sections. */
 export function everywhere(combination: Combination): Combinations {
   return { trainable: combination, running: combination, sections: [] }
 }

@@ -25,8 +25,8 @@ async function measured(geometry: Geometry, memoryBytes: number): Promise<Float6
 const product = (a: Float32Array, b: Float32Array, count: number): number =>
   a.subarray(0, count).reduce((sum, value, i) => sum + value * b[i]!, 0)
 
-describe('what strategies may know of the geometry', () => {
-  it('is inner products of all parameters, sections left out', async () => {
+describe('measureGeometry', () => {
+  it('computes inner products over all parameters, excluding extra sections', async () => {
     const gram = await measured('Pairs', 1 << 20)
     for (const [k, a] of updates.entries()) {
       for (const [l, b] of updates.entries()) {
@@ -35,7 +35,7 @@ describe('what strategies may know of the geometry', () => {
     }
   })
 
-  it('is squared norms of the trainable values', async () => {
+  it('computes squared norms of the trainable values', async () => {
     const norms = await measured('Norms', 1 << 20)
     expect(norms).toHaveLength(3)
     for (const [k, a] of updates.entries()) {
@@ -43,7 +43,7 @@ describe('what strategies may know of the geometry', () => {
     }
   })
 
-  it.each(['Pairs', 'Norms'] as const)('has the same bits whatever the memory: %s', async (geometry) => {
+  it.each(['Pairs', 'Norms'] as const)('gives bit-identical %s for any memory budget', async (geometry) => {
     const whole = await measured(geometry, 1 << 20)
     for (const memoryBytes of [1, 12 * 1500, 4 * 1500, 12 * 2048, 12 * 5000]) {
       expect(sameBits(await measured(geometry, memoryBytes), whole)).toBe(true)

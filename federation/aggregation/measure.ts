@@ -1,5 +1,5 @@
-// The first pass of strategies that compare updates: norms or inner products. They are added slice by slice in float64,
-// so that neither the length of slices nor the number of updates in memory changes the result.
+// The first pass for strategies that need norms or inner products. Accumulates slice by slice in float64, so the result
+// does not depend on the slice length or the memory budget.
 import type { Kernels } from '#kernels/kernels.ts'
 import type { Rows } from './rows.ts'
 import { measuringSlice, slicesOf } from './slices.ts'

@@ -1,5 +1,5 @@
-// Coordinate-wise median (Yin et al., ICML 2018, Option I). With an even number of updates it is the middle of two. As
-// in the paper all updates count the same, whatever number of samples they claim.
+// Coordinate-wise median (Yin et al., ICML 2018, Option I). For an even number of updates it averages the two middle
+// values. As in the paper, sample counts are ignored.
 import { medianRange } from '#kernels/kernels.ts'
 import { everywhere, plainRule } from './mean.ts'
 import type { CombineInput, MergingRule } from './strategy.ts'

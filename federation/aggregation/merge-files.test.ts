@@ -24,7 +24,7 @@ let directory: string
 const path = (k: number): string => join(directory, String(k))
 const file = (k: number): OpenReader => float32File(path(k))
 const memory = (k: number): OpenReader => inMemory(updates[k]!)
-/** Values that only the reader can bring, as those of an encoded update. */
+/** A reader that exposes neither a file nor an array, like the reader of an encoded update. */
 const decoded =
   (k: number): OpenReader =>
   async () => {
@@ -72,14 +72,20 @@ const strategies: StrategyConfigurationInput[] = [
 ]
 
 describe.each(strategies)(
-  'merging by $type gives the bits of the kernels in TypeScript on memory',
+  'merging with $type matches the in-memory TypeScript kernels bit for bit',
   (strategy) => {
     it.each([
-      { name: 'from memory', open: memory },
-      { name: 'from files', open: file },
-      { name: 'from readers', open: decoded },
-      { name: 'from files and one in memory', open: (k: number) => (k === 5 ? memory(k) : file(k)) },
-      { name: 'from memory and one of a reader', open: (k: number) => (k === 5 ? decoded(k) : memory(k)) },
+      { name: 'reads all updates from memory', open: memory },
+      { name: 'reads all updates from files', open: file },
+      { name: 'reads all updates through readers', open: decoded },
+      {
+        name: 'reads one update from memory and the rest from files',
+        open: (k: number) => (k === 5 ? memory(k) : file(k)),
+      },
+      {
+        name: 'reads one update through a reader and the rest from memory',
+        open: (k: number) => (k === 5 ? decoded(k) : memory(k)),
+      },
     ])('$name', async ({ open }) => {
       const want = await merged(strategy, referenceKernels, memory)
       expect(sameBits(await merged(strategy, compiled, open), want)).toBe(true)
@@ -88,7 +94,7 @@ describe.each(strategies)(
   },
 )
 
-it('files are left to the kernels, and memory is not copied', async () => {
+it('lets the kernels read files directly and does not copy in-memory updates', async () => {
   const calls = { accumulateFiles: 0, readFiles: 0, copies: 0 }
   const counting: Kernels = {
     ...compiled,

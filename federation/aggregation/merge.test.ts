@@ -49,7 +49,7 @@ async function merge(
   return new Float32Array(Uint8Array.from(Buffer.concat(pieces)).buffer)
 }
 
-it('a discount shortens the step, and no other update gains by it, also within a sum', async () => {
+it('shortens the step for a discounted update or partial sum without reweighting the others', async () => {
   const [own, late] = [await spooled('a', 3, [8]), await spooled('b', 1, [16])]
   const summed = { ...(await spooled('b', 2, [32])), summed: true, discount: 0.5 }
   expect(await merge([own, late], 1)).toEqual(Float32Array.of(10))
@@ -58,15 +58,15 @@ it('a discount shortens the step, and no other update gains by it, also within a
   expect(await merge([own, summed], 1)).toEqual(Float32Array.of((3 * 8 + 0.5 * 32) / 5))
 })
 
-describe('merging', () => {
+describe('mergeUpdates', () => {
   it('adds the mean of the updates, weighted by samples, to the base', async () => {
     const base = await spooled('base', 0, [10, 20, 30])
     const updates = [await spooled('a', 1, [1, -2, 0]), await spooled('b', 3, [5, 2, 0])]
     expect(await merge(updates, 3, { base: base.open })).toEqual(Float32Array.of(14, 21, 30))
   })
 
-  it('gives the same bits whatever the order of arrival', async () => {
-    // Large values cancel each other; what is left of the small ones depends on the order of the additions.
+  it('gives bit-identical results for any arrival order', async () => {
+    // The large values cancel out, so the rounding of the small values depends on the order of addition.
     const palette = [1e30, -1e30, 1, 3e-3, -7, 1e15, 0.1]
     const count = 700
     const updates: AcceptedUpdate[] = []
@@ -103,8 +103,8 @@ describe('merging', () => {
     expect(await merge(updates, 3)).toEqual(Float32Array.from(want))
   })
 
-  it('counts every update of a crowd exactly once, with few files open and bounded memory', async () => {
-    // Participant i contributes 1 at coordinate i. Unless each coordinate is 1/n, somebody was lost or counted twice.
+  it('counts each of 500 updates exactly once with bounded open files and memory', async () => {
+    // Participant i contributes 1 at coordinate i. Any result other than 1/n means a lost or duplicated update.
     const participants = 500
     const count = 2 ** 16
     const updates: AcceptedUpdate[] = []
@@ -129,26 +129,26 @@ describe('merging', () => {
     expect(merged.slice(participants).every((value) => value === 0)).toBe(true)
     expect(merged).toHaveLength(count)
     expect(mostOpen).toBeLessThan(300)
-    // All updates together are 125 MiB.
+    // The updates total 125 MiB.
     expect(mostBuffers).toBeLessThan(16 * 1024 * 1024)
   })
 
   it.each([
-    { name: 'too short', values: [1, 2], said: 'update of node-x has 2 values; expected are 3' },
-    { name: 'too long', values: [1, 2, 3, 4], said: 'update of node-x has 4 values; expected are 3' },
-  ])('refuses an update that is $name', async ({ values, said }) => {
+    { name: 'too short', values: [1, 2], said: 'update of node-x has 2 values; expected 3' },
+    { name: 'too long', values: [1, 2, 3, 4], said: 'update of node-x has 4 values; expected 3' },
+  ])('rejects an update that is $name', async ({ values, said }) => {
     const updates = [await spooled('node-a', 1, [1, 2, 3]), await spooled('node-x', 1, values)]
     await expect(merge(updates, 3)).rejects.toThrow(said)
   })
 
-  it('refuses a file that is cut within a value', async () => {
+  it('rejects a file truncated in the middle of a value', async () => {
     const path = join(directory, `${files++}.f32`)
     await writeFile(path, Buffer.alloc(6))
     const updates = [{ participant: 'node-x', samples: 1, open: float32File(path) }]
-    await expect(merge(updates, 2)).rejects.toThrow('update of node-x has 1.5 values; expected are 2')
+    await expect(merge(updates, 2)).rejects.toThrow('update of node-x has 1.5 values; expected 2')
   })
 
-  it('refuses a file that shrinks while it is read', async () => {
+  it('rejects a file that shrinks while it is being read', async () => {
     const path = join(directory, `${files++}.f32`)
     await writeFile(path, Buffer.alloc(8))
     const reader = await float32File(path)()
@@ -157,7 +157,7 @@ describe('merging', () => {
     await reader.close()
   })
 
-  it('adds running state without the server optimiser', async () => {
+  it('does not apply the server optimizer to running state', async () => {
     const strategy = strategyOf({ type: 'FedAvgM', serverLearningRate: 10, serverMomentum: 0.5 })
     const { parameters, state } = await mergeInMemory({
       strategy,
@@ -169,7 +169,7 @@ describe('merging', () => {
     expect(state.map((vector) => [...vector])).toEqual([[1, 1]])
   })
 
-  it('reads updates that do not count only once', async () => {
+  it('skips unselected updates in the second pass', async () => {
     const strategy = strategyOf({ type: 'Krum', byzantine: 0 })
     const values = [1, 2.5, 4.2, 50, 2.4]
     const reads = new Map<string, number>()
@@ -195,7 +195,7 @@ describe('merging', () => {
     })
   })
 
-  it('hands on nothing that is not finite', async () => {
+  it('rejects a non-finite result', async () => {
     const updates = [{ participant: 'a', values: [0, 3e38] }]
     await expect(mergeInMemory({ strategy: fedAvg, updates, base: [0, 3e38] })).rejects.toThrow(
       'value 1 of the merged parameters became Infinity; FedAvg diverged, or an update was too large',
@@ -205,7 +205,7 @@ describe('merging', () => {
   it.each([
     { name: 'readers', state: [], writeState: [async () => {}], said: 'there are 0 readers and 1 sinks' },
     { name: 'sinks', state: [Float32Array.of(0)], writeState: [], said: 'there are 1 readers and 0 sinks' },
-  ])('refuses server state of which $name are missing', async ({ state, writeState, said }) => {
+  ])('rejects server state with missing $name', async ({ state, writeState, said }) => {
     const strategy = strategyOf({ type: 'FedAvgM', serverLearningRate: 1, serverMomentum: 0.9 })
     const updates = [{ participant: 'a', values: [1] }]
     await expect(mergeInMemory({ strategy, updates, state, writeState })).rejects.toThrow(
@@ -213,10 +213,10 @@ describe('merging', () => {
     )
   })
 
-  it('refuses updates without any sample', async () => {
+  it('rejects updates with zero samples in total', async () => {
     const updates = [{ participant: 'a', values: [1], samples: 0 }]
     await expect(mergeInMemory({ strategy: fedAvg, updates })).rejects.toThrow(
-      'samples of all updates together are 0; a weighted mean needs at least 1',
+      'the updates have 0 samples in total; a weighted mean needs at least 1',
     )
   })
 })

@@ -1,9 +1,7 @@
-// The merging engine. It reads the updates of a round slice by slice and combines them as the strategy says. Then it
-// makes the server's step and hands new parameters and state to sinks, first value first.
-//
-// The result depends on the set of updates alone, as they are taken in the order of their participants' names. Memory
-// and open files are bounded whatever the number of updates. Other work of the process goes on between slices. Sinks
-// get finite numbers only.
+// The merging engine. Reads a round's updates slice by slice, combines them according to the strategy, applies the
+// server step, and streams the new parameters and server state to sinks.
+// Updates are sorted by participant name, so the result is independent of arrival order. Memory and open files are
+// bounded for any number of updates. The engine yields to the event loop between slices and writes only finite values.
 import { Combiner } from './combine.ts'
 import { GRAM_LANES, type Kernels } from '#kernels/kernels.ts'
 import { measure } from './measure.ts'
@@ -22,14 +20,14 @@ import type {
 } from './strategy.ts'
 
 /**
- * An accepted update: new parameters − the parameters that it started from, trainable values first, then running state, then the
- * sections that the strategy asks for.
+ * An accepted update: the trained parameters minus the starting parameters. The layout is trainable values, running
+ * state, then any extra sections that the strategy requires.
  */
 export interface AcceptedUpdate extends UpdateDescription {
   readonly open: OpenReader
   /**
-   * True if the values are Σ samples · update over the members of a zone, as `sumUpdates` makes them. `samples` is then
-   * the sum of theirs. Only for strategies that allow it.
+   * True for a zone's partial sum (Σ samples · update, see `sumUpdates`); `samples` is then the zone's total. Valid
+   * only if the strategy supports zones.
    */
   readonly summed?: boolean
 }
@@ -43,26 +41,23 @@ export interface MergeOptions {
   /** The global parameters of the round: `parameterCount` values. */
   readonly base: OpenReader
   readonly parameterCount: number
-  /** Values at the beginning of the parameters that training moves; the rest is running state. */
+  /** Number of leading parameters that are trainable. The rest are running state. */
   readonly trainableCount: number
   readonly context: RoundContext
-  /** Server state after the merge before, in the order of the strategy's `serverState`. Absent for the first merge. */
+  /** Server state from the previous merge, ordered like `strategy.serverState`. Absent for the first merge. */
   readonly state?: readonly OpenReader[]
   readonly write: Sink
-  /** Sinks of the new server state, in the same order; needed when the strategy keeps any. */
+  /** Sinks for the new server state, in the same order. Required for stateful strategies. */
   readonly writeState?: readonly Sink[]
   readonly kernels?: Kernels
   readonly signal?: AbortSignal
-  /** Working memory of the merge. Strategies that compare updates take at least 24 bytes for each pair and 4 KiB an update. */
+  /** Memory budget. Pairwise strategies need at least 24 bytes per pair and 4 KiB per update. */
   readonly memoryBytes?: number
 }
 
 const DEFAULT_MEMORY_BYTES = 8 * 1024 * 1024
 
-/**
- * Merges the updates. Rejects if the strategy cannot merge them or a reader has another length, and says what would be
- * right.
- */
+/** Merges the updates. Rejects if the strategy's preconditions fail or a reader has the wrong length. */
 export async function mergeUpdates(options: MergeOptions): Promise<void> {
   const updates = inParticipantOrder(options.updates)
   refuseProblems(options, updates)
@@ -98,7 +93,7 @@ function stateSource({ strategy, trainableCount }: MergeOptions, index: number, 
   return { name: `server state ${strategy.serverState[index]}`, length: trainableCount, open }
 }
 
-/** The order in which updates are added up. Throws when a participant has two. */
+/** Sorts updates into their deterministic summation order. Throws on a duplicate participant. */
 export function inParticipantOrder(updates: readonly AcceptedUpdate[]): AcceptedUpdate[] {
   const sorted = updates.toSorted((a, b) => (a.participant < b.participant ? -1 : 1))
   for (const [index, update] of sorted.entries()) {
@@ -118,11 +113,11 @@ function refuseProblems(options: MergeOptions, updates: readonly AcceptedUpdate[
   const sum = updates.find(({ summed }) => summed)
   if (sum && !strategy.allowsTiers) {
     throw new Error(
-      `the update of ${sum.participant} is a sum of updates; ${strategy.type} merges each one by itself`,
+      `the update of ${sum.participant} is a partial sum; ${strategy.type} requires individual updates`,
     )
   }
   if (trainableCount > parameterCount) {
-    throw new RangeError(`trainableCount is ${trainableCount}; the parameters are ${parameterCount}`)
+    throw new RangeError(`trainableCount is ${trainableCount}; there are only ${parameterCount} parameters`)
   }
   const vectors = strategy.serverState.length
   if ((state ?? strategy.serverState).length !== vectors || (writeState ?? []).length !== vectors) {
@@ -132,7 +127,7 @@ function refuseProblems(options: MergeOptions, updates: readonly AcceptedUpdate[
   }
 }
 
-/** The pass that combines, steps and writes. */
+/** The second pass: combines the updates, applies the server step and writes the result. */
 class Merge {
   readonly #options: MergeOptions
   readonly #combinations: Combinations
@@ -197,8 +192,7 @@ class Merge {
   }
 
   /**
-   * New parameters = base + mean. Running state always changes so, and trainable values do unless the strategy has a
-   * step of its own.
+   * New parameters = base + mean. Used for running state, and for trainable values if the strategy has no custom step.
    */
   async #addMean(combination: Combination, slice: Slice, buffers: SliceBuffers): Promise<void> {
     const { kernels = referenceKernels, write } = this.#options
@@ -230,14 +224,16 @@ class Merge {
   }
 }
 
-/** Whether all float32 values are finite: squares of finite ones, and their sums, are finite in float64. */
+/**
+ * Sums of squares of finite float32 values cannot overflow float64, so a finite sum means that all values are finite.
+ */
 export function areFinite(kernels: Kernels, bytes: Uint8Array): boolean {
   const lanes = new Float64Array(GRAM_LANES)
   kernels.addSquares(lanes, bytes, 0)
   return lanes.every(Number.isFinite)
 }
 
-/** The buffers of a slice, made once. */
+/** Per-slice buffers, allocated once. */
 class SliceBuffers {
   readonly #base: Float32Array
   readonly #out: Float32Array

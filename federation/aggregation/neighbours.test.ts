@@ -5,26 +5,31 @@ import { nearestGroups, squaredDistances } from './neighbours.ts'
 const gramOf = (points: readonly number[]): Float64Array =>
   Float64Array.from(points.flatMap((a) => points.map((b) => a * b)))
 
-describe('squared distances', () => {
-  it('follow from inner products', () => {
+describe('squaredDistances', () => {
+  it('derives distances from inner products', () => {
     expect([...squaredDistances(gramOf([0, 1, 3]), 3)]).toEqual([0, 1, 9, 1, 0, 4, 9, 4, 0])
   })
 
-  it('are never below 0, however the inner products were rounded', () => {
+  it('clamps negative rounding errors to 0', () => {
     expect([...squaredDistances(Float64Array.of(1, 1.1, 1.1, 1), 2)]).toEqual([0, 0, 0, 0])
   })
 })
 
-describe('the group of an update', () => {
+describe('nearestGroups', () => {
   const groups = (points: readonly number[], count: number): number[][] =>
     nearestGroups(squaredDistances(gramOf(points), points.length), points.length, count).map((one) => [
       ...one,
     ])
 
   it.each([
-    { name: 'is itself alone', points: [0, 1, 3], count: 0, want: [[0], [1], [2]] },
     {
-      name: 'has the nearest',
+      name: 'returns only the update itself for zero neighbors',
+      points: [0, 1, 3],
+      count: 0,
+      want: [[0], [1], [2]],
+    },
+    {
+      name: 'includes the nearest neighbor',
       points: [0, 1, 3],
       count: 1,
       want: [
@@ -34,7 +39,7 @@ describe('the group of an update', () => {
       ],
     },
     {
-      name: 'has the earlier of two that are as far',
+      name: 'breaks ties in favor of the earlier update',
       points: [2, 0, 4],
       count: 1,
       want: [
@@ -44,7 +49,7 @@ describe('the group of an update', () => {
       ],
     },
     {
-      name: 'has everybody',
+      name: 'includes all updates for n − 1 neighbors',
       points: [0, 1, 3],
       count: 2,
       want: [
@@ -54,7 +59,7 @@ describe('the group of an update', () => {
       ],
     },
     {
-      name: 'has itself when others are equal to it',
+      name: 'includes the update itself even when others are identical',
       points: [5, 5, 5, 0],
       count: 1,
       want: [

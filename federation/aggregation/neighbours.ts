@@ -1,8 +1,7 @@
-// Distances between updates, from their inner products, and the nearest neighbours of each: Krum, Bulyan and
-// nearest-neighbour mixing decide by them. Of two at the same distance the earlier in the order of participants counts
-// as nearer. Typed arrays sort thousands of pairs without leaving garbage behind.
+// Pairwise distances and nearest neighbors from the Gram matrix, for Krum, Bulyan and nearest-neighbor mixing. Ties go
+// to the earlier participant. Uses typed arrays so that sorting thousands of pairs creates no garbage.
 
-/** Squared distances of every two of n updates: ‖a‖² + ‖b‖² − 2·a·b, at least 0, row by row. */
+/** The row-major n × n matrix of squared distances ‖a‖² + ‖b‖² − 2·a·b, clamped at 0. */
 export function squaredDistances(gram: Float64Array, n: number): Float64Array {
   const distances = new Float64Array(n * n)
   for (let k = 0; k < n; k++) {
@@ -17,12 +16,12 @@ export function squaredDistances(gram: Float64Array, n: number): Float64Array {
   return distances
 }
 
-/** For each of n updates, itself and the `count` others that are nearest to it, in the order of participants. */
+/** For each update, the ascending indices of that update and its `count` nearest neighbors. */
 export function nearestGroups(distances: Float64Array, n: number, count: number): Int32Array[] {
   const sorted = new Float64Array(n)
   return Array.from({ length: n }, (_, own) => {
     const row = distances.subarray(own * n, (own + 1) * n)
-    // The distance to itself, 0, comes first.
+    // Index 0 of the sorted row is the update's distance to itself.
     sorted.set(row)
     const farthest = sorted.sort()[count] as number
     return groupWithin(row, own, { count, farthest })

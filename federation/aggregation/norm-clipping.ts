@@ -1,8 +1,8 @@
-// Nearest-neighbour mixing (Allouah et al., "Fixing by Mixing", AISTATS 2023): each update is replaced by the mean of the
-// n − f updates nearest to it, itself included. Then norms are clipped to `maximumNorm`; without it, adaptively (Allouah et
-// al., "Adaptive Gradient Clipping for Robust Federated Learning", ICLR 2025): the ⌊2f(n−f)/n⌋ longest to the next longest.
-// The mean of these is taken, all updates counting the same. Every step is linear in the updates, or follows from their
-// inner products: the updates are read twice in all. The steps are those of ByzFL's NNM, Clipping, ARC and Average.
+// Nearest-neighbor mixing (Allouah et al., "Fixing by Mixing", AISTATS 2023) replaces each update with the mean of its
+// n − f nearest updates, itself included. Norms are then clipped to `maximumNorm` or, if it is unset, the ⌊2f(n−f)/n⌋
+// largest are clipped to the next largest (Allouah et al., "Adaptive Gradient Clipping for Robust Federated Learning",
+// ICLR 2025). The result is the unweighted mean. Each step is linear or needs only the Gram matrix, so each update is
+// read only twice. Equivalent to ByzFL's NNM, Clipping, ARC and Average.
 import { everywhere, plainRule } from './mean.ts'
 import { nearestGroups, squaredDistances } from './neighbours.ts'
 import type { CombineInput, MergingRule } from './strategy.ts'
@@ -33,7 +33,7 @@ export function normClipping({
   }
 }
 
-/** ‖Σ x‖ / k: the squares, and twice what is above the diagonal. */
+/** ‖Σ x‖ / k from the Gram matrix: the diagonal plus twice the off-diagonal triangle. */
 function normOfMean(group: Int32Array, gram: Float64Array, n: number): number {
   let squares = 0
   let products = 0
@@ -45,7 +45,7 @@ function normOfMean(group: Int32Array, gram: Float64Array, n: number): number {
   return Math.sqrt(Math.max(0, squares + 2 * products)) / group.length
 }
 
-/** The norm that ⌊2f(n−f)/n⌋ of the norms are above. */
+/** The largest norm after dropping the ⌊2f(n−f)/n⌋ largest. */
 function adaptiveLimit(norms: readonly number[], byzantine: number): number {
   const n = norms.length
   const clipped = Math.floor((2 * byzantine * (n - byzantine)) / n)

@@ -1,13 +1,13 @@
-// How many updates a strategy can merge: checked when a manifest is applied, when a round is planned, and by the engine, which
-// sees what really arrived.
+// Limits on the number of updates that a strategy can merge. Checked when a manifest is applied, when a round is
+// planned, and again at merge time against the actual count.
 import { type Bound, STRATEGIES, type StrategyConfiguration, type StrategyRow } from './configuration.ts'
 
-/** Strategies that compare every two updates keep a number for each pair: 8 MiB for so many. */
+/** Pairwise strategies store a float64 per pair, which is 8 MiB at this limit. */
 export const MOST_COMPARED = 1024
 
 const ONE: Bound = { factors: {}, plus: 1 }
 
-/** Why so many updates cannot be merged; undefined when they can. */
+/** Returns an error message if the strategy cannot merge this number of updates. */
 export function problemWithCount(configuration: StrategyConfiguration, updates: number): string | undefined {
   const { type } = configuration
   const { fewest = [ONE], comparesUpdates } = STRATEGIES[type] as StrategyRow<never>
@@ -18,7 +18,7 @@ export function problemWithCount(configuration: StrategyConfiguration, updates: 
     }
   }
   if (comparesUpdates && updates > MOST_COMPARED) {
-    return `${type} compares every two updates and takes at most ${MOST_COMPARED}; there are ${updates}`
+    return `${type} compares updates pairwise and accepts at most ${MOST_COMPARED}; there are ${updates}`
   }
   return undefined
 }

@@ -1,8 +1,7 @@
-// q-FedAvg (Li et al., "Fair Resource Allocation in Federated Learning", ICLR 2020, Algorithm 2): with L = 1/learning rate
-// and F the loss of the received parameters, x ← x + Σ L·F^q·Δ / Σ h, where h = q·F^(q−1)·‖L·Δ‖² + L·F^q.
-// As in Flower, 1e-10 is added to each loss, and the norm is over all trainable values. Flower takes the training loss
-// that the participant reports; here it is the loss before training, as in the paper. All sums are divided by the
-// largest F^q, which changes nothing but keeps large losses from overflowing.
+// q-FedAvg (Li et al., "Fair Resource Allocation in Federated Learning", ICLR 2020, Algorithm 2): with L = 1/learning
+// rate and F the loss of the received parameters, x ← x + Σ L·F^q·Δ / Σ h, where h = q·F^(q−1)·‖L·Δ‖² + L·F^q.
+// As in Flower, 1e-10 is added to each loss and the norm covers all trainable values. F is the loss before training, as
+// in the paper; Flower uses the reported training loss. Both sums are divided by the largest F^q to avoid overflow.
 import { meanBySamples, plainRule } from './mean.ts'
 import type { CombineInput, Combinations, MergingRule, UpdateDescription } from './strategy.ts'
 

@@ -1,22 +1,22 @@
-// How the merging engine gets at values: readers with random access by slices, opened when needed, few at a time.
+// Random-access readers that feed the merging engine. They are opened lazily, and the number open at once is bounded.
 
 /** Float32 values with random access. One read at a time. */
 export interface UpdateReader {
   /** Number of values. */
   readonly length: number
-  /** Fills `into` with the values from `start` on. */
+  /** Fills `into` with the values starting at index `start`. */
   read(start: number, into: Float32Array): Promise<void>
   close(): Promise<void>
-  /** Where the values lie in a file as plain float32, if they do. Kernels may then read them there. */
+  /** Set if the values are stored as raw float32 in a file, so that kernels can read it directly. */
   readonly file?: ValuesInFile
-  /** All values, if they are in memory. Kernels may read them there, and nobody writes to them. */
+  /** Set if all values are in memory, so that kernels can read them in place. Must not be modified. */
   readonly values?: Float32Array
 }
 
 export interface ValuesInFile {
   /** File descriptor, valid until the reader is closed. */
   readonly descriptor: number
-  /** Byte of the first value. */
+  /** Byte offset of the first value. */
   readonly offset: number
 }
 
@@ -41,20 +41,20 @@ export function inMemory(values: Float32Array): OpenReader {
   return async () => Promise.resolve({ length: values.length, read, close, values })
 }
 
-/** A vector to read: its name in errors, and the number of values that it must have. */
+/** A vector to read, with its name for error messages and its expected length. */
 export interface Source {
   readonly name: string
   readonly length: number
   readonly open: OpenReader
 }
 
-/** Where kernels find the values of several sources. `Readers`: nowhere; each source must be read. */
+/** Where kernels can access a set of sources directly. `Readers` means no direct access: call `read` on each source. */
 export type Places =
   | { readonly in: 'Memory'; readonly values: readonly Float32Array[] }
   | { readonly in: 'Files'; readonly descriptors: Int32Array; readonly offset: number }
   | { readonly in: 'Readers' }
 
-/** Beyond this many sources, each is opened anew for each slice. */
+/** With more sources than this, each source is reopened for every slice. */
 const MOST_KEPT_OPEN = 256
 
 /** Reads slices of many sources with a bounded number of open readers. */
@@ -66,7 +66,7 @@ export class Sources {
     this.#sources = sources
   }
 
-  /** Fills `into` from source `index`. Rejects when the source has not the expected length. */
+  /** Fills `into` from source `index`. Rejects if the source has the wrong length. */
   async read(index: number, start: number, into: Float32Array): Promise<void> {
     const reader = await this.#reader(index)
     try {
@@ -76,7 +76,7 @@ export class Sources {
     }
   }
 
-  /** Where the values of all these sources lie, if that is the same kind of place and all may stay open. */
+  /** Allows direct access only if all sources are in memory, or all are in files, and they can all stay open. */
   async places(indices: readonly number[]): Promise<Places> {
     if (!this.#keeps()) return { in: 'Readers' }
     const readers: UpdateReader[] = []
@@ -94,7 +94,8 @@ export class Sources {
     const kept = this.#open.get(index)
     if (kept) return kept
     const source = this.#sources[index]
-    if (!source) throw new RangeError(`source ${index} is not one of ${this.#sources.length}`)
+    if (!source)
+      throw new RangeError(`source index ${index} is out of range for ${this.#sources.length} sources`)
     const reader = await opened(source)
     if (this.#keeps()) this.#open.set(index, reader)
     return reader
@@ -115,5 +116,5 @@ async function opened({ name, length, open }: Source): Promise<UpdateReader> {
   const reader = await open()
   if (reader.length === length) return reader
   await reader.close()
-  throw new Error(`${name} has ${reader.length} values; expected are ${length}`)
+  throw new Error(`${name} has ${reader.length} values; expected ${length}`)
 }

@@ -1,13 +1,11 @@
-// Brings the same slice of several updates together for the kernels. Values in memory are used where they are, kernels
-// read files themselves, and other updates are read one after the other. One buffer serves all slices of a merge, so
-// memory depends on neither the number of slices nor that of updates.
+// Gathers the same slice of several updates for the kernels. In-memory values are used in place, kernels read raw files
+// directly, and other updates are read sequentially. One buffer is reused for the whole merge, so memory does not grow
+// with the number of slices or updates.
 import type { Kernels } from '#kernels/kernels.ts'
 import type { Places, Sources } from './reader.ts'
 import type { Slice } from './slices.ts'
 
-/**
- * Some of the sources. Pass the same object for equal lists: the places of their values are looked up once for each.
- */
+/** Source indices. Reuse the same array for equal lists, because locations are cached by array identity. */
 export type Members = readonly number[]
 
 export class Rows {
@@ -16,7 +14,7 @@ export class Rows {
   readonly #signal: AbortSignal | undefined
   readonly #places = new Map<Members, Places>()
   #buffer = new Float32Array(0)
-  /** The buffer cut into rows. All slices but the last have the same length, and share it. */
+  /** Cached row views of the buffer. They can be reused because only the last slice differs in length. */
   #cut: { readonly length: number; readonly rows: readonly Float32Array[] } = { length: 0, rows: [] }
 
   constructor(sources: Sources, kernels: Kernels, signal: AbortSignal | undefined) {
@@ -25,7 +23,7 @@ export class Rows {
     this.#signal = signal
   }
 
-  /** The slice of each member, valid until the next call and not to be written to. */
+  /** Returns each member's slice. The arrays are read-only and valid until the next call. */
   async read(members: Members, slice: Slice): Promise<readonly Float32Array[]> {
     this.#signal?.throwIfAborted()
     const { start, length } = slice
@@ -46,7 +44,7 @@ export class Rows {
     return rows
   }
 
-  /** Where the values of all members lie. */
+  /** Returns the cached location of the members' values. */
   async places(members: Members): Promise<Places> {
     const known = this.#places.get(members)
     if (known) return known

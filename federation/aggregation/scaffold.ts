@@ -1,6 +1,6 @@
-// SCAFFOLD (Karimireddy et al., ICML 2020, Algorithm 1): x ← x + η·mean(Δy) and c ← c + (|S|/N)·mean(Δc), where S are the
-// participants of the round and N all of the campaign. Updates carry Δc, the change of the participant's control
-// variate, behind Δy. As in the paper, all participants count the same, whatever their samples.
+// SCAFFOLD (Karimireddy et al., ICML 2020, Algorithm 1): x ← x + η·mean(Δy) and c ← c + (|S|/N)·mean(Δc), where S is
+// the round's participants and N the campaign's participant count. Each update carries Δy followed by Δc, the change in
+// the participant's control variate. As in the paper, sample counts are ignored.
 import { equalMean, plainRule } from './mean.ts'
 import type { CombineInput, Combinations, MergingRule, ServerSlice } from './strategy.ts'
 

@@ -1,11 +1,11 @@
-// Working memory of a merge: chooses the length of a slice so that all buffers together stay within a limit, whatever
-// the number of updates. The length changes no bit of the result.
+// Chooses a slice length that keeps a merge's buffers within the memory budget for any number of updates. The slice
+// length never affects the result.
 import { GRAM_BLOCK } from '#kernels/kernels.ts'
 import type { Combination, Combinations } from './strategy.ts'
 
 /**
- * Updates that are read before their weighted sum is taken. This number and this length of a slice were the fastest way
- * through files: longer reads save calls, but push data out of the second-level cache.
+ * Updates read per pass of a weighted sum. This value and MAX_SLICE were the fastest for files: larger reads save
+ * system calls but evict data from the L2 cache.
  */
 export const UPDATES_PER_PASS = 5
 
@@ -23,23 +23,22 @@ export function* slicesOf(start: number, end: number, longest: number): Generato
   for (let at = start; at < end; at += longest) yield { start: at, length: Math.min(longest, end - at) }
 }
 
-/** Updates whose slices are in memory at the same time. */
+/** Number of updates whose slices are in memory at once. */
 export function updatesInMemory(combination: Combination): number {
   return combination.how === 'WeightedSum' ? UPDATES_PER_PASS : combination.members.length
 }
 
-/** What there is to cut, and what there is to cut it in. */
+/** The vector length to slice and the memory available for it. */
 export interface Budget {
-  /** Values of the vectors that are cut. */
+  /** Number of values per vector. */
   readonly length: number
   readonly memoryBytes: number
 }
 
 /**
- * Longest slice of the pass that combines. The slices of updates get half of the memory, or what the pass before took.
- * Aggregates, base, new parameters and server state share the rest.
- *
- * @param taken bytes of the buffer from the pass before, which serves again
+ * Maximum slice length for the combining pass. Update slices get half of the budget, or the measuring pass's buffer if
+ * that is larger. Aggregates, base, new parameters and server state share the rest.
+ * @param taken size in bytes of the measuring pass's buffer, which is reused
  */
 export function combiningSlice(
   combinations: Combinations,
@@ -57,12 +56,12 @@ export function combiningSlice(
   )
 }
 
-/** What strategies keep for every pair of updates: an inner product, a distance, and one more in order. */
+/** Pairwise strategies store three float64 values per pair: inner product, distance and sorted distance. */
 export function pairsBytes(updates: number): number {
   return updates ** 2 * 3 * FLOAT64
 }
 
-/** Longest slice of the pass that takes inner products: a multiple of GRAM_BLOCK, unless one slice takes all. */
+/** Maximum slice length for the measuring pass: a multiple of GRAM_BLOCK, unless the whole vector fits. */
 export function measuringSlice(updates: number, budget: Budget): number {
   const { length, memoryBytes } = budget
   const affordable = within(updates * FLOAT32, { length, memoryBytes: memoryBytes / 2 })

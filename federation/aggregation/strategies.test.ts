@@ -6,7 +6,7 @@ import { mergeInMemory } from './testing/merging.ts'
 
 for (const contract of contractCases) testStrategy(contract)
 
-describe('the strategies', () => {
+describe('aggregation strategies', () => {
   it.each(Object.keys(STRATEGIES))('%s is in the contract table', (type) => {
     expect(contractCases.map(({ configuration }) => configuration.type)).toContain(type)
   })
@@ -41,9 +41,9 @@ describe('the strategies', () => {
     {
       configuration: { type: 'GeometricMedian' },
       updates: 1025,
-      said: 'GeometricMedian compares every two updates and takes at most 1024; there are 1025',
+      said: 'GeometricMedian compares updates pairwise and accepts at most 1024; there are 1025',
     },
-  ] as const)('$said', ({ configuration, updates, said }) => {
+  ] as const)('rejects an invalid update count: $said', ({ configuration, updates, said }) => {
     const strategy = strategyOf(readStrategyConfiguration(configuration))
     expect(strategy.precondition(updates)).toBe(said)
   })
@@ -52,7 +52,7 @@ describe('the strategies', () => {
     {
       configuration: { type: 'FedNova' },
       update: { steps: 0 },
-      said: 'steps of a are 0; FedNova divides by them and needs a whole number of at least 1',
+      said: 'steps of a is 0; FedNova requires an integer of at least 1',
     },
     {
       configuration: { type: 'QFedAvg', q: 1 },
@@ -62,16 +62,16 @@ describe('the strategies', () => {
     {
       configuration: { type: 'FedBuff', bufferSize: 10, maxStaleness: 3 },
       update: { staleness: 4 },
-      said: 'staleness of a is 4; it must be a whole number from 0 to maxStaleness 3',
+      said: 'staleness of a is 4; it must be an integer from 0 to maxStaleness 3',
     },
-  ] as const)('refuse an update: $said', async ({ configuration, update, said }) => {
+  ] as const)('rejects an invalid update: $said', async ({ configuration, update, said }) => {
     const strategy = strategyOf(readStrategyConfiguration(configuration))
     const updates = [{ participant: 'a', values: [1], ...update }]
     await expect(mergeInMemory({ strategy, updates })).rejects.toThrow(said)
   })
 })
 
-describe('two liars among eleven', () => {
+describe('two Byzantine participants out of eleven', () => {
   const honest = Array.from({ length: 9 }, (_, k) => [0, 1, 2].map((i) => 1 + 0.3 * Math.sin(7 * k + i)))
   const mean = [0, 1, 2].map((i) => honest.reduce((sum, row) => sum + row[i]!, 0) / honest.length)
   const error = async (configuration: StrategyConfigurationInput, lies: number[][]): Promise<number> => {
@@ -82,15 +82,15 @@ describe('two liars among eleven', () => {
   }
   const attacks = [
     {
-      attack: 'shout',
+      attack: 'huge values',
       lies: [
         [1e9, 1e9, 1e9],
         [1e9, -1e9, 1e9],
       ],
     },
-    { attack: 'turn the sign', lies: [mean.map((v) => -10 * v), mean.map((v) => -10 * v)] },
+    { attack: 'sign flip', lies: [mean.map((v) => -10 * v), mean.map((v) => -10 * v)] },
     {
-      attack: 'hide in one value',
+      attack: 'single-coordinate outlier',
       lies: [
         [1, 1, 100],
         [1, 1, 100],
@@ -108,19 +108,22 @@ describe('two liars among eleven', () => {
   ]
 
   it.each(attacks.flatMap((attack) => robust.map((configuration) => ({ ...attack, configuration }))))(
-    'who $attack move $configuration.type by less than half of what honest nodes say',
+    'the $attack attack shifts $configuration.type by less than half the norm of the honest mean',
     async ({ lies, configuration }) => {
       expect(await error(configuration, lies)).toBeLessThan(0.5 * Math.hypot(...mean))
     },
   )
 
-  it.each(attacks)('who $attack move FedAvg by more', async ({ lies }) => {
-    expect(await error({ type: 'FedAvg' }, lies)).toBeGreaterThan(Math.hypot(...mean))
-  })
+  it.each(attacks)(
+    'the $attack attack shifts FedAvg by more than the norm of the honest mean',
+    async ({ lies }) => {
+      expect(await error({ type: 'FedAvg' }, lies)).toBeGreaterThan(Math.hypot(...mean))
+    },
+  )
 })
 
-describe('a strategy configuration', () => {
-  it('has defaults', () => {
+describe('readStrategyConfiguration', () => {
+  it('applies defaults', () => {
     expect(readStrategyConfiguration({ type: 'FedAdam' })).toEqual({
       type: 'FedAdam',
       serverLearningRate: 0.1,
@@ -134,12 +137,12 @@ describe('a strategy configuration', () => {
     { value: { type: 'Krum' }, said: 'strategy.byzantine: ' },
     {
       value: { type: 'Krum', byzantine: -1 },
-      said: 'strategy.byzantine: Too small: expected number to be >=0 (it is -1)',
+      said: 'strategy.byzantine: Too small: expected number to be >=0 (got -1)',
     },
     { value: { type: 'FedAvg', mu: 1 }, said: 'Unrecognized key: "mu"' },
     { value: { type: 'Sorcery' }, said: 'strategy.type: Invalid' },
     { value: 'FedAvg', said: 'strategy: Invalid input' },
-  ])('is refused by field: $said', ({ value, said }) => {
+  ])('names the invalid field: $said', ({ value, said }) => {
     expect(() => readStrategyConfiguration(value)).toThrow(said)
   })
 })

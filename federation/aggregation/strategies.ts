@@ -1,4 +1,4 @@
-// What a configuration stands for: the strategy that merges, and what its nodes minimise.
+// Builds the aggregation strategy and the local training objective from a strategy configuration.
 import type { Objective } from '#training/configuration.ts'
 import { STRATEGIES, type StrategyConfiguration, type StrategyRow } from './configuration.ts'
 import { problemWithCount } from './preconditions.ts'
@@ -18,8 +18,8 @@ export function strategyOf(configuration: StrategyConfiguration): Strategy {
 }
 
 /**
- * The part of a strategy that is compiled into the training step. The operator writes it into the plan, and the hub checks that
- * it is there.
+ * The part of a strategy that is compiled into the training step. The operator adds it to the plan; the hub verifies
+ * it.
  */
 export function localObjectiveOf(configuration: StrategyConfiguration): Objective {
   return rowOf(configuration).objective?.(configuration as never) ?? { type: 'Plain' }

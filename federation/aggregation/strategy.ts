@@ -1,79 +1,81 @@
-// What a way of merging updates must offer to the merging engine (merge.ts). A strategy is pure: from what it is told
-// about the updates, and from their inner products if it asks for them, it says how they are combined; then it makes the
-// server's step, slice by slice. Updates come in the order of their participants' names, so that the same set gives the same bits.
+// The interface between a strategy and the merging engine (merge.ts). Strategies are pure: they choose how to combine
+// updates from their metadata and, optionally, their inner products, then apply the server step slice by slice. Updates
+// are sorted by participant name, so results are deterministic.
 
-/** One accepted update as a strategy sees it. */
+/** Metadata of an accepted update. */
 export interface UpdateDescription {
   readonly participant: string
-  /** Training samples behind the update. */
+  /** Number of training samples. */
   readonly samples: number
-  /** Steps of the local optimiser. */
+  /** Number of local optimizer steps. */
   readonly steps?: number
   /** Loss of the received global parameters on the participant's training samples. */
   readonly initialLoss?: number | undefined
-  /** Merges since the parameters that the update started from; 0, also when absent, for the present ones. */
+  /** Number of merges since the update's starting parameters were current. Defaults to 0. */
   readonly staleness?: number
-  /** Share of its weight that it has in a mean by samples: from 0, without, to 1, the whole, also when absent. */
+  /** Multiplier for the update's weight in a sample-weighted mean, from 0 to 1. Defaults to 1. */
   readonly discount?: number
 }
 
-/** What else a strategy may depend on. */
+/** Round-level inputs to a strategy. */
 export interface RoundContext {
-  /** The round's number, from 1. */
+  /** 1-based. */
   readonly round: number
-  /** Participants of the campaign, whether or not they took part in this round. */
+  /** Number of participants in the campaign, including those absent from this round. */
   readonly participants: number
   /** Learning rate of this round's local training. */
   readonly learningRate: number
 }
 
-/** Parts that follow the parameters in an update. `control`: the change of the control variate, a value for each trainable one. */
+/** Extra data after the parameters in an update. `control` is the control variate's delta, one per trainable value. */
 export type Section = 'control'
 
 /**
- * What a strategy must know of the updates' geometry: nothing; `Norms`: squared norms of the trainable values (n numbers);
- * `Pairs`: inner products of all parameters of every two (n × n numbers).
+ * What a strategy needs measured first. `Norms`: squared norms of the trainable values (n numbers). `Pairs`: the Gram
+ * matrix over all parameters (n × n numbers).
  */
 export type Geometry = 'None' | 'Norms' | 'Pairs'
 
-/** How updates become one vector. Indices are positions in the list of updates. */
+/** Specifies how to reduce the updates to one vector. Indices refer to the list of updates. */
 export type Combination =
   /** Σ weights[k] · update[k] / divisor; an update of weight 0 is not read. */
   | { readonly how: 'WeightedSum'; readonly weights: Float64Array; readonly divisor: number }
-  /** Mean of each coordinate's sorted values from `lo` to before `hi`. */
+  /** Per coordinate, the mean of the sorted values in the index range [lo, hi). */
   | {
       readonly how: 'SortedMean'
       readonly members: readonly number[]
       readonly lo: number
       readonly hi: number
     }
-  /** Mean of each coordinate's `count` values nearest to their median. */
+  /** Per coordinate, the mean of the `count` values closest to the median. */
   | { readonly how: 'MeanAroundMedian'; readonly members: readonly number[]; readonly count: number }
 
 /** How each part of the updates is combined. */
 export interface Combinations {
   readonly trainable: Combination
-  /** Running state, such as BatchNormalization's statistics: it is combined and added, and no server optimiser moves it. */
+  /**
+   * Running state, such as BatchNormalization statistics. Added to the base directly, bypassing the server optimizer.
+   */
   readonly running: Combination
   /** In the order of the strategy's `sections`. */
   readonly sections: readonly Combination[]
 }
 
 export interface CombineInput {
-  /** At least one, in the order of participants. */
+  /** Non-empty and sorted by participant. */
   readonly updates: readonly UpdateDescription[]
   readonly context: RoundContext
-  /** As `geometry` asks; empty for `None`. */
+  /** The measurements requested by the rule's `geometry`; empty for `None`. */
   readonly geometry: Float64Array
 }
 
-/** Trainable values of a merge, at the same positions in all arrays. */
+/** One slice of the trainable values. All arrays cover the same index range. */
 export interface ServerSlice {
   readonly base: Float32Array
   readonly aggregate: Float64Array
   /** Aggregates of the sections, in their order. */
   readonly sections: readonly Float64Array[]
-  /** Server state, in the order of `serverState`: the previous values, to be overwritten by the next. */
+  /** Server state, ordered like `serverState`. The step updates it in place. */
   readonly state: readonly Float32Array[]
   /** Receives the new parameters. */
   readonly out: Float32Array
@@ -84,25 +86,25 @@ export interface StepContext extends RoundContext {
   readonly updates: number
 }
 
-/** What a strategy's file defines. */
+/** The algorithm-specific part of a strategy. */
 export interface MergingRule {
   readonly sections: readonly Section[]
   readonly needsInitialLoss: boolean
   readonly geometry: Geometry
-  /** Names of the vectors that the server keeps from one merge to the next: a float32 value for each trainable one, 0 at first. */
+  /** Names of the state vectors persisted between merges. Each has one float32 per trainable value, initially 0. */
   readonly serverState: readonly string[]
-  /** Why this update cannot be merged; undefined when it can. */
+  /** Returns an error message if this update cannot be merged. */
   problemWith(update: UpdateDescription): string | undefined
   combine(input: CombineInput): Combinations
-  /** Without it, new parameters are base + aggregate; needed to use sections or server state. */
+  /** Custom server step, required for sections or server state. The default is base + aggregate. */
   step?(slice: ServerSlice, context: StepContext): void
 }
 
 export interface Strategy extends MergingRule {
   /** The name in a FederatedRound's manifest. */
   readonly type: string
-  /** True when a tier may send Σ samples · update of its members, and Σ samples, in their place. */
+  /** True if an edge controller may replace its nodes' updates with Σ samples · update and Σ samples. */
   readonly allowsTiers: boolean
-  /** Why so many updates cannot be merged; undefined when they can. */
+  /** Returns an error message if this number of updates cannot be merged. */
   precondition(updates: number): string | undefined
 }

@@ -1,6 +1,6 @@
-// What an edge controller sends in place of its members' updates: their sum, each times its samples. Merging such sums
-// gives the same result: to the bit while whole numbers stay below 2²⁴, else to float32 rounding. As in merge.ts, the
-// result depends on the set of updates alone, memory is bounded, and only finite numbers come out.
+// Computes the partial sum Σ samples · update that an edge controller sends for its zone. Merging partial sums equals a
+// flat merge: exactly for integers below 2²⁴, otherwise up to float32 rounding. As in merge.ts, the result is
+// independent of arrival order, memory is bounded, and all output is finite.
 import { Combiner } from './combine.ts'
 import type { Kernels } from '#kernels/kernels.ts'
 import { everywhere, meanBySamples } from './mean.ts'
@@ -12,20 +12,22 @@ import { combiningSlice, slicesOf } from './slices.ts'
 import { withSums } from './summed.ts'
 
 export interface SumOptions extends Pick<MergeOptions, 'kernels' | 'signal' | 'memoryBytes'> {
-  /** At least one. Members that are sums themselves are `summed`. */
+  /** Must not be empty. Updates that are already partial sums set `summed`. */
   readonly updates: readonly AcceptedUpdate[]
-  /** Values of each update. */
+  /** Number of values per update. */
   readonly length: number
   /** Receives Σ samples · update, rounded to float32. */
   readonly write: Sink
 }
 
-/** The sum of the updates exceeds float32, and always will. */
+/** The sum overflows float32. Retrying does not help. */
 export class SumDiverged extends RangeError {}
 
 const DEFAULT_MEMORY_BYTES = 8 * 1024 * 1024
 
-/** @returns Σ samples. Rejects when two updates have one participant, a reader has another length, or, with SumDiverged, a sum exceeds float32. */
+/**
+ * @returns Σ samples. Rejects on a duplicate participant, a reader of the wrong length, or overflow (SumOverflowError).
+ */
 export async function sumUpdates(options: SumOptions): Promise<number> {
   const { length, write, kernels = referenceKernels, signal } = options
   const updates = inParticipantOrder(options.updates)

@@ -1,14 +1,14 @@
-// Merges updates that are sums already (sum.ts) beside single ones. A sum contains its samples as a factor, so the
-// strategy's weight is divided by them. For a mean weighted by samples that leaves exactly 1.
+// Adjusts weights so that partial sums (partial-sum.ts) can be merged with individual updates. A partial sum is already scaled
+// by its samples, so its weight is divided by them. In a sample-weighted mean the result is exactly 1.
 import type { Combination, Combinations } from './strategy.ts'
 
 interface Counted {
   readonly samples: number
-  /** The values are Σ samples · update over several members, and `samples` their sum. */
+  /** True if the values are Σ samples · update over a zone and `samples` is the zone's total. */
   readonly summed?: boolean
 }
 
-/** The same combination of updates some of which are sums. */
+/** Divides the weight of each partial sum by its sample count. */
 export function withSums(combination: Combination, updates: readonly Counted[]): Combination {
   if (combination.how !== 'WeightedSum' || !updates.some(({ summed }) => summed)) return combination
   const weights = combination.weights.map((weight, k) => {
@@ -25,7 +25,7 @@ export function allWithSums(
   const trained = withSums(trainable, updates)
   return {
     trainable: trained,
-    // Returns the same object if nothing changed: the places of its values are looked up once for each.
+    // Preserve object identity, because lookups are cached per combination.
     running: running === trainable ? trained : withSums(running, updates),
     sections: sections.map((section) => withSums(section, updates)),
   }

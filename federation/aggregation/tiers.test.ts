@@ -1,5 +1,5 @@
-// Merging in zones gives the result of a flat merge, for every strategy that allows zones: random trees, some members
-// beside the zones, running state included. Whole numbers give equal bits, others agree to 1e-6 of what is summed up.
+// Checks on random trees that merging through zones equals a flat merge, including running state and nodes outside any
+// zone. Integer inputs match exactly; other inputs match to a relative 1e-6.
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { readStrategyConfiguration } from './configuration.ts'
@@ -11,7 +11,7 @@ import type { Strategy } from './strategy.ts'
 import { sumUpdates, type SumOptions } from './sum.ts'
 import { collected, mergeInMemory, type Merged, type TestUpdate } from './testing/merging.ts'
 
-/** A member is an update by its place in the list, a tier a list of members and tiers. */
+/** A leaf is an update's index; an inner node is a zone. */
 type Tree = number | readonly Tree[]
 type Member = TestUpdate & { readonly samples: number }
 
@@ -30,7 +30,7 @@ async function sumOf(tree: Tree, members: readonly Member[], name = 'tier'): Pro
   return { participant: name, samples, summed: true, values: values() }
 }
 
-/** Two rounds, so that what the server keeps goes through tiers, too. */
+/** Runs two rounds so that server state is covered too. */
 async function merged(strategy: Strategy, updates: readonly TestUpdate[]): Promise<Merged> {
   const shape = { strategy, updates, parameterCount: LENGTH, trainableCount: TRAINABLE }
   const first = await mergeInMemory(shape)
@@ -38,7 +38,7 @@ async function merged(strategy: Strategy, updates: readonly TestUpdate[]): Promi
   return mergeInMemory({ ...shape, base: first.parameters, state: first.state, context })
 }
 
-/** Cuts the list into parts at random, and the parts again: two to four levels with the root. */
+/** Generates random trees of two to four levels, including the root. */
 const trees = (count: number): fc.Arbitrary<readonly Tree[]> => {
   const cut = (list: readonly Tree[], seed: readonly number[]): Tree[] => {
     const parts: Tree[][] = [[]]
@@ -46,7 +46,7 @@ const trees = (count: number): fc.Arbitrary<readonly Tree[]> => {
       if (seed[k % seed.length]! % 3 === 0 && parts.at(-1)!.length > 0) parts.push([])
       parts.at(-1)!.push(part)
     }
-    // A part of one is a tier of one member, or the member itself.
+    // A group of one becomes either a single-member zone or a bare member.
     return parts.map((part, k) => (part.length === 1 && seed[k % seed.length]! % 2 === 0 ? part[0]! : part))
   }
   return fc
@@ -66,13 +66,13 @@ function members(values: (member: number, place: number) => number): Member[] {
   }))
 }
 
-it('is of all strategies whose server only needs the mean weighted by samples', () => {
+it('supports zones for exactly the strategies that need only the sample-weighted mean', () => {
   const types = tiered.map(({ type }) => type)
   expect(types).toEqual(['FedAvg', 'FedProx', 'FedAvgM', 'FedAdagrad', 'FedAdam', 'FedYogi'])
 })
 
-describe.each(tiered)('merging in tiers by $type', (strategy) => {
-  it('gives the bits of merging flat for whole numbers', async () => {
+describe.each(tiered)('merging through zones with $type', (strategy) => {
+  it('matches a flat merge exactly for integer values', async () => {
     const updates = members((k, i) => Math.trunc(3000 * Math.sin(k * 13 + i)))
     const flat = await merged(strategy, updates)
     await fc.assert(
@@ -86,8 +86,8 @@ describe.each(tiered)('merging in tiers by $type', (strategy) => {
     )
   })
 
-  it('gives what merging flat gives to 1e-6', async () => {
-    // One sign a place: a mean near zero of large values has no relative precision of its own.
+  it('matches a flat merge to a relative 1e-6', async () => {
+    // Use one sign per coordinate, because cancellation would destroy relative precision.
     const sign = (i: number): number => (i % 2 === 0 ? 1 : -1)
     const updates = members((k, i) => sign(i) * 10 ** ((i % 5) - 2) * (1 + 0.9 * Math.sin(k * 5 + i * i)))
     const flat = await merged(strategy, updates)
@@ -109,10 +109,10 @@ describe.each(tiered)('merging in tiers by $type', (strategy) => {
   })
 })
 
-describe('the sum of updates', () => {
+describe('sumUpdates', () => {
   const updates = members((k, i) => k + i)
 
-  it('is Σ samples · update, and says Σ samples', async () => {
+  it('writes Σ samples · update and returns Σ samples', async () => {
     const { write, values } = collected()
     const samples = await sumUpdates({ updates: updates.map(opened), length: LENGTH, write })
     expect(samples).toBe(updates.reduce((sum, update) => sum + update.samples, 0))
@@ -121,7 +121,7 @@ describe('the sum of updates', () => {
     expect(values()).toHaveLength(LENGTH)
   })
 
-  it('is added in float64, so that small values are not lost on the way', async () => {
+  it('accumulates in float64 so that small values are not lost', async () => {
     const big = [2 ** 24, 1, 1, 1, 1, -(2 ** 24)]
     const each = big.map((value, k) => ({ participant: `n${k}`, samples: 1, values: [value] }))
     const { write, values } = collected()
@@ -129,23 +129,23 @@ describe('the sum of updates', () => {
     expect([...values()]).toEqual([4])
   })
 
-  it('is refused when it is no finite float32, with the place', async () => {
+  it('rejects a sum that overflows float32 and reports the index', async () => {
     const each = [0, 1].map((k) => ({ participant: `n${k}`, samples: 1e9, values: [1, 1e30] }))
     const sum = sumUpdates({ updates: each.map(opened), length: 2, write: async () => Promise.resolve() })
     await expect(sum).rejects.toThrow('value 1 of the sum became Infinity; an update was too large')
   })
 
-  it('holds each participant once', async () => {
+  it('rejects a duplicate participant', async () => {
     const twice = [updates[0]!, updates[0]!].map(opened)
     const sum = sumUpdates({ updates: twice, length: LENGTH, write: async () => Promise.resolve() })
     await expect(sum).rejects.toThrow('participant node-00 has two updates; each counts once')
   })
 
-  it('is refused by a strategy that merges each update by itself', async () => {
+  it('cannot be merged by a strategy that needs individual updates', async () => {
     const strategy = strategyOf(readStrategyConfiguration({ type: 'Median' }))
     const sums = [{ ...updates[0]!, summed: true }]
     await expect(mergeInMemory({ strategy, updates: sums })).rejects.toThrow(
-      'the update of node-00 is a sum of updates; Median merges each one by itself',
+      'the update of node-00 is a partial sum; Median requires individual updates',
     )
   })
 })

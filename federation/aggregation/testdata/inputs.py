@@ -1,4 +1,4 @@
-"""The updates that the golden files are about, drawn from a seed; testing/inputs.ts draws the same."""
+"""Generates the inputs of the golden files from a seed, exactly as testing/inputs.ts does."""
 import numpy as np
 
 
@@ -17,7 +17,7 @@ class Draw:
 
 
 def updates(draw: Draw, count: int, length: int, liars: int = 0) -> list[dict]:
-    """Updates around 0.3 with values in a range of 2; the first `liars` are six times as large."""
+    """Values are uniform in [-0.7, 1.3). The first `liars` updates are scaled by 6."""
     drawn = []
     for index in range(count):
         update = {

@@ -1,4 +1,4 @@
-"""Writes byzfl.json: what ByzFL's aggregators make of the updates that inputs.py draws, computed in float64.
+"""Writes byzfl.json: the results of ByzFL's aggregators on the updates from inputs.py, computed in float64.
 
     pip install byzfl==0.0.11 numpy==2.4.6 torch==2.15.0 && python make_byzfl.py
 

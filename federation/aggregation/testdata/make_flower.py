@@ -1,10 +1,10 @@
-"""Writes flower.json: what Flower's strategies make of the updates that inputs.py draws, round after round, in float64.
+"""Writes flower.json: the per-round results of Flower's strategies on the updates from inputs.py, in float64.
 
     pip install flwr==1.42.0 numpy==2.4.6 && FLWR_TELEMETRY_ENABLED=0 python make_flower.py
 
-Parameters start at 1/8, 2/8, …; clients send parameters + update. Strategies are those of flwr.serverapp.strategy, which get
-replies without a running server; Bulyan is that of flwr.server.strategy, whose picks are one after the other, as in the
-paper. Multi-Krum's clients have one sample each, as Flower weighs the selected by samples and the paper does not.
+Parameters start at 1/8, 2/8, …; clients send parameters + update. Strategies come from flwr.serverapp.strategy and are
+called directly, without a server. Bulyan comes from flwr.server.strategy, which selects iteratively, as in the paper.
+Multi-Krum's clients have one sample each, because Flower weights the selected updates by samples and the paper does not.
 """
 import json
 import pathlib
@@ -22,7 +22,7 @@ COUNT, LENGTH = 9, 5
 
 
 class Replies:
-    """A strategy, asked for what it makes of replies."""
+    """Runs a Flower strategy on client replies."""
 
     def __init__(self, strategy, one_sample=False):
         self.strategy, self.one_sample = strategy, one_sample

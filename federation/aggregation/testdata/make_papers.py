@@ -2,8 +2,8 @@
 
     pip install numpy==2.4.6 && python make_papers.py
 
-Flower has none of these. This follows the papers' algorithms in their own form, in which clients send parameters, or
-gradients, and not differences; it knows nothing of the merging engine. Parameters start at 1/8, 2/8, …
+Flower implements none of these. This script follows the papers literally (clients send parameters or gradients, not
+deltas) and is independent of the merging engine. Parameters start at 1/8, 2/8, …
 """
 import json
 import pathlib
@@ -16,7 +16,7 @@ COUNT, LENGTH, PARTICIPANTS, LEARNING_RATE = 5, 4, 8, 0.05
 
 
 class Scaffold:
-    """Karimireddy et al. 2020, Algorithm 1, the server's lines. The second half of the drawn values is the change of c_i."""
+    """Karimireddy et al. 2020, Algorithm 1, server side. The second half of the drawn values is the change of c_i."""
 
     def __init__(self, server_learning_rate):
         self.rate, self.c = server_learning_rate, np.zeros(LENGTH)
@@ -48,7 +48,7 @@ class FedNova:
 
 
 class FedDyn:
-    """Acar et al. 2021, Algorithm 1, the server's lines."""
+    """Acar et al. 2021, Algorithm 1, server side."""
 
     def __init__(self, alpha):
         self.alpha, self.h = alpha, np.zeros(LENGTH)

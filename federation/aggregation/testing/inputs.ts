@@ -1,4 +1,4 @@
-// The updates that the golden files are about, drawn from a seed as testdata/inputs.py draws them.
+// Generates the inputs of the golden files from a seed, exactly as testdata/inputs.py does.
 import type { TestUpdate } from './merging.ts'
 
 /** A linear congruential generator (Numerical Recipes): numbers in [0, 1) from the 32-bit state. */
@@ -19,7 +19,7 @@ export class Draw {
   }
 }
 
-/** Updates around 0.3 with values in a range of 2; the first `liars` are six times as large. */
+/** Values are uniform in [−0.7, 1.3). The first `outliers` updates are scaled by 6. */
 export function drawnUpdates(draw: Draw, count: number, length: number, liars: number): TestUpdate[] {
   return Array.from({ length: count }, (_, index) => {
     const samples = 1 + draw.below(9)

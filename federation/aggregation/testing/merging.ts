@@ -6,7 +6,7 @@ import type { Strategy, UpdateDescription } from '../strategy.ts'
 
 export interface TestUpdate extends Partial<UpdateDescription> {
   readonly participant: string
-  /** The values are a tier's sum. */
+  /** True if the values are a zone's partial sum. */
   readonly summed?: boolean
   readonly values: ArrayLike<number>
 }
@@ -23,7 +23,7 @@ export interface Merged {
   readonly state: readonly Float32Array[]
 }
 
-/** Defaults: one sample and one step an update, all values trainable, base of zeros, first round, all participants there. */
+/** Defaults: one sample and step per update, all values trainable, a zero base, round 1, full participation. */
 export async function mergeInMemory(merge: TestMerge): Promise<Merged> {
   const { strategy, updates, base, state, context, ...options } = merge
   const length = options.parameterCount ?? base?.length ?? updates[0]?.values.length ?? 0
@@ -50,7 +50,7 @@ export async function mergeInMemory(merge: TestMerge): Promise<Merged> {
   return { parameters: parameters.values, state: vectors.map((vector) => vector.values) }
 }
 
-/** Keeps what a sink receives. */
+/** Buffers everything written to a sink. */
 class Collector {
   readonly #pieces: Buffer[] = []
 
@@ -64,7 +64,7 @@ class Collector {
   }
 }
 
-/** A sink and what it received. */
+/** Returns a sink and an accessor for the values written to it. */
 export function collected(): { write: Sink; values: () => Float32Array } {
   const collector = new Collector()
   return { write: collector.write, values: () => collector.values }
