@@ -45,24 +45,24 @@ function changed(envelope: Uint8Array, change: (json: EnvelopeJson) => void): Bu
   return Buffer.from(JSON.stringify(json))
 }
 
-describe('the pre-authentication encoding', () => {
-  it('is that of the DSSE specification', () => {
+describe('preAuthenticationEncoding', () => {
+  it('matches the DSSE specification', () => {
     // The specification's own example: secure-systems-lab/dsse, protocol.md.
     const encoded = preAuthenticationEncoding('http://example.com/HelloWorld', Buffer.from('hello world'))
     expect(encoded.toString()).toBe('DSSEv1 29 http://example.com/HelloWorld 11 hello world')
   })
 
-  it('counts bytes and not characters', () => {
+  it('counts bytes, not characters', () => {
     expect(preAuthenticationEncoding('é', Buffer.from('ü')).toString()).toBe('DSSEv1 2 é 2 ü')
   })
 })
 
-describe('a signed manifest', () => {
-  it('comes back as it was signed', () => {
+describe('signed version manifests', () => {
+  it('round-trips through signing and verification', () => {
     expect(verifyManifest(signManifest(manifest, keys.privateKey), trusted)).toEqual(manifest)
   })
 
-  it('has a signature that openssl verifies', async () => {
+  it('produces a signature that openssl verifies', async () => {
     const envelope = JSON.parse(signManifest(manifest, keys.privateKey).toString()) as EnvelopeJson
     const folder = await mkdtemp(join(tmpdir(), 'tributary-dsse-'))
     try {
@@ -93,12 +93,12 @@ describe('a signed manifest', () => {
     }
   })
 
-  it('verifies with any of several trusted keys, so that keys can be changed', () => {
+  it('verifies with any of several trusted keys, which allows key rotation', () => {
     const envelope = signManifest(manifest, keys.privateKey)
     expect(verifyManifest(envelope, [others.publicKey, keys.publicKey])).toEqual(manifest)
   })
 
-  it('is read with the ids that the first release gave keys, and in URL-safe base64', () => {
+  it('accepts key IDs from the first release and URL-safe base64', () => {
     const envelope = changed(signManifest(manifest, keys.privateKey), (json) => {
       const der = keys.publicKey.export({ type: 'spki', format: 'der' })
       const urlSafe = (text: string) => text.replaceAll('+', '-').replaceAll('/', '_')
@@ -111,7 +111,7 @@ describe('a signed manifest', () => {
     expect(verifyManifest(envelope, trusted)).toEqual(manifest)
   })
 
-  it('does not trust the key id', () => {
+  it('rejects an untrusted signature that claims a trusted key ID', () => {
     const envelope = changed(signManifest(manifest, others.privateKey), (json) => {
       for (const signature of json.signatures) signature.keyid = keyId(keys.publicKey)
     })
@@ -123,12 +123,12 @@ describe('a signed manifest', () => {
     signEnvelope(MANIFEST_PAYLOAD_TYPE, Buffer.from(JSON.stringify(payload)), keys.privateKey)
   it.each([
     {
-      name: 'a key that is not trusted',
+      name: 'an untrusted key',
       bytes: signManifest(manifest, others.privateKey),
       said: /no signature/,
     },
     {
-      name: 'a changed payload',
+      name: 'a modified payload',
       bytes: changed(envelope, (json) => {
         const payload = JSON.parse(Buffer.from(json.payload, 'base64').toString()) as Record<string, unknown>
         json.payload = Buffer.from(JSON.stringify({ ...payload, version: 3 })).toString('base64')
@@ -144,24 +144,24 @@ describe('a signed manifest', () => {
       said: /no signature/,
     },
     {
-      name: 'another payload type',
+      name: 'the wrong payload type',
       bytes: signEnvelope('application/json', Buffer.from('{}'), keys.privateKey),
       said: /payloadType is "application\/json"; expected "application\/vnd.tributary/,
     },
-    { name: 'no JSON', bytes: Buffer.from('{'), said: /not JSON/ },
+    { name: 'invalid JSON', bytes: Buffer.from('{'), said: /not JSON/ },
     {
       name: 'no signatures',
       bytes: changed(envelope, (json) => (json.signatures = [])),
       said: /no signature/,
     },
     {
-      name: 'bad base64',
+      name: 'invalid base64',
       bytes: changed(envelope, (json) => (json.payload += '!')),
       said: /payload: is not base64/,
     },
     { name: 'too many bytes', bytes: Buffer.alloc(MAXIMUM_ENVELOPE_BYTES + 1), said: /at most/ },
     {
-      name: 'a manifest without version',
+      name: 'a manifest without a version',
       bytes: signed({ ...manifest, version: undefined }),
       said: /version: /,
     },
@@ -170,24 +170,24 @@ describe('a signed manifest', () => {
       bytes: signed({ ...manifest, model: { digest: 'sha256:xyz', size: 1 } }),
       said: /model.digest: is not sha256/,
     },
-  ])('is refused with $name', ({ bytes, said }) => {
+  ])('rejects an envelope with $name', ({ bytes, said }) => {
     expect(() => verifyManifest(bytes, trusted)).toThrow(EnvelopeError)
     expect(() => verifyManifest(bytes, trusted)).toThrow(said)
   })
 
-  it('is not made of what does not describe a version', () => {
+  it('does not sign an invalid manifest', () => {
     expect(() => signManifest({ ...manifest, version: 0 }, keys.privateKey)).toThrow()
   })
 
-  it('has the id that OpenSSH gives the key, from either half', () => {
+  it('derives the OpenSSH fingerprint from the public or the private key', () => {
     expect(keyId(keys.privateKey)).toBe(keyId(keys.publicKey))
-    // The first key of RFC 8032, and what `ssh-keygen -l` says of it.
+    // The first test key of RFC 8032, with its fingerprint from `ssh-keygen -l`.
     const x = '11qYAYKxCrfVS_7TyWQHOg7hcvPapiMlrwIaaPcHURo'
     const key = createPublicKey({ format: 'jwk', key: { kty: 'OKP', crv: 'Ed25519', x } })
     expect(keyId(key)).toBe('SHA256:bbXpuKG6zhzdmnxq256TlqzFBzRl2f6OOg722cYNbU8')
   })
 
-  it('is never signed with another kind of key', () => {
+  it('rejects keys other than Ed25519', () => {
     const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' })
     expect(() => signManifest(manifest, privateKey)).toThrow(/ed25519/)
     expect(() => verifyEnvelope(envelope, MANIFEST_PAYLOAD_TYPE, [createPublicKey(privateKey)])).toThrow(

@@ -1,14 +1,14 @@
-// Signed envelopes as in DSSE 1.0 (Dead Simple Signing Envelope): the signature covers the payload's type and its
-// exact bytes, so nothing has to be canonicalised and a payload cannot be taken for one of another type.
-// Signatures are Ed25519; a key's id is its OpenSSH fingerprint, as the Go library of cosign and in-toto has it.
+// DSSE 1.0 (Dead Simple Signing Envelope) with Ed25519. The signature covers the payload type and the exact payload
+// bytes, which avoids canonicalization and type confusion. Key IDs are OpenSSH fingerprints, as in the Go library that
+// cosign and in-toto use.
 import { createHash, createPublicKey, sign, verify, type KeyObject } from 'node:crypto'
 import { z } from 'zod'
 
-/** Largest envelope that is read, in bytes. A manifest is a few hundred bytes; its metrics are bounded too. */
+/** A typical manifest is a few hundred bytes, and its metrics are bounded. */
 export const MAXIMUM_ENVELOPE_BYTES = 256 * 1024
 const MAXIMUM_SIGNATURES = 8
 
-/** In the standard or the URL-safe alphabet: DSSE wants both to be read, and so does Buffer. */
+/** DSSE requires accepting both the standard and the URL-safe alphabet. Buffer decodes both. */
 const base64 = z.string().regex(/^(?:[\w+/-]{4})*(?:[\w+/-]{2}==|[\w+/-]{3}=)?$/, 'is not base64')
 
 const Envelope = z.object({
@@ -20,12 +20,12 @@ const Envelope = z.object({
     .max(MAXIMUM_SIGNATURES),
 })
 
-/** An envelope that is not to be trusted; the message says why. */
+/** The envelope is malformed or its signature does not verify. */
 export class EnvelopeError extends Error {
   override name = 'EnvelopeError'
 }
 
-/** What a signature covers: DSSE's pre-authentication encoding of type and payload. */
+/** Returns the bytes to sign: DSSE's pre-authentication encoding (PAE) of type and payload. */
 export function preAuthenticationEncoding(payloadType: string, payload: Uint8Array): Buffer {
   const type = Buffer.from(payloadType, 'utf8')
   return Buffer.concat([
@@ -37,8 +37,8 @@ export function preAuthenticationEncoding(payloadType: string, payload: Uint8Arr
 }
 
 /**
- * Name of a key: SHA-256 of its public half as OpenSSH writes it. Takes either half. Go's verifiers pass over a signature with another
- * name; ours reads none, and takes what was signed under any.
+ * Returns the OpenSSH SHA-256 fingerprint of a public or private key. Go verifiers skip signatures whose key ID does
+ * not match; our verifier ignores key IDs.
  */
 export function keyId(key: KeyObject): string {
   const publicKey = key.type === 'public' ? key : createPublicKey(key)
@@ -55,7 +55,7 @@ function lengthOf(field: Uint8Array): Buffer {
   return length
 }
 
-/** Signs a payload; the result is the envelope's JSON. The same payload and key give the same bytes. */
+/** Signs a payload and returns the envelope as JSON. The output is deterministic. */
 export function signEnvelope(payloadType: string, payload: Uint8Array, privateKey: KeyObject): Buffer {
   requireEd25519(privateKey)
   const sig = sign(null, preAuthenticationEncoding(payloadType, payload), privateKey).toString('base64')
@@ -81,7 +81,7 @@ export function verifyEnvelope(
   }
   const payload = Buffer.from(envelope.payload, 'base64')
   const signed = preAuthenticationEncoding(payloadType, payload)
-  // Key ids are unauthenticated hints (DSSE, "keyid"), so every trusted key is tried and the hint decides nothing.
+  // DSSE key IDs are unauthenticated hints, so try every trusted key.
   for (const key of trusted) {
     requireEd25519(key)
     const good = envelope.signatures.some(({ sig }) => verify(null, signed, key, Buffer.from(sig, 'base64')))
@@ -110,7 +110,7 @@ function parseEnvelope(bytes: Uint8Array): z.infer<typeof Envelope> {
   return result.data
 }
 
-/** One sentence for the first thing wrong with a parsed document. */
+/** Formats the first validation issue as `path: message`. */
 export function firstIssue(error: z.ZodError): string {
   const issue = error.issues[0]
   return issue ? `${issue.path.join('.') || 'the document'}: ${issue.message}` : 'unknown'

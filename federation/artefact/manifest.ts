@@ -1,5 +1,5 @@
-// The signed description of a published model version. Who holds a trusted public key and the envelope knows which
-// bytes are the model, where they come from and how good they were, and can tell a version of another model apart.
+// The version manifest: a signed record of a published model version. It binds the model's identity to the file's
+// digest, provenance and metrics.
 import type { KeyObject } from 'node:crypto'
 import { z } from 'zod'
 import { EnvelopeError, firstIssue, signEnvelope, verifyEnvelope } from './dsse.ts'
@@ -13,32 +13,32 @@ export const ModelVersionManifest = z.object({
   namespace: z.string().min(1).max(253),
   name: z.string().min(1).max(253),
   version: z.int().min(1),
-  /** Of the EdgeModel: one that was made anew counts its versions from 1 again. Releases until 9a42cf6 did not sign it. */
+  /** The EdgeModel's UID, because a recreated EdgeModel restarts at version 1. Absent in releases up to 9a42cf6. */
   uid: z.string().min(1).max(64).optional(),
   /** The self-contained .onnx file. */
   model: z.object({ digest, size: z.int().min(1) }),
-  /** The version it was trained from; absent for the version a person brought. */
+  /** Digest of the version that training started from. Absent for a user-supplied version. */
   parent: digest.optional(),
   /** RFC 3339. */
   created: z.iso.datetime(),
   /** Sample-weighted mean over the participants' held-out samples. */
   metrics: z.record(z.string().max(128), z.number()),
-  /** How many participants' updates are in it; never who. */
+  /** Number of contributing participants. Their identities are never recorded. */
   participants: count,
   samples: count,
-  /** The campaign's UID and the round; absent for the version a person brought. */
+  /** The campaign's UID and the round. Absent for a user-supplied version. */
   campaign: z.string().min(1).max(64).optional(),
   round: z.int().min(1).optional(),
 })
 export type ModelVersionManifest = z.infer<typeof ModelVersionManifest>
 
-/** Signs a manifest; the result is the envelope's JSON. */
+/** Signs a manifest and returns the envelope as JSON. */
 export function signManifest(manifest: ModelVersionManifest, privateKey: KeyObject): Buffer {
   const payload = Buffer.from(JSON.stringify(ModelVersionManifest.parse(manifest)))
   return signEnvelope(MANIFEST_PAYLOAD_TYPE, payload, privateKey)
 }
 
-/** Verifies signature and content of an envelope; throws EnvelopeError saying what is wrong. */
+/** Verifies the signature and validates the manifest. Throws EnvelopeError on failure. */
 export function verifyManifest(envelope: Uint8Array, trusted: readonly KeyObject[]): ModelVersionManifest {
   const payload = verifyEnvelope(envelope, MANIFEST_PAYLOAD_TYPE, trusted)
   let json: unknown

@@ -23,7 +23,7 @@ function modelOf(first: Iterable<number>, second: Iterable<number>, name = 'w2')
   return modelBytes({ nodes, initializers, inputs: [x('batch', INPUTS)] })
 }
 
-/** The same graph with weights that have moved a little with each step. */
+/** The same graph, with weights that drift slightly at each step. */
 function version(step: number, name = 'w2'): Uint8Array {
   return modelOf(drawn(1, step), drawn(2, step), name)
 }
@@ -31,20 +31,20 @@ function version(step: number, name = 'w2'): Uint8Array {
 const [base, next] = [version(0), version(1)]
 const delta = (await encodeModelDelta(base, next))!
 
-describe('a difference between versions', () => {
-  it('gives the very bytes of the file, for fewer than the file has', async () => {
+describe('model deltas', () => {
+  it('reconstructs the exact file from a smaller delta', async () => {
     const rebuilt = await applyModelDelta(base, delta, next.length)
     expect(Buffer.from(rebuilt).equals(next)).toBe(true)
     expect(delta.length).toBeLessThan(0.8 * next.length)
   })
 
-  it('gives them also where the rest of the file has changed', async () => {
+  it('reconstructs the exact file when the graph has changed too', async () => {
     const renamed = version(1, 'a-much-longer-name-than-before')
     const rebuilt = await applyModelDelta(base, (await encodeModelDelta(base, renamed))!, renamed.length)
     expect(Buffer.from(rebuilt).equals(renamed)).toBe(true)
   })
 
-  it('gives them wherever in memory the files lie', async () => {
+  it('handles files at unaligned memory offsets', async () => {
     const shifted = new Uint8Array(base.length + 3).subarray(3)
     shifted.set(base)
     expect(Buffer.from((await encodeModelDelta(shifted, next))!).equals(delta)).toBe(true)
@@ -52,7 +52,7 @@ describe('a difference between versions', () => {
     expect(Buffer.from(rebuilt).equals(next)).toBe(true)
   })
 
-  it('is not made where nothing is alike', async () => {
+  it('produces no delta for models without common weights', async () => {
     const other = modelBytes({
       nodes: [node('MatMul', ['x', 'v'], 'y')],
       initializers: { v: floatTensor(someNumbers(INPUTS * INPUTS, 3), [INPUTS, INPUTS]) },
@@ -61,7 +61,7 @@ describe('a difference between versions', () => {
     expect(await encodeModelDelta(other, next)).toBeUndefined()
   })
 
-  it('that is damaged or for another file gives an error or other bytes, and ends', async () => {
+  it('throws or yields different bytes for a corrupt delta or the wrong base', async () => {
     const cases = [{ from: version(5), bytes: delta }]
     for (let at = 0; at < delta.length; at += 397) {
       const bytes = Uint8Array.from(delta)
@@ -76,18 +76,18 @@ describe('a difference between versions', () => {
   })
 
   it.each([
-    ['cut short', delta.subarray(0, 6), next.length, /ends at byte/],
-    ['of another format', Buffer.from('not a difference'), next.length, /does not begin with TRM1/],
-    ['of a newer release', Buffer.from('TRM2 and more'), next.length, /format version 2 .* newer release/],
-    ['for a smaller file', delta, 1000, /outside of the files/],
+    ['that is truncated', delta.subarray(0, 6), next.length, /ends at byte/],
+    ['in another format', Buffer.from('not a difference'), next.length, /does not begin with TRM1/],
+    ['from a newer release', Buffer.from('TRM2 and more'), next.length, /format version 2 .* newer release/],
+    ['for a smaller file', delta, 1000, /out of bounds/],
     ['for a larger file', delta, next.length + 1, /ends at byte/],
-  ])('%s is refused with the reason', async (_, bytes, size, reason) => {
+  ])('rejects a delta %s', async (_, bytes, size, reason) => {
     await expect(applyModelDelta(base, bytes, size)).rejects.toThrow(reason)
   })
 })
 
-describe('a difference to a version whose parameters were rounded', () => {
-  // Training has its parameters in another order than the file.
+describe('model deltas with quantized parameters', () => {
+  // The parameter order in training differs from the order in the file.
   const parameters = [
     { name: 'w2', initializer: 'w2', shape: [HIDDEN, INPUTS], trainable: true },
     { name: 'w1', initializer: 'w1', shape: [INPUTS, HIDDEN], trainable: true },
@@ -114,7 +114,7 @@ describe('a difference to a version whose parameters were rounded', () => {
     ['Int4', 1, 0.2],
     ['Int4', 2, 0.4],
   ] as const)(
-    '%s in %i steps gives the very bytes, for less than %f of the file',
+    'reconstructs the exact file with %s in %i steps from less than %f of its size',
     async (type, steps, share) => {
       const { deltas, next } = await rounded(type, steps)
       const delta = (await encodeModelDelta(base, next, { parameters, deltas }))!
@@ -124,7 +124,7 @@ describe('a difference to a version whose parameters were rounded', () => {
     },
   )
 
-  it('takes both from the one weight that they shared in the file of a person', async () => {
+  it('derives two parameters from a tied weight in the user-supplied file', async () => {
     const shared = modelBytes({
       nodes: [node('MatMul', ['x', 'w'], 'h'), node('MatMul', ['h', 'w'], 'y')],
       initializers: { w: floatTensor(someNumbers(INPUTS * INPUTS), [INPUTS, INPUTS]) },
@@ -158,14 +158,14 @@ describe('a difference to a version whose parameters were rounded', () => {
     expect(Buffer.from(await applyModelDelta(shared, delta, next.length)).equals(next)).toBe(true)
   })
 
-  it('is an exact one where a parameter is not among the weights', async () => {
+  it('falls back to a lossless delta when a parameter is not among the weights', async () => {
     const { deltas, next } = await rounded('Int4', 1)
     const others = parameters.map((parameter) => ({ ...parameter, name: `other-${parameter.name}` }))
     const delta = (await encodeModelDelta(base, next, { parameters: others, deltas }))!
     expect(delta).toEqual(await encodeModelDelta(base, next))
   })
 
-  it('that is damaged gives an error or other bytes, and ends', async () => {
+  it('throws or yields different bytes for a corrupt delta', async () => {
     const { deltas, next } = await rounded('Int4', 1)
     const delta = (await encodeModelDelta(base, next, { parameters, deltas }))!
     for (let at = 0; at < delta.length; at += 97) {

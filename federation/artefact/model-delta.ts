@@ -1,11 +1,10 @@
-// An .onnx file as a difference from an older version of it. Published versions differ in their weights: those travel as a difference of
-// parameters, the rest of the file as it is. Where the hub has rounded the parameters, what they were rounded to comes first, and leaves
-// next to nothing to say. The node gets the same bytes. Where the older file is another one, or the difference is damaged, it gets
-// wrong bytes or an error: the caller compares the digest of the result before anything else.
+// Encodes an .onnx file as a lossless delta from an older version. Weights are encoded as parameter deltas and the rest of
+// the file is compressed as is. If the hub quantized the parameters, its quantized deltas come first and leave almost no
+// residual. A wrong base or a corrupt delta gives an error or wrong bytes, so the caller must verify the result's digest.
 //
-//   "TRM1" (the digit is the version of the format), the length of the head
-//   the head (zstd): where the weights lie, which ones were rounded, the rest of the file
-//   each rounded difference after its length (publication.ts) | what is left of the weights (parameter-delta.ts)
+//   "TRM1" (the digit is the format version), the header length
+//   the header (zstd): weight locations, the list of quantized tensors, the non-weight bytes
+//   each length-prefixed quantized delta (quantized-delta.ts), then the residual weights (lossless-delta.ts)
 import { constants, zstdCompressSync } from 'node:zlib'
 import { describeNewerFormat } from '#federation/format-version.ts'
 import { ByteReader, ByteWriter } from '#federation/tensors/cursor.ts'
@@ -18,27 +17,27 @@ import { bytesOf, type StoredWeight, weightsIn } from './model-weights.ts'
 import { followRounding, readRounded, roundedAmong, type Rounding, writeRounded } from './rounded-weights.ts'
 
 const MAGIC = 0x314d5254 // 'TRM1'
-const HEAD = 'the head of the difference'
+const HEAD = 'the delta header'
 const ZSTD_LEVEL = 9
-/** Of the file: whoever saves less had better fetch it, and spare the node the work. */
+/** If the delta exceeds this share of the file, a full download is preferable to the cost of decoding. */
 const MOST_OF_THE_FILE = 0.9
 const MOST_WEIGHTS = 20_000
 const MOST_DIMENSIONS = 8
-/** What says where the weights lie, and which ones were rounded. */
+/** Upper bound, in bytes, on the header's weight locations and quantization table. */
 const PLACES_BOUND = 5 * (4 + MOST_WEIGHTS * (4 + MOST_DIMENSIONS))
 
-/** A tensor that both files have. */
+/** The location of a tensor that is in both files. */
 interface Place {
   readonly shape: readonly number[]
-  /** Of its first byte in each file. */
+  /** Byte offset in each file. */
   readonly inBase: number
   readonly inNext: number
 }
 
 /**
- * What a node with the file `base` needs to have `next`; undefined where that saves too little.
- * @param rounding how the one became the other, where the hub has rounded what lies between
- * @throws ModelError when one of them is not an ONNX model
+ * Encodes the delta from `base` to `next`. Returns undefined if it would save too little.
+ * @param rounding the quantized parameter deltas between the two versions, if the hub produced any
+ * @throws ModelError if either file is not an ONNX model
  */
 export async function encodeModelDelta(
   base: Uint8Array,
@@ -71,16 +70,16 @@ export async function encodeModelDelta(
 }
 
 /**
- * The file that encodeModelDelta() was given as `next`, if `base` is the same.
- * @param size of that file
- * @throws EncodingError when the bytes are not a difference from this base to a file of this size
+ * Reconstructs the file `next` from the `base` that was passed to encodeModelDelta().
+ * @param size the size of `next` in bytes
+ * @throws EncodingError if the delta is malformed or does not fit the base and size
  */
 export async function applyModelDelta(
   base: Uint8Array,
   delta: Uint8Array,
   size: number,
 ): Promise<Uint8Array> {
-  const reader = new ByteReader(delta, 'the difference')
+  const reader = new ByteReader(delta, 'the delta')
   checkMagic(reader.bytes(4))
   const packed = reader.bytes(reader.uint32())
   const head = new ByteReader(unpack(packed, size + PLACES_BOUND, HEAD), HEAD)
@@ -102,8 +101,8 @@ export async function applyModelDelta(
 
 function checkMagic(bytes: Uint8Array): void {
   const version = /^TRM([1-9])$/.exec(Buffer.from(bytes).toString('latin1'))?.[1]
-  if (version === undefined) throw new EncodingError('the difference does not begin with TRM1')
-  if (version !== '1') throw new EncodingError(`the difference: ${describeNewerFormat(Number(version))}`)
+  if (version === undefined) throw new EncodingError('the delta does not begin with TRM1')
+  if (version !== '1') throw new EncodingError(`the delta: ${describeNewerFormat(Number(version))}`)
 }
 
 function placesIn(
@@ -112,7 +111,7 @@ function placesIn(
   { parameters }: Rounding,
 ): (Place & Pick<StoredWeight, 'name'>)[] {
   const older = new Map(base.map((weight) => [weight.name, weight]))
-  // Parameters that share a weight in the file that a person brought have one each from the first campaign on.
+  // Tied weights in a user-supplied file become separate tensors after the first campaign.
   const shared = new Map(parameters.map(({ name, initializer }) => [name, initializer]))
   return next.flatMap(({ name, shape, offset }) => {
     const before = older.get(name) ?? older.get(shared.get(name) ?? '')
@@ -124,24 +123,24 @@ function placesIn(
 function readPlaces(head: ByteReader, baseSize: number, size: number): Place[] {
   const count = head.varint()
   if (count > MOST_WEIGHTS)
-    throw new EncodingError(`${count} weights are named; ${MOST_WEIGHTS} are the most`)
+    throw new EncodingError(`the delta lists ${count} weights; the maximum is ${MOST_WEIGHTS}`)
   let free = 0
   return Array.from({ length: count }, () => {
     const [inBase, inNext, dimensions] = [head.varint(), head.varint(), head.varint()]
     if (dimensions > MOST_DIMENSIONS)
-      throw new EncodingError(`a weight has ${dimensions} dimensions; ${MOST_DIMENSIONS} are the most`)
+      throw new EncodingError(`a weight has ${dimensions} dimensions; the maximum is ${MOST_DIMENSIONS}`)
     const place = { shape: Array.from({ length: dimensions }, () => head.varint()), inBase, inNext }
     const length = bytesOf(place)
     if (inNext < free || inNext + length > size || inBase + length > baseSize)
       throw new EncodingError(
-        `a weight of ${length} bytes lies at ${inBase} and ${inNext}: outside of the files`,
+        `a weight of ${length} bytes at offsets ${inBase} and ${inNext} is out of bounds`,
       )
     free = inNext + length
     return place
   })
 }
 
-/** What lies between the weights. */
+/** The byte ranges of the new file that are not weights. */
 function between(places: readonly Place[], size: number): [number, number][] {
   const starts = [0, ...places.map((place) => place.inNext + bytesOf(place))]
   return starts.map((start, index) => [start, places[index]?.inNext ?? size])
@@ -151,7 +150,7 @@ function layoutAt(places: readonly Place[]): Layout {
   return layoutOf(places.map(({ shape }) => ({ shape, group: 0 })))
 }
 
-/** Copied, as weights may begin at any byte of a file. */
+/** Copies the values, because weights in the file may be unaligned. */
 function valuesAt(places: readonly Place[], where: 'inBase' | 'inNext', file: Uint8Array): Float32Array {
   const bytes = new Uint8Array(places.reduce((sum, place) => sum + bytesOf(place), 0))
   let at = 0

@@ -1,4 +1,4 @@
-// Where the weights lie in an .onnx file. Nothing is copied: a large model is in memory once.
+// Locates the weights in an .onnx file without copying them, so a large model is in memory only once.
 import { decodeModel } from '#training/model/model.ts'
 import { mayLearn, weightsInNodes } from '#training/model/weights-in-nodes.ts'
 import type { TensorProto } from 'onnx-buf'
@@ -6,13 +6,13 @@ import type { TensorProto } from 'onnx-buf'
 export interface StoredWeight {
   readonly name: string
   readonly shape: readonly number[]
-  /** Of its first byte in the file. */
+  /** Byte offset in the file. */
   readonly offset: number
 }
 
 /**
- * Float32 tensors whose bytes the file has in one piece, in the order of the file.
- * @throws ModelError when the bytes are not an ONNX model
+ * Returns the float32 tensors that are stored as contiguous raw bytes, in file order.
+ * @throws ModelError if the file is not an ONNX model
  */
 export function weightsIn(file: Uint8Array): StoredWeight[] {
   const { graph } = decodeModel(file)
@@ -30,7 +30,7 @@ export function bytesOf({ shape }: Pick<StoredWeight, 'shape'>): number {
 
 function stored(file: Uint8Array, name: string, { dims, rawData }: TensorProto): StoredWeight[] {
   const shape = dims.map(Number)
-  // The decoder gives views of the file; other writers may list the numbers one by one, and then there is nothing to view.
+  // `rawData` is a view into the file. It is empty if the exporter stored the values as a list instead.
   const isInFile = rawData.buffer === file.buffer && rawData.length > 0
   if (!isInFile || rawData.length !== bytesOf({ shape })) return []
   return [{ name, shape, offset: rawData.byteOffset - file.byteOffset }]

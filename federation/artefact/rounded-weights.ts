@@ -1,5 +1,5 @@
-// The part of a difference between versions that the hub has from rounding their parameters: a few bits a weight, where the exact difference
-// of any two versions takes about 20. Only the tensors of the parameters take part, in the order in which training has them.
+// The quantized part of a model delta. It reuses the hub's quantized parameter deltas, which take a few bits per
+// weight, compared with about 20 for a lossless delta. Covers only parameter tensors, in training order.
 import { applyDelta } from '#federation/tensors/apply-delta.ts'
 import type { ByteReader, ByteWriter } from '#federation/tensors/cursor.ts'
 import { EncodingError } from '#federation/tensors/errors.ts'
@@ -7,15 +7,15 @@ import { type Layout, updateLayout } from '#federation/tensors/layout.ts'
 import { bytesSource } from '#federation/tensors/source.ts'
 import type { Parameter } from '#training/manifest.ts'
 
-/** How the parameters of a version came from those of the one before. */
+/** The quantized steps from the previous version's parameters to this version's. */
 export interface Rounding {
   readonly parameters: readonly Pick<Parameter, 'name' | 'initializer' | 'trainable'>[]
-  /** What they were rounded to, one after another; the first leads from the version before. */
+  /** Quantized deltas to apply in order, starting from the previous version. */
   readonly deltas: readonly Uint8Array[]
 }
 
 export interface RoundedTensor {
-  /** Which one of the weights that both files have. */
+  /** Index among the weights common to both files. */
   readonly weight: number
   readonly trainable: boolean
 }
@@ -25,11 +25,11 @@ export interface RoundedWeights {
   readonly deltas: readonly Uint8Array[]
 }
 
-/** Each takes time on the node. */
+/** Limits the decoding time on the node. */
 const MOST_DELTAS = 64
 const NONE: RoundedWeights = { tensors: [], deltas: [] }
 
-/** @param names of the weights that both files have; where a parameter is not among them, rounding is of no use */
+/** @param names the weights common to both files. If any parameter is missing from them, no deltas are used. */
 export function roundedAmong(names: readonly string[], { parameters, deltas }: Rounding): RoundedWeights {
   const places = new Map(names.map((name, index) => [name, index]))
   const tensors = parameters.flatMap(({ name, trainable }) => {
@@ -46,24 +46,24 @@ export function writeRounded(head: ByteWriter, { tensors, deltas }: RoundedWeigh
 }
 
 /**
- * @param weights how many both files have
- * @param nextDelta gives one after another
+ * @param weights the number of weights common to both files
+ * @param nextDelta returns the next delta on each call
  */
 export function readRounded(head: ByteReader, weights: number, nextDelta: () => Uint8Array): RoundedWeights {
   const [steps, count] = [head.varint(), head.varint()]
   if (steps > MOST_DELTAS || count > weights)
-    throw new EncodingError(`${steps} differences of ${count} tensors are more than there can be`)
+    throw new EncodingError(`${steps} deltas of ${count} tensors exceed the limit`)
   const tensors = Array.from({ length: count }, () => {
     const field = head.varint()
     return { weight: Math.floor(field / 2), trainable: field % 2 === 1 }
   })
   const named = new Set(tensors.map(({ weight }) => weight))
   if (named.size < count || tensors.some(({ weight }) => weight >= weights))
-    throw new EncodingError('a rounded tensor is named twice, or is none of the weights')
+    throw new EncodingError('a quantized tensor index is duplicated or out of range')
   return { tensors, deltas: Array.from({ length: steps }, nextDelta) }
 }
 
-/** Moves the weights of the base, in place, to where rounding put them. */
+/** Applies the quantized deltas to the base weights in place. */
 export async function followRounding(
   values: Float32Array,
   { matrices }: Layout,

@@ -1,4 +1,4 @@
-// Applies a difference of parameters on a node. The bytes say whether it is lossless or rounded.
+// Applies a parameter delta on a node, detecting whether it is lossless or quantized.
 import { kindOf } from './container-reader.ts'
 import type { Layout } from './layout.ts'
 import { applyParameterDelta } from './parameter-delta.ts'
@@ -7,8 +7,8 @@ import { QUANTIZED_KIND } from './quantized.ts'
 import type { ByteSource } from './source.ts'
 
 /**
- * The parameters that the hub has, bit for bit, when `base` is the same.
- * @throws EncodingError when the bytes are not a delta for this layout
+ * Reproduces the hub's parameters bit for bit, given the same `base`.
+ * @throws EncodingError if the bytes are not a delta for this layout
  */
 export async function applyDelta(
   base: Float32Array,

@@ -1,4 +1,4 @@
-// A stream of bit fields of up to 32 bits, lowest bits first.
+// Writes and reads bit fields of up to 32 bits, least significant bit first.
 import { EncodingError } from './errors.ts'
 
 export class BitWriter {
@@ -7,7 +7,7 @@ export class BitWriter {
   #held = 0
   #count = 0
 
-  /** @param capacity bytes that will be written at most */
+  /** @param capacity the maximum number of bytes to be written */
   constructor(capacity: number) {
     this.#bytes = new Uint8Array(capacity + 8)
   }
@@ -46,17 +46,17 @@ export class BitReader {
     this.#bytes = bytes
   }
 
-  /** The next `length` bits as an unsigned number. Missing bits count as 0; `end` reports them. */
+  /** Reads `length` bits as an unsigned integer. Bits past the end read as 0, and `end` then throws. */
   take(length: number): number {
     if (length <= 16) return this.#takeShort(length)
     const low = this.#takeShort(16)
     return low + this.#takeShort(length - 16) * 0x10000
   }
 
-  /** Checks that every byte was used, that none was missing, and that the last bits are 0. */
+  /** Checks that exactly all bytes were consumed and that the padding bits are 0. */
   end(): void {
     if (this.#at === this.#bytes.length && this.#held === 0) return
-    throw new EncodingError('the stored bits of a block are not as many as its tokens say')
+    throw new EncodingError("a block's raw bit count does not match its tokens")
   }
 
   #takeShort(length: number): number {

@@ -28,15 +28,15 @@ async function decode(bytes: Uint8Array, codec: UploadCodec, of = layout): Promi
 describe.each(named)('$name', ({ codec }) => {
   const bytes = encodeUpdate(values, layout, codec, 3)
 
-  it('gives the same bytes for the same seed', () => {
+  it('encodes deterministically for a given seed', () => {
     expect(Buffer.from(encodeUpdate(values, layout, codec, 3)).equals(bytes)).toBe(true)
   })
 
-  it('stays below its bound', () => {
+  it('stays within its size bound', () => {
     expect(bytes.length).toBeLessThanOrEqual(updateSizeBound(layout, codec))
   })
 
-  it('keeps running state as it is', async () => {
+  it('preserves running state exactly', async () => {
     const got = await decode(bytes, codec)
     for (const { group, offset, length } of layout.matrices) {
       if (group !== EXACT) continue
@@ -44,7 +44,7 @@ describe.each(named)('$name', ({ codec }) => {
     }
   })
 
-  it('is the same in slices of any start and length', async () => {
+  it('decodes the same values for any slice offset and length', async () => {
     const whole = await decode(bytes, codec)
     const reader = await openUpdate(bytesSource(bytes), layout, codec)
     const slices = fc.tuple(fc.nat(layout.length), fc.nat(40_000))
@@ -59,20 +59,20 @@ describe.each(named)('$name', ({ codec }) => {
     await expect(reader.read(layout.length, new Float32Array(1))).rejects.toThrow(RangeError)
   })
 
-  it('refuses the beginning of an update', async () => {
+  it('rejects a truncated update', async () => {
     const lengths = [0, 1, 11, 12, 13, 100, bytes.length >> 1, bytes.length - 1]
     for (const length of lengths) {
       await expect(decode(bytes.slice(0, length), codec), String(length)).rejects.toThrow(EncodingError)
     }
   })
 
-  it('refuses bytes behind an update', async () => {
+  it('rejects trailing bytes', async () => {
     const longer = new Uint8Array(bytes.length + 1)
     longer.set(bytes)
     await expect(decode(longer, codec)).rejects.toThrow(EncodingError)
   })
 
-  it('refuses damage with an EncodingError, or hands out finite numbers', async () => {
+  it('either throws EncodingError or returns finite values for corrupt input', async () => {
     const flips = fc.array(fc.tuple(fc.double({ min: 0, max: 1, noNaN: true }), fc.nat(254)), {
       minLength: 1,
       maxLength: 4,
@@ -98,7 +98,7 @@ describe.each(named)('$name', ({ codec }) => {
     if (codec.type.startsWith('Int')) expect(refused).toBeGreaterThan(100)
   })
 
-  it('refuses arbitrary bytes', async () => {
+  it('rejects random bytes', async () => {
     if (codec.type === 'Float32') return
     await fc.assert(
       fc.asyncProperty(fc.uint8Array({ maxLength: 400 }), async (garbage) => {
@@ -108,20 +108,20 @@ describe.each(named)('$name', ({ codec }) => {
     )
   })
 
-  it.each([NaN, Infinity, -Infinity])('refuses to encode %s', (bad) => {
+  it.each([NaN, Infinity, -Infinity])('rejects %s when encoding', (bad) => {
     if (codec.type === 'Float32') return
     const spoilt = values.slice()
     spoilt[40_000] = bad
     expect(() => encodeUpdate(spoilt, layout, codec, 1)).toThrow('value 40000 is')
   })
 
-  it('takes an update of zeros and gives zeros', async () => {
+  it('round-trips an all-zero update', async () => {
     const zeros = new Float32Array(layout.length)
     const got = await decode(encodeUpdate(zeros, layout, codec, 1), codec)
     expect(Buffer.compare(bytesOf(got), bytesOf(zeros))).toBe(0)
   })
 
-  it('takes updates of any size of numbers and of one value', async () => {
+  it('handles short updates with values of any magnitude', async () => {
     const finite = fc.float({ noNaN: true, noDefaultInfinity: true, min: -6e4, max: 6e4 })
     await fc.assert(
       fc.asyncProperty(fc.array(finite, { minLength: 1, maxLength: 50 }), fc.nat(), async (list, seed) => {
@@ -137,20 +137,20 @@ describe.each(named)('$name', ({ codec }) => {
   })
 })
 
-describe('the error of an update', () => {
+describe('encoding error', () => {
   it.each([
     { codec: { type: 'Float16' } as const, below: 2 ** -11, above: 1e-6 },
     { codec: { type: 'Int8', rank: 16 } as const, below: 0.0147, above: 0.013 },
     { codec: { type: 'Int8', rank: 0 } as const, below: 0.0147, above: 0.013 },
     { codec: { type: 'Int4', rank: 16 } as const, below: 0.099, above: 0.09 },
-  ])('is between $above and $below with $codec.type', async ({ codec, below, above }) => {
+  ])('has a relative error between $above and $below with $codec.type', async ({ codec, below, above }) => {
     const got = await decode(encodeUpdate(values, layout, codec, 9), codec)
     const error = relativeError(got, values)
     expect(error).toBeLessThan(below)
     expect(error).toBeGreaterThan(above)
   })
 
-  it('is half a step for the worst value of Int8', async () => {
+  it('has a maximum error of half a step with Int8', async () => {
     for (const seed of [1, 2, 3]) {
       const update = anUpdate(seed)
       const codec = { type: 'Int8', rank: 16 } as const
@@ -170,7 +170,7 @@ describe('the error of an update', () => {
     }
   })
 
-  it('leaves exactly the largest values of TopK, to 2^-11', async () => {
+  it('keeps exactly the largest values with TopK, to a relative 2^-11', async () => {
     const codec = { type: 'TopK', fraction: 0.01 } as const
     const one = layoutOf([{ shape: [1000], group: 0 }])
     const update = anUpdate(4, one)
@@ -183,7 +183,7 @@ describe('the error of an update', () => {
     }
   })
 
-  it('leaves signs and the mean magnitude with SparseTernary', async () => {
+  it('keeps signs and the mean magnitude with SparseTernary', async () => {
     const codec = { type: 'SparseTernary', fraction: 0.4 } as const
     const one = layoutOf([{ shape: [5], group: 0 }])
     const got = await decode(encodeUpdate(Float32Array.of(-3, 0.1, 1, -0.2, 0.9), one, codec, 0), codec, one)
@@ -191,10 +191,10 @@ describe('the error of an update', () => {
   })
 })
 
-describe('rounding of Int8 and Int4', () => {
+describe('quantization', () => {
   it.each(['Int8', 'Int4'] as const)('is unbiased with %s', async (type) => {
-    // The error of a value is uniform over one step, so the mean over n seeds has deviation step / sqrt(12 n). Of 9,000 values
-    // the largest deviation is below 6 with probability 1 - 2e-5; seeds are fixed, so the outcome is too.
+    // Each value's error is uniform over one step, so its mean over n seeds has standard deviation step / sqrt(12 n).
+    // All 9,000 means stay within 6 deviations with probability 1 - 2e-5. Fixed seeds make the test deterministic.
     const codec = { type, rank: 4 } as const
     const one = layoutOf([{ shape: [90, 100], group: 0 }])
     const update = anUpdate(2, one)
@@ -218,7 +218,7 @@ describe('rounding of Int8 and Int4', () => {
 
 describe('error feedback', () => {
   it.each(named.filter(({ codec }) => codec.type !== 'Float32'))(
-    'with $name loses nothing over rounds: what was sent and what is left add up',
+    'keeps sent values plus residual equal to the sum of updates with $name',
     async ({ codec }) => {
       let residual: Float32Array | undefined
       const sent = new Float64Array(layout.length)
@@ -238,7 +238,7 @@ describe('error feedback', () => {
     },
   )
 
-  it('refuses a residual of another length', async () => {
+  it('rejects a residual of the wrong length', async () => {
     const settings = { layout, codec: { type: 'Int8', rank: 0 } as const, seed: 0 }
     await expect(encodeWithFeedback(values, new Float32Array(3), settings)).rejects.toThrow(
       'the residual has 3 values',
@@ -246,10 +246,10 @@ describe('error feedback', () => {
   })
 })
 
-it('Float16 refuses what it cannot hold', () => {
+it('rejects values outside the Float16 range', () => {
   const one = layoutOf([{ shape: [2], group: 0 }])
   expect(() => encodeUpdate(Float32Array.of(1, 65_520), one, { type: 'Float16' }, 0)).toThrow(
-    'value 1 is 65520; float16 ends at 65504',
+    'value 1 is 65520; the float16 maximum is 65504',
   )
 })
 

@@ -1,6 +1,6 @@
-// The upload codecs of a TransferConfiguration: what a node writes, what a tier accepts, how it is read, and error feedback.
-// Encoding is a function of the values, the layout, the configuration and the seed; reading checks everything that can
-// be wrong with bytes from outside and then hands out finite numbers only (codec Float32: see float32Reader).
+// Encodes and decodes updates with the upload codecs, and implements error feedback. Encoding is deterministic given
+// the values, layout, configuration and seed. Decoding fully validates untrusted input and returns only finite values
+// (except for Float32; see float32Reader).
 import type { UpdateReader } from '#federation/aggregation/reader.ts'
 import type { UploadCodec } from './configuration.ts'
 import type { Decoders } from './container-reader.ts'
@@ -11,20 +11,19 @@ import { decodeAll, float32Reader } from './reader.ts'
 import { bytesSource, type ByteSource } from './source.ts'
 import { encodeSparse, openSparse, sparseSizeBound } from './sparse.ts'
 
-/** Expected relative error 0.0146: what an 8-bit code with a scale for every 4,096 values reaches on real updates. */
+/** Expected relative error 0.0146, matching 8-bit quantization with one scale per 4,096 values on real updates. */
 const INT8_STEP = 0.0505
 /** Expected relative error 0.094: NF4 with a scale for every 64 values reaches 0.095 to 0.099 on real updates. */
 const INT4_STEP = 0.325
 
-/** How the codecs Int8 and Int4, and publications of as many bits, round. */
+/** Quantization settings for Int8 and Int4, shared by uploads and downloads. */
 export function quantizationOf(type: 'Int8' | 'Int4', rank: number): Quantization {
   return { step: type === 'Int8' ? INT8_STEP : INT4_STEP, rank }
 }
 
-/** What a codec does. */
 interface Codec<Parameters> {
   encode(values: Float32Array, layout: Layout, parameters: Parameters, seed: number): Uint8Array
-  /** Bytes that an update never exceeds. */
+  /** Upper bound on the encoded size in bytes. */
   sizeBound(layout: Layout, parameters: Parameters): number
   open(
     source: ByteSource,
@@ -62,9 +61,9 @@ const codecs: { readonly [Type in UploadCodec['type']]: Codec<Extract<UploadCode
 const codecOf = ({ type }: UploadCodec): Codec<UploadCodec> => codecs[type]
 
 /**
- * The update's bytes; codec Float32 gives those of the values themselves, in their memory.
- * @param seed 32 random bits, new for each update; codecs that draw nothing ignore it
- * @throws RangeError when a value is not finite, does not fit the codec, or there are too many or too few
+ * Encodes an update. For Float32 the result shares memory with `values`.
+ * @param seed 32 random bits, fresh for each update; deterministic codecs ignore it
+ * @throws RangeError if a value is non-finite or out of the codec's range, or the length is wrong
  */
 export function encodeUpdate(
   values: Float32Array,
@@ -75,14 +74,14 @@ export function encodeUpdate(
   return codecOf(codec).encode(values, layout, codec, seed)
 }
 
-/** Bytes that an update of the codec never exceeds: what a tier may refuse unread. */
+/** Upper bound on the encoded size in bytes. Receivers can reject larger updates without reading them. */
 export function updateSizeBound(layout: Layout, codec: UploadCodec): number {
   return codecOf(codec).sizeBound(layout, codec)
 }
 
 /**
- * Opens an update; the reader takes the source over, also when it is refused.
- * @param kernels that decode Int8 and Int4; the same bits come without them
+ * Opens an update. Takes ownership of the source and closes it on failure.
+ * @param kernels optional native decoders for Int8 and Int4; results are bit-identical without them
  */
 export async function openUpdate(
   source: ByteSource,
@@ -100,13 +99,13 @@ export async function openUpdate(
 
 export interface Feedback {
   readonly encoded: Uint8Array
-  /** What the encoded update lacks; the node keeps it and gives it to the next round. */
+  /** The encoding error. The node stores it and adds it to its next update. */
   readonly residual: Float32Array
 }
 
 /**
- * Error feedback (Seide et al. 2014; Karimireddy et al. 2019): encodes the update plus what earlier encodings left out.
- * @param residual of the last round; nothing when absent. Its length is the update's.
+ * Error feedback (Seide et al. 2014; Karimireddy et al. 2019): encodes the update plus the previous encoding error.
+ * @param residual the previous round's residual, if any, with the same length as the update
  */
 export async function encodeWithFeedback(
   values: Float32Array,

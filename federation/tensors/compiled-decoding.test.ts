@@ -1,6 +1,5 @@
-// The compiled decoder of Int8 and Int4 gives the bits of the decoder in TypeScript, and refuses the same bytes for the
-// same reason. TypeScript decodes again what the compiled one refuses, so the tests also look at the compiled answer
-// itself.
+// Checks that the native Int8 and Int4 decoder matches the TypeScript decoder in both output and errors. Input that the
+// native decoder rejects falls back to TypeScript, so the tests also check the native return value.
 import { zstdCompressSync, zstdDecompressSync } from 'node:zlib'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
@@ -46,7 +45,7 @@ async function outcome(
   }
 }
 
-/** The kernels, and whether they took everything that they were given. */
+/** Wraps the kernels to record whether they accepted all input. */
 function listening(kernels: CompiledKernels): { kernels: Decoders; said: { valid: boolean } } {
   const said = { valid: true }
   const noted = async (verdict: Promise<boolean>): Promise<boolean> => {
@@ -75,7 +74,7 @@ async function expectTheSame(
   return want
 }
 
-/** Some bytes of a range replaced; places as shares of its length. */
+/** Byte replacements, with positions given as fractions of the length. */
 const changes = fc.array(fc.tuple(fc.double({ min: 0, max: 0.999, noNaN: true }), fc.nat(255)), {
   minLength: 1,
   maxLength: 4,
@@ -86,12 +85,12 @@ function changed(bytes: Uint8Array, list: readonly (readonly [number, number])[]
   return copy
 }
 
-describe.each(cases)('the decoder for $name', ({ kernels, codec }) => {
+describe.each(cases)('native decoder: $name', ({ kernels, codec }) => {
   const encoded = encodeUpdate(anUpdate(1), layout, codec, 0xdead_beef)
   const headerEnd = PREFIX_BYTES + new DataView(encoded.buffer, encoded.byteOffset).getUint32(8, true)
   const header = zstdDecompressSync(encoded.subarray(PREFIX_BYTES, headerEnd))
 
-  it('gives the same bits, in slices of any start and length', async () => {
+  it('matches TypeScript bit for bit for any slice offset and length', async () => {
     const { bits } = await expectTheSame(encoded, { kernels, codec })
     const heard = listening(kernels)
     const reader = await openUpdate(bytesSource(encoded), layout, codec, heard.kernels)
@@ -107,7 +106,7 @@ describe.each(cases)('the decoder for $name', ({ kernels, codec }) => {
     expect(heard.said.valid).toBe(true)
   })
 
-  it('refuses what TypeScript refuses when blocks are damaged', async () => {
+  it('rejects the same corrupt blocks as TypeScript', async () => {
     let refused = 0
     await fc.assert(
       fc.asyncProperty(changes, async (list) => {
@@ -122,11 +121,11 @@ describe.each(cases)('the decoder for $name', ({ kernels, codec }) => {
     expect(refused).toBeGreaterThan(70)
   })
 
-  it('agrees with TypeScript whatever the header says', async () => {
+  it('agrees with TypeScript on corrupt headers', async () => {
     const outcomes = new Set<boolean>()
     await fc.assert(
       fc.asyncProperty(changes, fc.boolean(), async (list, atTheBeginning) => {
-        // Steps, scales and running state come first: updates with others are valid.
+        // The header starts with steps, scales and running state; changing those can still give a valid update.
         const first = atTheBeginning ? 100 : header.length
         const other = Buffer.concat([changed(header.subarray(0, first), list), header.subarray(first)])
         const frame = zstdCompressSync(other)
@@ -141,7 +140,7 @@ describe.each(cases)('the decoder for $name', ({ kernels, codec }) => {
   })
 })
 
-it.each([0, 2])('gives the same bits where blocks begin and end within rows, with rank %i', async (rank) => {
+it.each([0, 2])('matches TypeScript when block boundaries fall inside rows, with rank %i', async (rank) => {
   const of = layoutOf([[3], [50, 17_000], [50_000]].map((shape) => ({ shape, group: 0 })))
   const values = anUpdate(3, of)
   expect(lowRankWorthwhile(of.matrices[1]!, values, rank)?.rank ?? 0).toBe(rank)
@@ -152,8 +151,8 @@ it.each([0, 2])('gives the same bits where blocks begin and end within rows, wit
   }
 })
 
-describe.each(compiledKernels())('the decoder for $variant', (kernels) => {
-  it('takes integers of any size in any class, and refuses others than were coded', async () => {
+describe.each(compiledKernels())('native decoder: $variant', (kernels) => {
+  it('decodes any integer in any class and rejects a wrong length', async () => {
     const integer = fc.oneof(fc.integer(), fc.integer({ min: -3, max: 3 }), fc.constant(-(2 ** 31)))
     await fc.assert(
       fc.asyncProperty(
@@ -175,7 +174,7 @@ describe.each(compiledKernels())('the decoder for $variant', (kernels) => {
           expect(await kernels.decodeIntegers(got, frequencies, level, shorter)).toBe(false)
           const more = new Int32Array(list.length + 70)
           const again = await kernels.decodeIntegers(more, frequencies, level, bytes)
-          // A table with a single token says any number of it in no bits.
+          // A single-token table encodes any number of tokens in zero bits.
           expect(again && new Set(list).size > 1).toBe(false)
         },
       ),
@@ -183,7 +182,7 @@ describe.each(compiledKernels())('the decoder for $variant', (kernels) => {
     )
   })
 
-  it('refuses matrices that do not fit their numbers, and blocks that do not fit their bytes', async () => {
+  it('rejects inconsistent matrix descriptors and block bounds', async () => {
     const small = layoutOf([{ shape: [40, 50], group: 0 }])
     const given: Parameters<CompiledKernels['decodeValues']>[] = []
     const spy = async (...call: Parameters<CompiledKernels['decodeValues']>): Promise<boolean> => {

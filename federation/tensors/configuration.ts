@@ -1,6 +1,6 @@
 /*
- * How updates travel up and parameters travel down, as a campaign's plan says it. A codec is listed here only when it is
- * implemented, so a value that passes this schema can be obeyed.
+ * The schema for encoding uploaded updates and downloaded parameters. It lists only implemented codecs, so every valid
+ * configuration is supported.
  */
 import { z } from 'zod'
 import { configurationOf, type Row, ruled } from '#training/choice.ts'
@@ -11,23 +11,25 @@ const rank = z
   .min(0)
   .max(32)
   .default(16)
-  .describe('Largest rank of the part of a matrix that is sent as factors; 0 switches that off.')
+  .describe(
+    'Maximum rank of the low-rank approximation that is encoded separately for each matrix. 0 disables it.',
+  )
 const fraction = ruled(z.number().gt(0).lt(1).default(0.01), {
   cel: 'self >= 0.00001 && self <= 0.5',
   holds: (value: number) => value >= 0.00001 && value <= 0.5,
   message: 'must be from 0.00001 to 0.5',
-}).describe('Share of the values that are sent.')
+}).describe('Fraction of the values to send.')
 
 interface CodecRow extends Row {
-  /** True when an encoding leaves most values out, which then must be kept for the next update. */
+  /** True if the codec drops most values, which must then be carried over to the next update. */
   readonly needsFeedback?: true
 }
 
 export const CODECS = {
   Float32: { meaning: 'exact', parameters: {} },
-  Float16: { meaning: 'half of the bytes', parameters: {} },
-  Int8: { meaning: 'unbiased rounding, relative error of about 0.015 and 0.1', parameters: { rank } },
-  Int4: { meaning: 'unbiased rounding, relative error of about 0.015 and 0.1', parameters: { rank } },
+  Float16: { meaning: 'half the size', parameters: {} },
+  Int8: { meaning: 'unbiased quantization, relative error of about 0.015 and 0.1', parameters: { rank } },
+  Int4: { meaning: 'unbiased quantization, relative error of about 0.015 and 0.1', parameters: { rank } },
   TopK: { meaning: 'the largest values', parameters: { fraction }, needsFeedback: true },
   SparseTernary: {
     meaning: 'the signs of the largest values',
@@ -47,16 +49,16 @@ export type UploadCodec = z.infer<typeof UploadCodec>
 const upload = z
   .strictObject({
     codec: UploadCodec.default({ type: 'Float32' }),
-    /** What an encoding left out is kept on the node and added to its next update. */
+    /** The node stores the encoding error and adds it to its next update. */
     errorFeedback: z.boolean().default(false),
   })
   .refine(({ codec, errorFeedback }) => errorFeedback || !BIASED.includes(codec.type), {
     path: ['errorFeedback'],
-    error: `${BIASED.join(' and ')} leave most values out; they need errorFeedback: true`,
+    error: `${BIASED.join(' and ')} drop most values and require errorFeedback: true`,
   })
   .refine(({ codec, errorFeedback }) => !errorFeedback || codec.type !== 'Float32', {
     path: ['errorFeedback'],
-    error: 'Float32 is exact; there is nothing to feed back',
+    error: 'Float32 is lossless, so errorFeedback must be false',
   })
 
 export const Download = z.strictObject({
@@ -64,7 +66,7 @@ export const Download = z.strictObject({
     .enum(['Full', 'Delta', 'Int8', 'Int4'])
     .default('Full')
     .describe(
-      'Full: nodes fetch all parameters. Delta: nodes that have the parameters of the round before fetch the lossless difference, a half to two thirds of the bytes. Int8 and Int4: the hub rounds what a round changed, to a relative error of about 0.015 and 0.1, and makes up for it in the next; nodes that have the parameters of one of the last rounds fetch the few bytes of each round since. The last round is rounded against the version before, so that agents fetch few bytes of the new version as well; its metrics are those of the rounded model. All but Full take the hub a moment longer for each round.',
+      "Full: nodes download all parameters. Delta: nodes that have the previous round's parameters download a lossless delta, one half to two thirds of the full size. Int8 and Int4: the hub quantizes each round's change, with a relative error of about 0.015 and 0.1, and compensates for the error in the next round; nodes that have the parameters of a recent round download one small delta per round since then. The last round is quantized against the previous version, so agents also download a small delta, and the reported metrics are those of the quantized model. All types except Full add a little processing time per round on the hub.",
     ),
 })
 
@@ -79,10 +81,10 @@ export const TransferConfiguration = z.strictObject({
   download: Download.prefault({}),
 })
 export type TransferConfiguration = z.infer<typeof TransferConfiguration>
-/** What may be written: fields with a default may be left out. */
+/** The input form, in which fields with defaults are optional. */
 export type TransferConfigurationInput = z.input<typeof TransferConfiguration>
 
-/** Reads a transfer configuration from parsed JSON; refuses it naming the field. */
+/** Validates a transfer configuration. The error names the invalid field. */
 export function readTransferConfiguration(value: unknown): TransferConfiguration {
   const result = TransferConfiguration.safeParse(value)
   if (result.success) return result.data

@@ -1,5 +1,5 @@
-// Reads the container that container.ts writes. The reader knows the layout, so it checks every length in the header.
-// The layout also bounds memory, whatever the bytes say.
+// Reads the format that container.ts writes. Every length in the header is validated against the known layout, which
+// also bounds memory use on malicious input.
 import { SPARE_BYTES, type CodedBlocks, type Kernels } from '#kernels/kernels.ts'
 import {
   BLOCK_LENGTH,
@@ -22,22 +22,24 @@ import { Magnitudes, magnitudesSize } from './magnitudes.ts'
 import type { ByteSource } from './source.ts'
 import { unpack } from './unpack.ts'
 
-/** Kernels that decode beside the event loop. What they refuse is decoded here, which finds out why. */
+/**
+ * Native decoders that run off the event loop. Input they reject is decoded again in TypeScript to get a precise error.
+ */
 export type Decoders = Pick<Kernels, 'decodeIntegers' | 'decodeValues'>
 
-/** An opened container: its header is checked, its blocks are decoded on demand. */
+/** An open container with a validated header. Blocks are decoded on demand. */
 export class Container {
   readonly layout: Layout
-  /** The kind's own fields. */
+  /** Kind-specific header fields. */
   readonly fields: Uint8Array
   readonly lowRanks: readonly (Product | undefined)[]
-  /** The numbers of all low-rank parts, one after another. */
+  /** All low-rank factors, concatenated. */
   readonly factors: Float32Array
   /** Expected magnitudes; see Magnitudes.from. */
   readonly levels: Int8Array
   readonly tables: Tables
   readonly #source: ByteSource
-  /** Where each block begins, and where the last one ends. */
+  /** The start offset of each block, followed by the end of the last block. */
   readonly #offsets: Float64Array
   #classifier: Classifier | undefined
 
@@ -83,8 +85,8 @@ export class Container {
   }
 
   /**
-   * Decodes block number `block` (values from `block` · 16,384 on) into `into`, which has the block's length.
-   * @returns the integers' classes, valid until the next call; one call at a time
+   * Decodes one block into `into`, which must have the block's length. Calls must not overlap.
+   * @returns the integers' classes, valid until the next call
    */
   async decode(block: number, into: Int32Array, units?: Units): Promise<Uint8Array> {
     this.#classifier ??= new Classifier(this.layout, Magnitudes.from(this.levels, this.layout))
@@ -95,7 +97,7 @@ export class Container {
     return classes
   }
 
-  /** The blocks of `length` values from block number `block` on, as kernels take them. */
+  /** Reads the raw blocks that cover `length` values starting at `block`, for the native decoder. */
   async encoded(block: number, length: number): Promise<CodedBlocks> {
     const count = Math.ceil(length / BLOCK_LENGTH)
     const first = block + 1
@@ -120,7 +122,7 @@ interface Header {
   readonly offsets: Float64Array
 }
 
-/** What the integers of a container are; undefined when the bytes end before they say so. */
+/** Returns the container's kind, or undefined if the source is shorter than the prefix. */
 export async function kindOf(source: ByteSource): Promise<number | undefined> {
   if (source.size < PREFIX_BYTES) return undefined
   const bytes = new Uint8Array(PREFIX_BYTES)
@@ -132,9 +134,7 @@ export async function kindOf(source: ByteSource): Promise<number | undefined> {
 
 async function readPrefix(source: ByteSource, kind: number): Promise<number> {
   if (source.size < PREFIX_BYTES) {
-    throw new EncodingError(
-      `the encoding has ${source.size} bytes; its beginning alone takes ${PREFIX_BYTES}`,
-    )
+    throw new EncodingError(`the encoding has ${source.size} bytes; its prefix alone takes ${PREFIX_BYTES}`)
   }
   const bytes = new Uint8Array(PREFIX_BYTES)
   await source.read(0, bytes)
@@ -152,7 +152,9 @@ async function readPrefix(source: ByteSource, kind: number): Promise<number> {
 function readScales(reader: ByteReader, { rows, columns }: Matrix): Float32Array {
   const rank = reader.uint8()
   if (rank > MAXIMUM_RANK || rank > Math.min(rows, columns)) {
-    throw new EncodingError(`a matrix of ${rows} × ${columns} has rank ${rank}; ${MAXIMUM_RANK} is the most`)
+    throw new EncodingError(
+      `a matrix of ${rows} × ${columns} has rank ${rank}; the maximum is ${MAXIMUM_RANK}`,
+    )
   }
   return Float32Array.from({ length: 2 * rank }, () => reader.scale())
 }
@@ -201,7 +203,7 @@ async function readFactors(
   return { lowRanks, factors }
 }
 
-/** Blocks [first, first + count), each of at most so many integers, and SPARE_BYTES behind them. */
+/** Reads blocks [first, first + count), each with at most `integers` values, and pads them with SPARE_BYTES. */
 async function readBlocks(
   source: ByteSource,
   offsets: Float64Array,
@@ -210,7 +212,7 @@ async function readBlocks(
   const most = 16 + 8 * Math.max(BLOCK_LENGTH, integers)
   for (let block = first; block < first + count; block++) {
     const length = (offsets[block + 1] as number) - (offsets[block] as number)
-    if (length > most) throw new EncodingError(`block ${block} has ${length} bytes; ${most} are the most`)
+    if (length > most) throw new EncodingError(`block ${block} has ${length} bytes; the maximum is ${most}`)
   }
   const start = offsets[first] as number
   const bytes = new Uint8Array((offsets[first + count] as number) - start + SPARE_BYTES)

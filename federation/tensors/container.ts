@@ -1,6 +1,6 @@
-// The container of quantised updates and lossless deltas. A header says what the integers mean, and has low-rank
-// factors, expected magnitudes, frequency tables and the length of each block. Then come a block with the factors and
-// blocks of 16,384 integers, each decoded by itself. The same contents give the same bytes.
+// Writes the container format for quantized updates and lossless deltas. The header holds kind-specific fields, factor
+// scales, expected magnitudes, frequency tables and block lengths. It is followed by one block of low-rank factors and
+// independently decodable blocks of 16,384 integers. Output is deterministic.
 import { constants, zstdCompressSync } from 'node:zlib'
 import { ByteWriter } from './cursor.ts'
 import { encodeBlock, type Tables, TokenCounter, UNIT_CLASS, writeTables } from './integers.ts'
@@ -8,7 +8,7 @@ import type { Layout, Matrix } from './layout.ts'
 import { type LowRank, STEPS_A_DEVIATION } from './low-rank.ts'
 import { Magnitudes, magnitudesSize } from './magnitudes.ts'
 
-/** Values that are decoded together. */
+/** Number of values per block. */
 export const BLOCK_LENGTH = 16_384
 export const MAXIMUM_RANK = 32
 
@@ -16,25 +16,25 @@ export const MAGIC = 0x31425254 // 'TRB1'
 export const PREFIX_BYTES = 12
 const ZSTD_LEVEL = 9
 /**
- * Log2 of the largest zstd window that is read: 8 MiB, which RFC 8878 asks of every decoder. A short frame may demand
- * much memory, so this is checked. ZSTD_LEVEL writes frames that need 4 MiB at most.
+ * Log2 of the largest accepted zstd window: 8 MiB, the size RFC 8878 expects every decoder to support. Enforced because
+ * a tiny frame can request a huge window. ZSTD_LEVEL needs at most 4 MiB.
  */
 export const MAXIMUM_WINDOW_LOG = 23
-/** Class of the integers in factors: their standard deviation is 128. */
+/** The magnitude class of factor integers, whose standard deviation is 128. */
 export const FACTOR_CLASS = UNIT_CLASS + 2 * Math.log2(STEPS_A_DEVIATION)
 const TABLES_BOUND = 16 * (2 + 80 * 2)
 export interface Contents {
-  /** What the integers are: told apart by the reader. */
+  /** Identifies the payload: a quantized update or a lossless delta. */
   readonly kind: number
   readonly layout: Layout
-  /** Fields of the kind, `fieldsSize` bytes. */
+  /** Kind-specific header fields, `fieldsSize` bytes long. */
   readonly fields: Uint8Array
   /** For each matrix of the layout. */
   readonly lowRanks: readonly (LowRank | undefined)[]
   readonly magnitudes: Magnitudes
   /** One for each value of the layout. */
   readonly integers: Int32Array
-  /** Fills in the octaves of the integer 1 for the values from `start` on; see Magnitudes.classes. */
+  /** Provides log2 of each value's integer unit; see Magnitudes.classes. */
   readonly units?: Units | undefined
 }
 
@@ -86,7 +86,7 @@ function factorIntegers(lowRanks: Contents['lowRanks']): Int32Array {
   return all
 }
 
-/** Bytes that no container of the layout exceeds: what a receiver may refuse unread. */
+/** Upper bound on the container size in bytes. Receivers can reject larger input without reading it. */
 export function containerSizeBound(layout: Layout, fieldsSize: number): number {
   const factors = layout.matrices.reduce((sum, { rows, columns }) => sum + rows + columns, 0) * MAXIMUM_RANK
   const integers = layout.length + factors
@@ -103,7 +103,7 @@ export function blocksOf(layout: Layout): number {
   return Math.ceil(layout.length / BLOCK_LENGTH)
 }
 
-/** Says of the integers of a block what classes they have. */
+/** Computes the magnitude class of each integer in a block. */
 export class Classifier {
   readonly #layout: Layout
   readonly #magnitudes: Magnitudes
@@ -115,7 +115,7 @@ export class Classifier {
     this.#magnitudes = magnitudes
   }
 
-  /** Valid until the next call. */
+  /** The result is valid until the next call. */
   classes(start: number, units?: Units): Uint8Array {
     const length = Math.min(BLOCK_LENGTH, this.#layout.length - start)
     units?.(start, this.#units.subarray(0, length))
@@ -130,16 +130,16 @@ export class Classifier {
 
 export interface Part {
   readonly matrix: Matrix
-  /** Number of the matrix in the layout. */
+  /** Index of the matrix in the layout. */
   readonly index: number
-  /** First element of the matrix. */
+  /** Offset of the part within the matrix. */
   readonly from: number
-  /** Where it is in the range. */
+  /** Offset of the part within the requested range. */
   readonly at: number
   readonly count: number
 }
 
-/** The pieces of matrices that make up the values [start, start + length). */
+/** Splits the range [start, start + length) at matrix boundaries. */
 export function* partsOf(layout: Layout, start: number, length: number): Generator<Part> {
   for (const [index, matrix] of layout.matrices.entries()) {
     const first = Math.max(start, matrix.offset)

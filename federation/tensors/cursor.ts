@@ -1,5 +1,5 @@
-// Writes and reads the small fields of an encoding, little-endian. The reader never goes beyond its bytes. Missing or
-// extra bytes are an EncodingError that says where.
+// Little-endian byte writer and bounds-checked reader. Missing or trailing bytes throw an EncodingError with the
+// offset.
 import { EncodingError } from './errors.ts'
 
 export class ByteWriter {
@@ -25,7 +25,7 @@ export class ByteWriter {
     return this.bytes(new Uint8Array(values.buffer, values.byteOffset, values.byteLength))
   }
 
-  /** LEB128 of a value below 2^32. */
+  /** Writes a value below 2^32 as LEB128. */
   varint(value: number): this {
     const bytes: number[] = []
     let left = value
@@ -49,9 +49,9 @@ export class ByteReader {
   readonly #what: string
   #at = 0
 
-  /** @param what the part of the encoding, for messages */
+  /** @param what names the input in error messages */
   constructor(bytes: Uint8Array, what: string) {
-    // A Buffer's slice would be a view and not a copy.
+    // Convert to a plain Uint8Array, because Buffer.slice returns a view instead of a copy.
     this.#bytes = new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.byteLength)
     this.#view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)
     this.#what = what
@@ -66,7 +66,7 @@ export class ByteReader {
     return this.#view.getUint32(this.#at - 4, true)
   }
 
-  /** A finite number that is 0 or more; what scales and steps must be. */
+  /** Reads a float32 that must be finite and non-negative, such as a scale or step. */
   scale(): number {
     this.bytes(4)
     const value = this.#view.getFloat32(this.#at - 4, true)
@@ -106,6 +106,6 @@ export class ByteReader {
 
   end(): void {
     if (this.#at === this.#bytes.length) return
-    throw new EncodingError(`${this.#what} has ${this.#bytes.length - this.#at} bytes too many`)
+    throw new EncodingError(`${this.#what} has ${this.#bytes.length - this.#at} trailing bytes`)
   }
 }

@@ -1,12 +1,9 @@
-// Subtractive dither (Roberts 1962; Schuchman 1964; for federated learning: Shlezinger et al. 2020, "UVeQFed"): sender and receiver
-// know the same random offsets u, uniform over [-1/2, 1/2). A value v in steps becomes the integer round(v + u), which the receiver
-// reads as the integer - u. The error is then uniform over [-1/2, 1/2] steps and independent of v: unbiased, as
-// stochastic rounding is, with at most half of its variance.
+// Subtractive dither (Roberts 1962; Schuchman 1964; for federated learning, Shlezinger et al. 2020, "UVeQFed"). Sender
+// and receiver share random offsets u, uniform over [-1/2, 1/2). A value v, in steps, is encoded as n = round(v + u)
+// and decoded as n - u. The error is uniform over [-1/2, 1/2] steps and independent of v: unbiased like stochastic
+// rounding, with at most half the variance.
 
-/**
- * The offset of element `index`. It is a hash of position and seed (the finaliser of SplitMix32), so slices can begin
- * anywhere.
- */
+/** The offset for element `index`: a hash of index and seed (the SplitMix32 finalizer), which allows random access. */
 export function ditherAt(seed: number, index: number): number {
   let z = (seed + Math.imul(index, 0x9e3779b9)) | 0
   z = Math.imul(z ^ (z >>> 16), 0x21f0aaad)

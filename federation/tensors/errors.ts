@@ -1,6 +1,4 @@
-// The bytes are not what their sender promised. The receiver refuses them.
-
-/** The bytes are not a valid encoding: says what was found and what would be right. */
+/** The input is not a valid encoding. The message states what was found and what was expected. */
 export class EncodingError extends Error {
   override name = 'EncodingError'
 }

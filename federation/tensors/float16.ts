@@ -1,6 +1,6 @@
-// Codec Float16: half of the bytes for a relative error of at most 2^-11 (values below 6.1e-5: an absolute one of 2^-25).
-// Rounding is to nearest even, so not random and unbiased only on average. Running state stays float32. The file is
-// the float32 values of running state, then one float16 for every value.
+// The Float16 codec: half the size, with a relative error of at most 2^-11 (absolute 2^-25 below 6.1e-5). Rounds to
+// nearest even, so it is deterministic and unbiased only on average. The format is the running state as float32,
+// followed by one float16 per value.
 import type { UpdateReader } from '#federation/aggregation/reader.ts'
 import { ByteReader, ByteWriter } from './cursor.ts'
 import { EncodingError } from './errors.ts'
@@ -14,7 +14,7 @@ export function float16Size({ length, exactLength }: Layout): number {
   return 4 * exactLength + BYTES_PER_VALUE * length
 }
 
-/** @throws RangeError when a value is beyond float16 (65504): a difference of that size is refused, not clipped */
+/** @throws RangeError if a value exceeds the float16 range (65504); values are never clipped */
 export function encodeFloat16(values: Float32Array, layout: Layout): Uint8Array {
   if (values.length !== layout.length) {
     throw new RangeError(`there are ${values.length} values; the layout has ${layout.length}`)
@@ -24,11 +24,11 @@ export function encodeFloat16(values: Float32Array, layout: Layout): Uint8Array 
   restoreExact(layout, new Float32Array(exact.length), { start: 0, into: rounded })
   const halves = Float16Array.from(rounded)
   const index = halves.findIndex((value) => !Number.isFinite(value))
-  if (index >= 0) throw new RangeError(`value ${index} is ${values[index]}; float16 ends at 65504`)
+  if (index >= 0) throw new RangeError(`value ${index} is ${values[index]}; the float16 maximum is 65504`)
   return new ByteWriter().float32s(exact).bytes(new Uint8Array(halves.buffer)).finish()
 }
 
-/** The reader takes the source over. */
+/** The reader takes ownership of the source. */
 export async function openFloat16(source: ByteSource, layout: Layout): Promise<UpdateReader> {
   const want = float16Size(layout)
   if (source.size !== want) {
@@ -43,7 +43,7 @@ export async function openFloat16(source: ByteSource, layout: Layout): Promise<U
     length: layout.length,
     read: async (start, into) => {
       checkRange(start, into.length, layout.length)
-      // The values are read into the second half of their own place. Each is decoded before another one overwrites it.
+      // Decode in place: read into the upper half of `into`. Each float16 is consumed before it is overwritten.
       const halves = new Float16Array(into.buffer, into.byteOffset + into.byteLength / 2, into.length)
       const bytes = new Uint8Array(halves.buffer, halves.byteOffset, halves.byteLength)
       await source.read(head.length + BYTES_PER_VALUE * start, bytes)

@@ -15,8 +15,8 @@ const integer = fc.oneof(
 )
 const classed = fc.array(fc.tuple(fc.nat(56), integer), { maxLength: 300 })
 
-describe('integers with classes', () => {
-  it('come back, whatever their size and class', () => {
+describe('integer coding', () => {
+  it('round-trips any integer in any class', () => {
     fc.assert(
       fc.property(classed, (list) => {
         const classes = Uint8Array.from(list, ([level]) => level)
@@ -34,7 +34,7 @@ describe('integers with classes', () => {
     )
   })
 
-  it('take no bits where they are known to be 0', () => {
+  it('uses no bits for integers in the zero class', () => {
     const classes = new Uint8Array(10_000).fill(ZERO_CLASS)
     const values = new Int32Array(10_000)
     const encoded = encodeBlock(new TokenCounter().tables(), classes, values)
@@ -44,8 +44,8 @@ describe('integers with classes', () => {
     expect(got).toEqual(values)
   })
 
-  it('take about the entropy of their distribution', () => {
-    // Geometric with p = 1/2 in magnitude and a random sign: 2 bits of magnitude and 1/2 of a sign, 2.5 in all.
+  it('compresses to about the entropy of the distribution', () => {
+    // Geometric magnitudes (p = 1/2) with a random sign: 2 bits of magnitude plus 0.5 bits of sign.
     const values = Int32Array.from({ length: 16_384 }, (_, i) => {
       const hash = Math.imul(i + 1, 0x9e37_79b1) ^ (Math.imul(i + 1, 0x85eb_ca6b) >>> 13)
       const size = Math.clz32(Math.imul(hash ^ (hash >>> 15), 0x2c1b_3c6d))
@@ -63,27 +63,27 @@ describe('integers with classes', () => {
     { name: 'a table with too many tokens', bytes: [81] },
     { name: 'a frequency above 4096', bytes: [1, 0x81, 0x20] },
     { name: 'frequencies that do not sum to 4096', bytes: [1, 5] },
-    { name: 'tables that end early', bytes: [1, 0x80, 0x20, 0] },
+    { name: 'truncated tables', bytes: [1, 0x80, 0x20, 0] },
     { name: 'a number of more than 32 bits', bytes: [0xff, 0xff, 0xff, 0xff, 0xff, 1] },
-  ])('are refused with $name', ({ bytes }) => {
+  ])('rejects $name', ({ bytes }) => {
     expect(() => readTables(new ByteReader(Uint8Array.from(bytes), 'tables'))).toThrow(EncodingError)
   })
 })
 
-describe('range coding', () => {
+describe('rANS coding', () => {
   const table = FrequencyTable.fromCounts(Uint32Array.of(1000, 0, 1, 50))
   const tokens = Array.from({ length: 500 }, (_, i) => (i % 20 === 0 ? 3 : i === 77 ? 2 : 0))
   const encoder = new RansEncoder(tokens.length)
   for (const token of tokens.toReversed()) encoder.put(table, token)
   const bytes = encoder.finish()
 
-  it('gives the tokens in order and knows where they end', () => {
+  it('decodes the tokens in order and consumes all bytes', () => {
     const decoder = new RansDecoder(bytes)
     expect(tokens.map(() => decoder.take(table))).toEqual(tokens)
     decoder.end()
   })
 
-  it('keeps every token that occurs, and sums to 4096', () => {
+  it('gives every used token a nonzero frequency, with a total of 4096', () => {
     expect(table.frequencies.reduce((a, b) => a + b, 0)).toBe(4096)
     expect(table.frequencies[1]).toBe(0)
     expect(table.frequencies[2]).toBeGreaterThan(0)
@@ -92,7 +92,7 @@ describe('range coding', () => {
     expect(Math.min(...many.frequencies)).toBe(1)
   })
 
-  it('refuses any single changed bit', () => {
+  it('rejects any single flipped bit', () => {
     for (let bit = 0; bit < bytes.length * 8; bit++) {
       const damaged = bytes.slice()
       damaged[bit >> 3]! ^= 1 << (bit & 7)
@@ -105,14 +105,14 @@ describe('range coding', () => {
     }
   })
 
-  it('takes nothing from a table without tokens', () => {
+  it('rejects decoding with an empty table', () => {
     const empty = FrequencyTable.fromCounts(new Uint32Array(4))
     expect(() => new RansDecoder(bytes).take(empty)).toThrow(EncodingError)
   })
 })
 
 describe('bit fields', () => {
-  it('come back, of any length', () => {
+  it('round-trips fields of any length', () => {
     const field = fc
       .integer({ min: 0, max: 32 })
       .chain((length) => fc.tuple(fc.constant(length), fc.integer({ min: 0, max: 2 ** length - 1 })))
@@ -129,17 +129,17 @@ describe('bit fields', () => {
   })
 
   it.each([
-    { name: 'one too few', bytes: [], said: 'not as many' },
-    { name: 'one too many', bytes: [1, 0], said: 'not as many' },
-    { name: 'bits that nobody wrote', bytes: [3], said: 'not as many' },
-  ])('are refused with $name', ({ bytes, said }) => {
+    { name: 'a missing byte', bytes: [], said: 'bit count does not match' },
+    { name: 'a trailing byte', bytes: [1, 0], said: 'bit count does not match' },
+    { name: 'nonzero padding bits', bytes: [3], said: 'bit count does not match' },
+  ])('rejects $name', ({ bytes, said }) => {
     const reader = new BitReader(Uint8Array.from(bytes))
     reader.take(1)
     expect(() => reader.end()).toThrow(said)
   })
 })
 
-describe('the largest values', () => {
+describe('selectTopK', () => {
   const two = layoutOf([
     { shape: [6], group: 0 },
     { shape: [2], group: -1 },
@@ -148,23 +148,23 @@ describe('the largest values', () => {
 
   it.each([
     {
-      name: 'of equal ones the first',
+      name: 'breaks ties by position',
       values: [1, -1, 1, 0, 1, 1, 9, 9, 2, -2, 2],
       fraction: 0.5,
       want: [0, 1, 2, 8, 9],
     },
     {
-      name: 'at least one of a group',
+      name: 'selects at least one value per group',
       values: [0, 1, 2, -3, 1, 1, 9, 9, 0, 0, 1],
       fraction: 0.01,
       want: [3, 10],
     },
-    { name: 'never a zero', values: [0, 0, 0, 0, 0, 0, 9, 9, 0, -5, 0], fraction: 1, want: [9] },
-  ])('are $name', ({ values, fraction, want }) => {
+    { name: 'never selects a zero', values: [0, 0, 0, 0, 0, 0, 9, 9, 0, -5, 0], fraction: 1, want: [9] },
+  ])('$name', ({ values, fraction, want }) => {
     expect([...largest(Float32Array.from(values), two, fraction)]).toEqual(want)
   })
 
-  it('are those that sorting finds', () => {
+  it('selects the same values as a full sort', () => {
     const lists = fc.array(fc.float({ noNaN: true }), { minLength: 1, maxLength: 200 })
     fc.assert(
       fc.property(lists, fc.integer({ min: 1, max: 100 }), (list, percent) => {

@@ -1,6 +1,6 @@
-// Codes integers whose size is roughly known. Each has a class, its expected magnitude in half octaves. The class's
-// frequency table codes the few bits above that magnitude. The bits below are as good as random and are stored as they
-// are. Any 32-bit integer can be coded in any class, and blocks are independent.
+// Entropy coding of integers with a known approximate size. Each integer has a class: its expected magnitude in half
+// octaves. The high bits are coded with the class's frequency table; the low bits are nearly random and are stored raw.
+// Any 32-bit integer can be coded in any class, and blocks are independent.
 import { BitReader, BitWriter } from './bits.ts'
 import { ByteReader, ByteWriter } from './cursor.ts'
 import { EncodingError } from './errors.ts'
@@ -9,13 +9,13 @@ import { FrequencyTable, RansDecoder, RansEncoder } from './rans.ts'
 /** Classes run from 2^(-4) to 2^24, in half octaves; class 8 expects magnitude 1. */
 export const UNIT_CLASS = 8
 const CLASSES = 57
-/** The integer is 0 and takes no bits. */
+/** Marks an integer that is known to be 0 and takes no bits. */
 export const ZERO_CLASS = 255
 
-/** From this class on (magnitude 8), tables repeat each octave and low bits are stored. */
+/** From this class (magnitude 8) upward, two tables alternate and the low bits are stored raw. */
 const FIRST_SHIFTED_CLASS = 14
 const TABLES = FIRST_SHIFTED_CLASS + 2
-/** Tokens below stand for themselves; token DIRECT + n for the numbers DIRECT - 1 + [2^n, 2^(n+1)). */
+/** Tokens below DIRECT are literals. Token DIRECT + n covers the range DIRECT - 1 + [2^n, 2^(n+1)). */
 const DIRECT = 48
 const TOKENS = DIRECT + 32
 
@@ -32,7 +32,7 @@ const shiftOf = Uint8Array.from({ length: CLASSES }, (_, index) =>
 
 export type Tables = readonly FrequencyTable[]
 
-/** Counts tokens of all blocks; the tables that follow fit them best. */
+/** Counts tokens across all blocks to build the frequency tables. */
 export class TokenCounter {
   readonly #counts = Array.from({ length: TABLES }, () => new Uint32Array(TOKENS))
 
@@ -68,7 +68,7 @@ export function encodeBlock(tables: Tables, classes: Uint8Array, values: Int32Ar
   return new ByteWriter().varint(coded.length).bytes(coded).bytes(bits.finish()).finish()
 }
 
-/** @throws EncodingError when the bytes are not exactly an encoding of as many integers of these classes */
+/** @throws EncodingError unless the bytes encode exactly one integer per class entry */
 export function decodeBlock(tables: Tables, bytes: Uint8Array, classes: Uint8Array, into: Int32Array): void {
   const reader = new ByteReader(bytes, 'a block')
   const tokens = new RansDecoder(reader.bytes(reader.varint()))
@@ -105,14 +105,14 @@ export function readTables(reader: ByteReader): Tables {
     const frequencies = new Uint16Array(TOKENS)
     for (let token = 0; token < used; token++) {
       const frequency = reader.varint()
-      if (frequency > 4096) throw new EncodingError(`a frequency is ${frequency}; 4096 is the most`)
+      if (frequency > 4096) throw new EncodingError(`a frequency is ${frequency}; the maximum is 4096`)
       frequencies[token] = frequency
     }
     return new FrequencyTable(frequencies)
   })
 }
 
-/** Those of all tables, one after another. */
+/** Concatenates the frequencies of all tables. */
 export function frequenciesOf(tables: Tables): Uint16Array {
   const all = new Uint16Array(TABLES * TOKENS)
   for (const [index, { frequencies }] of tables.entries()) all.set(frequencies, index * TOKENS)

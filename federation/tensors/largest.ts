@@ -1,12 +1,12 @@
-// Finds the largest values of a vector in magnitude, group by group, without sorting. The bits of magnitudes order as
-// the magnitudes do, so two histograms, of their upper and lower halves, give the exact threshold.
+// Top-k selection by magnitude, per group, without sorting the values. Float magnitudes order like their bit patterns,
+// so two histograms (upper and lower 16 bits) give the exact threshold.
 import type { Layout } from './layout.ts'
 
 const HALF = 1 << 16
 
 /**
- * Positions, ascending, of the `fraction` of each group's values (rounded up, at least 1) that are largest in
- * magnitude; of equal ones the first. Values that are 0 are never among them, nor those of EXACT tensors.
+ * Returns the ascending indices of the largest `fraction` of each group's values (rounded up, at least 1). Ties go to
+ * the lower index. Zeros and EXACT tensors are never selected.
  */
 export function largest(values: Float32Array, layout: Layout, fraction: number): Uint32Array {
   const bits = new Int32Array(values.buffer, values.byteOffset, values.length)
@@ -46,11 +46,11 @@ function largestOf(bits: Int32Array, matrices: Layout['matrices'], count: number
 
 interface Threshold {
   readonly wanted: number
-  /** The part of a magnitude's bits that is looked at; -1 when it does not count. */
+  /** Maps a magnitude's bits to a histogram bucket, or to -1 to skip it. */
   readonly keyOf: (size: number) => number
 }
 
-/** The largest key such that at least `wanted` magnitudes have it or a larger one, and how many have a larger one. */
+/** Finds the largest key with at least `wanted` values at or above it, and counts the values strictly above it. */
 function threshold(
   bits: Int32Array,
   matrices: Layout['matrices'],

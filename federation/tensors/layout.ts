@@ -1,17 +1,17 @@
-// Which tensors a vector of values is made of. Codecs use it to see matrices: rows and columns of an update differ in
-// size by orders of magnitude, and knowing that saves more than a bit a value. Both sides know the layout, so it never
-// travels.
+// Describes how a flat vector splits into tensors. Codecs use the matrix structure because row and column magnitudes
+// vary by orders of magnitude, and modeling that saves over a bit per value. Both sides know the layout, so it is never
+// sent.
 
 export interface Tensor {
   readonly shape: readonly number[]
-  /** Tensors of one group share a quantisation step; numbered from 0 without gaps. EXACT: never rounded nor left out. */
+  /** Tensors in a group share a quantization step. Groups are numbered consecutively from 0; EXACT is lossless. */
   readonly group: number
 }
 
-/** For running state. It is small, and a variance that rounding made negative would ruin a model. */
+/** The lossless group, for running state: it is small, and a variance quantized below zero would break the model. */
 export const EXACT = -1
 
-/** A tensor as the codecs see it: `rows` × `columns` values from `offset` on. One row when it is not worth being a matrix. */
+/** A tensor viewed as `rows` × `columns` values at `offset`. Tensors too small to benefit are treated as one row. */
 export interface Matrix {
   readonly offset: number
   readonly length: number
@@ -21,21 +21,21 @@ export interface Matrix {
 }
 
 export interface Layout {
-  /** Values in all. */
+  /** Total number of values. */
   readonly length: number
   readonly matrices: readonly Matrix[]
   readonly groups: number
-  /** Values of EXACT tensors. */
+  /** Number of values in EXACT tensors. */
   readonly exactLength: number
 }
 
-/** Average number of values in rows and columns from which on it pays to send their sizes. */
+/** Per-row and per-column scales pay off only with at least this many values per scale. */
 const FEWEST_VALUES_A_SCALE = 16
 
 /**
- * The layout of an update: the parameters in the manifest's order, then sections that a strategy adds.
- * Trained tensors share a quantisation step and each section has its own; running state is exact.
- * @param sections lengths of the sections; one as long as the trained parameters is seen as their tensors
+ * The layout of an update: parameters in graph descriptor order, then the strategy's extra sections. Trainable tensors
+ * share one quantization step, each section has its own, and running state is exact.
+ * @param sections section lengths. A section as long as the trainable parameters reuses their shapes.
  */
 export function updateLayout(
   parameters: readonly { readonly shape: readonly number[]; readonly trainable: boolean }[],
@@ -55,7 +55,7 @@ export function updateLayout(
   return layoutOf(tensors)
 }
 
-/** The layout of tensors that follow one another. */
+/** Builds the layout of consecutive tensors. */
 export function layoutOf(tensors: readonly Tensor[]): Layout {
   let offset = 0
   const matrices = tensors.map(({ shape, group }): Matrix => {
@@ -72,7 +72,7 @@ export function layoutOf(tensors: readonly Tensor[]): Layout {
   }
 }
 
-/** The values of EXACT tensors, one after another. */
+/** Concatenates the values of the EXACT tensors. */
 export function exactValues({ matrices, exactLength }: Layout, values: Float32Array): Float32Array {
   const exact = new Float32Array(exactLength)
   let at = 0
@@ -84,7 +84,7 @@ export function exactValues({ matrices, exactLength }: Layout, values: Float32Ar
   return exact
 }
 
-/** Puts them back into a slice that begins with value `start`. */
+/** Writes the EXACT values back into a slice that begins at index `start`. */
 export function restoreExact(
   { matrices }: Layout,
   exact: Float32Array,

@@ -1,15 +1,14 @@
-// Decides whether to take a low-rank part out of a matrix, and of which rank: only if the rest then saves more bits
-// than the factors take.
+// Decides whether to encode a matrix with a low-rank approximation, and at which rank.
 import { MAXIMUM_RANK } from './container.ts'
 import { EXACT, type Matrix } from './layout.ts'
 import { approximate, fillProduct, type LowRank } from './low-rank.ts'
 
-/** A matrix of rank r is only worth its factors when it has this many times more elements than they. */
+/** Caps the rank so that the matrix has at least this many elements per factor entry. */
 const FEWEST_ELEMENTS_A_FACTOR = 24
-/** What an entry of a factor takes, in bits. */
+/** Estimated encoded size of a factor entry, in bits. */
 const BITS_A_FACTOR = 10
 
-/** The low-rank part, when coding the rest saves more than the factors take. */
+/** Returns an approximation only if it saves more bits on the residual than its factors cost. */
 export function lowRankWorthwhile(
   matrix: Matrix,
   values: Float32Array,

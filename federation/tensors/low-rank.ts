@@ -1,32 +1,31 @@
-// A matrix as the product of two thin ones, found by subspace iteration, as PowerSGD does (Vogels, Karimireddy, Jaggi
-// 2019). A node's update is a sum of few outer products, so a small rank holds most of it, and the rest is cheaper to
-// code. Factors are rounded, and their product is computed in float64 in a fixed order, so both sides have the same
-// bits.
+// Low-rank approximation by subspace iteration, as in PowerSGD (Vogels, Karimireddy, Jaggi 2019). An update is a sum of
+// a few outer products, so a low rank captures most of it and the residual is cheaper to encode. Factors are quantized
+// and multiplied in float64 in a fixed order, so encoder and decoder get identical bits.
 import type { Matrix } from './layout.ts'
 
-/** Columns of the factors are rounded to this many steps a standard deviation. */
+/** Factor columns are quantized with this many steps per standard deviation. */
 export const STEPS_A_DEVIATION = 128
 const PASSES = 2
 
-/** rows × columns ≈ left (rows × rank) · right (rank × columns), both row by row. */
+/** rows × columns ≈ left (rows × rank) · right (rank × columns), both row-major. */
 export interface Product {
   readonly rank: number
   readonly left: Float32Array
   readonly right: Float32Array
 }
 
-/** A thin matrix of `length` × `rank` as it travels: integers, and for each column what 1 stands for. */
+/** A quantized `length` × `rank` matrix: integers with one scale per column. */
 interface Factor {
   readonly scales: Float32Array
   readonly integers: Int32Array
 }
 
-/** A product, and the factors that say it: the right one of columns × rank. */
+/** A product together with its quantized factors. The right factor is stored as columns × rank. */
 export interface LowRank extends Product {
   readonly factors: readonly [Factor, Factor]
 }
 
-/** The best approximation of the matrix that a few passes find, its factors already rounded as they will travel. */
+/** Approximates the matrix in PASSES iterations and quantizes the factors for transmission. */
 export function approximate(matrix: Matrix, values: Float32Array, rank: number): LowRank {
   const { rows, columns } = matrix
   const elements = values.subarray(matrix.offset, matrix.offset + matrix.length)
@@ -42,7 +41,7 @@ export function approximate(matrix: Matrix, values: Float32Array, rank: number):
   return { ...productOf(factors, new Float32Array((rows + columns) * rank)), factors }
 }
 
-/** The product of rounded factors. Its numbers fill `into`: first the left's, then the right's. */
+/** Dequantizes the factors into `into`, left factor first. */
 export function productOf([left, right]: LowRank['factors'], into: Float32Array): Product {
   const rank = left.scales.length
   const rows = left.integers.length
@@ -113,7 +112,7 @@ function timesTransposed(
   return right
 }
 
-/** Gram-Schmidt on the columns; one that depends on the others becomes 0. */
+/** Gram-Schmidt on the columns. Linearly dependent columns become 0. */
 function orthonormalize(vectors: Float64Array, rank: number): void {
   for (let k = 0; k < rank; k++) {
     const before = dot(vectors, rank, k, k)
@@ -136,7 +135,7 @@ function dot(vectors: Float64Array, rank: number, a: number, b: number): number 
   return sum
 }
 
-/** Fixed vectors, so that encoding is repeatable. No weight matrix is likely to be orthogonal to them. */
+/** Fixed pseudo-random vectors keep encoding deterministic. A weight matrix is unlikely to be orthogonal to them. */
 function startingVectors(length: number, rank: number): Float64Array<ArrayBuffer> {
   let state = 1
   return Float64Array.from({ length: length * rank }, () => {

@@ -1,11 +1,10 @@
-// How large the elements of each matrix are expected to be. Each row and column has a level in quarter octaves, and the
-// sum of both is the expected magnitude. Gradients are sums of outer products, so rows and columns explain most of an
-// element's size.
+// Models the expected magnitude of each matrix element as a row level plus a column level, in quarter octaves.
+// Gradients are sums of outer products, so row and column explain most of an element's size.
 import type { ByteWriter } from './cursor.ts'
 import { clampClass, UNIT_CLASS, ZERO_CLASS } from './integers.ts'
 import type { Layout, Matrix } from './layout.ts'
 
-/** Marks a row or column in which everything is exactly 0. */
+/** Marks an all-zero row or column. */
 const ZERO_LEVEL = -128
 const LEVELS_AN_OCTAVE = 4
 
@@ -14,7 +13,7 @@ interface Levels {
   readonly columns: Int8Array
 }
 
-/** The levels of a whole layout. */
+/** The row and column levels of every matrix in a layout. */
 export class Magnitudes {
   readonly #levels: readonly Levels[]
 
@@ -23,8 +22,8 @@ export class Magnitudes {
   }
 
   /**
-   * @param values elements whose magnitudes are wanted
-   * @param isZero says of an element whether it may be left out when its whole row or column may be
+   * @param values the elements to model
+   * @param isZero whether an element counts as zero. Rows and columns of such elements are not encoded.
    */
   static of(
     layout: Layout,
@@ -34,7 +33,7 @@ export class Magnitudes {
     return new Magnitudes(layout.matrices.map((matrix) => levelsOf(matrix, values, isZero)))
   }
 
-  /** @param levels what `write` wrote */
+  /** @param levels the output of `write` */
   static from(levels: Int8Array, { matrices }: Layout): Magnitudes {
     let at = 0
     const next = (length: number): Int8Array => levels.subarray(at, (at += length))
@@ -50,8 +49,8 @@ export class Magnitudes {
   }
 
   /**
-   * The class of each integer of a slice.
-   * @param unit octaves of what the integer 1 stands for at the given element; 0 where magnitudes were of the integers themselves
+   * Computes the class of each integer in a slice.
+   * @param unit log2 of each element's integer unit. Omit it if the levels describe the integers themselves.
    */
   classes(matrix: Matrix, index: number, range: Range, unit?: Int16Array): void {
     const { rows, columns } = this.#levels[index] as Levels
@@ -74,13 +73,13 @@ export class Magnitudes {
   }
 }
 
-/** Elements of a matrix, from its `from`-th on, as many as `into` has. */
+/** The matrix elements [from, from + into.length). */
 export interface Range {
   readonly from: number
   readonly into: Uint8Array
 }
 
-/** Bytes that `write` takes for the layout. */
+/** Number of bytes that `write` produces for the layout. */
 export function magnitudesSize({ matrices }: Layout): number {
   return matrices.reduce((sum, { rows, columns }) => sum + rows + (rows > 1 ? columns : 0), 0)
 }

@@ -15,21 +15,21 @@ const next = base.map((value, index) => value + change[index]!)
 const bitsOf = (values: Float32Array): Buffer =>
   Buffer.from(values.buffer, values.byteOffset, values.byteLength)
 
-describe('a lossless delta', () => {
+describe('lossless parameter deltas', () => {
   const delta = encodeParameterDelta(base, next, layout)
 
-  it('gives the very bits, in fewer bytes than the parameters', async () => {
+  it('reconstructs the exact bits from fewer bytes than the parameters', async () => {
     const got = await applyParameterDelta(base, bytesSource(delta), layout)
     expect(bitsOf(got).equals(bitsOf(next))).toBe(true)
     expect(delta.length).toBeLessThan(0.7 * 4 * layout.length)
     expect(delta.length).toBeLessThan(parameterDeltaSizeBound(layout))
   })
 
-  it('is the same bytes each time', () => {
+  it('encodes deterministically', () => {
     expect(Buffer.from(encodeParameterDelta(base, next, layout)).equals(delta)).toBe(true)
   })
 
-  it('of equal parameters is next to nothing', async () => {
+  it('encodes unchanged parameters in under 200 bytes', async () => {
     const nothing = encodeParameterDelta(base, base, layout)
     expect(nothing.length).toBeLessThan(200)
     expect(bitsOf(await applyParameterDelta(base, bytesSource(nothing), layout)).equals(bitsOf(base))).toBe(
@@ -37,7 +37,7 @@ describe('a lossless delta', () => {
     )
   })
 
-  it('is exact whatever the bits are: zeros of both signs, denormals, the largest, infinities, NaN', async () => {
+  it('is exact for signed zeros, denormals, extremes, infinities and NaN', async () => {
     const special = [0, 0x8000_0000, 1, 0x8000_0001, 0x007f_ffff, 0x0080_0000, 0x7f7f_ffff, 0xff7f_ffff]
     const bits = fc.oneof(
       fc.nat(0xffff_ffff),
@@ -63,7 +63,7 @@ describe('a lossless delta', () => {
     )
   })
 
-  it('is refused when its beginning is all there is, or anything in its head is changed', async () => {
+  it('rejects a truncated delta or a corrupt prefix', async () => {
     for (const length of [0, 5, 12, 40, delta.length >> 1, delta.length - 1]) {
       const cut = applyParameterDelta(base, bytesSource(delta.slice(0, length)), layout)
       await expect(cut, String(length)).rejects.toThrow(EncodingError)
@@ -79,27 +79,24 @@ describe('a lossless delta', () => {
   it.each([
     { log: 23, says: /has rank 104/ },
     { log: 24, says: /window of at most 8388608 bytes.*too much memory/ },
-  ])(
-    'is refused for its zstd window of 2^$log bytes, or for what that holds when the window is allowed',
-    async ({ log, says }) => {
-      // Magic number, no checksum, the window's size, and one last block of 5 bytes as they are.
-      const frame = [0x28, 0xb5, 0x2f, 0xfd, 0, (log - 10) << 3, 1 | (5 << 3), 0, 0, ...Buffer.from('hello')]
-      const prefix = Buffer.from(delta.subarray(0, 12))
-      prefix.writeUInt32LE(frame.length, 8)
-      const hostile = Buffer.concat([prefix, Buffer.from(frame), delta])
-      const applied = applyParameterDelta(base, bytesSource(hostile), layout)
-      await expect(applied).rejects.toThrow(EncodingError)
-      await expect(applied).rejects.toThrow(says)
-    },
-  )
+  ])('rejects a crafted header with a zstd window of 2^$log bytes', async ({ log, says }) => {
+    // A zstd frame: magic number, no checksum, window size, and one final raw block of 5 bytes.
+    const frame = [0x28, 0xb5, 0x2f, 0xfd, 0, (log - 10) << 3, 1 | (5 << 3), 0, 0, ...Buffer.from('hello')]
+    const prefix = Buffer.from(delta.subarray(0, 12))
+    prefix.writeUInt32LE(frame.length, 8)
+    const hostile = Buffer.concat([prefix, Buffer.from(frame), delta])
+    const applied = applyParameterDelta(base, bytesSource(hostile), layout)
+    await expect(applied).rejects.toThrow(EncodingError)
+    await expect(applied).rejects.toThrow(says)
+  })
 
-  it('is not taken for a quantised one', async () => {
+  it('cannot be applied as a quantized delta', async () => {
     await expect(applyQuantizedDelta(base, bytesSource(delta), layout)).rejects.toThrow(
       'kind 2; 1 is expected',
     )
   })
 
-  it('is refused for another layout, and parameters of another length', async () => {
+  it('rejects a different layout or parameter length', async () => {
     const other = layoutOf([{ shape: [layout.length], group: 0 }])
     await expect(applyParameterDelta(base, bytesSource(delta), other)).rejects.toThrow(EncodingError)
     expect(() => encodeParameterDelta(base.subarray(1), next, layout)).toThrow('base has')
@@ -107,12 +104,12 @@ describe('a lossless delta', () => {
   })
 })
 
-describe('a quantised publication', () => {
+describe('quantized parameter deltas', () => {
   it.each([
     { type: 'Int8' as const, error: 0.0147 },
     { type: 'Int4' as const, error: 0.099 },
   ])(
-    'with $type is what a node computes, bit for bit, and near to what was wanted',
+    'lets a node reproduce the published bits with $type, within the error bound',
     async ({ type, error }) => {
       const quantization = quantizationOf(type, 16)
       const { published, delta } = await quantizeForPublication({ base, next, layout, quantization, seed: 5 })
@@ -120,13 +117,13 @@ describe('a quantised publication', () => {
         bitsOf(await applyQuantizedDelta(base, bytesSource(delta), layout)).equals(bitsOf(published)),
       ).toBe(true)
       const got = published.map((value, index) => value - base[index]!)
-      // Parameters are rounded to float32 too, which counts beside changes that are small.
+      // The margin covers float32 rounding of the parameters, which is noticeable for small changes.
       expect(relativeError(got, change)).toBeLessThan(error * 1.01)
       expect(delta.length).toBeLessThan(quantizedDeltaSizeBound(layout))
     },
   )
 
-  it('leaves running state as it is, and nothing of it for the next version', async () => {
+  it('does not quantize running state or carry its error forward', async () => {
     const own = updateLayout([
       { shape: [3], trainable: true },
       { shape: [1], trainable: false },
@@ -147,7 +144,7 @@ describe('a quantised publication', () => {
     }
   })
 
-  it('does not drift: after many versions it is one rounding away from the parameters', async () => {
+  it('keeps the total error at one quantization over many versions', async () => {
     const quantization = quantizationOf('Int4', 16)
     let wanted: Float32Array = base
     let published: Float32Array = base

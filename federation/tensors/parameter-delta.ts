@@ -1,8 +1,7 @@
-// New parameters as a difference from those that a node has. It is lossless: the node gets the same bits. Both sides
-// predict each value (base + low-rank part of the change). The difference counts the float32 numbers between prediction
-// and truth, and its size is expected from row, column and exponent.
-//
-// The caller compares digests: of the base before, of the result afterwards.
+// Lossless deltas between parameter vectors. Both sides predict each value as the base plus a low-rank approximation of
+// the change. The residual is the distance in ulps from the prediction, entropy-coded using its row, column and
+// exponent.
+// The caller must verify the digests of the base and of the result.
 import { BLOCK_LENGTH, containerSizeBound, partsOf, writeContainer } from './container.ts'
 import { Container } from './container-reader.ts'
 import type { Layout } from './layout.ts'
@@ -13,12 +12,12 @@ import type { ByteSource } from './source.ts'
 
 const KIND = 2
 const RANK = 16
-/** A float32 has the value integer · 2^(exponent - 150), its exponent field being at least 1. */
+/** A float32 equals its integer significand · 2^(max(exponent field, 1) - 150). */
 const EXPONENT_BIAS = 150
 
 /**
- * What a node with `base` needs to have `next`.
- * @throws RangeError when lengths differ
+ * Encodes the delta from `base` to `next`.
+ * @throws RangeError if the lengths differ
  */
 export function encodeParameterDelta(base: Float32Array, next: Float32Array, layout: Layout): Uint8Array {
   checkLength('base', base, layout)
@@ -42,14 +41,14 @@ export function encodeParameterDelta(base: Float32Array, next: Float32Array, lay
   })
 }
 
-/** Bytes that a delta never exceeds. */
+/** Upper bound on the delta size in bytes. */
 export function parameterDeltaSizeBound(layout: Layout): number {
   return containerSizeBound(layout, 0)
 }
 
 /**
- * The parameters that `encodeParameterDelta` was given as `next`, bit for bit, when `base` is the same.
- * @throws EncodingError when the bytes are not a delta for this layout
+ * Reconstructs `next` bit for bit from the `base` that was passed to `encodeParameterDelta`.
+ * @throws EncodingError if the bytes are not a delta for this layout
  */
 export async function applyParameterDelta(
   base: Float32Array,
@@ -77,8 +76,8 @@ interface Prediction {
 }
 
 /**
- * Predicts the values from `start` on, rounded to float32. A matrix with numbers that are not finite has no low-rank
- * part: the bits of a computed NaN differ between machines.
+ * Predicts the values from `start`, rounded to float32. Matrices with non-finite values have no low-rank part, because
+ * computed NaN bit patterns differ between machines.
  */
 function predict({ base, layout, lowRanks }: Prediction, start: number, into: Float32Array): void {
   into.set(base.subarray(start, start + into.length))
@@ -99,7 +98,7 @@ function difference(next: Float32Array, from: Float32Array): Float32Array {
   return values
 }
 
-/** How many float32 numbers lie between two, with -0 and 0 being neighbours; exact modulo 2^32. */
+/** Signed distances in ulps, modulo 2^32. -0 and 0 are one ulp apart. */
 function distances(from: Float32Array, to: Float32Array): Int32Array {
   const a = bitsOf(from)
   const b = bitsOf(to)
@@ -108,7 +107,7 @@ function distances(from: Float32Array, to: Float32Array): Int32Array {
   return distance
 }
 
-/** The inverse: moves each value by that many float32 numbers. */
+/** The inverse of `ulpDistances`: moves each value by the given number of ulps. */
 function advance(values: Float32Array, by: Int32Array): void {
   const bits = bitsOf(values)
   for (let i = 0; i < bits.length; i++) {
@@ -116,12 +115,12 @@ function advance(values: Float32Array, by: Int32Array): void {
   }
 }
 
-/** Maps the bits of floats to integers of the same order; its own inverse. */
+/** An order-preserving map from float bits to integers. It is its own inverse. */
 function ordered(bits: number): number {
   return bits < 0 ? bits ^ 0x7fff_ffff : bits
 }
 
-/** Octaves of the distance from each value to the next float32 number. */
+/** Writes log2 of each value's ulp. */
 function fillUnits(values: Float32Array, into: Int16Array): void {
   const bits = bitsOf(values)
   for (let i = 0; i < into.length; i++) {

@@ -1,29 +1,29 @@
-// Publishes parameters that few bytes can say. The hub rounds the change since the last version and publishes base +
-// rounded change as the new version. Every node that applies these bytes to the same base has exactly its bits. The hub
-// adds what rounding left out to the next version, so errors do not add up.
+// Quantized deltas for parameter downloads. The hub quantizes the change since the last parameters and distributes base
+// + quantized change, so nodes that apply the delta get identical bits. The quantization error is carried over to the
+// next delta, so it does not accumulate.
 import { decodeAll } from './reader.ts'
 import { encodeQuantized, openQuantized, type Quantization, quantizedSizeBound } from './quantized.ts'
 import { EXACT, type Layout } from './layout.ts'
 import { bytesSource, type ByteSource } from './source.ts'
 
 export interface PublicationRequest {
-  /** What the nodes have. */
+  /** The parameters that the nodes already have. */
   readonly base: Float32Array
-  /** What merging gave. */
+  /** The merged parameters. */
   readonly next: Float32Array
   readonly layout: Layout
   readonly quantization: Quantization
-  /** 32 random bits, new for each publication. */
+  /** 32 random bits, fresh for each delta. */
   readonly seed: number
-  /** What earlier publications left out; nothing when absent. */
+  /** The quantization error carried over from the previous delta, if any. */
   readonly carry?: Float32Array
 }
 
 export interface Publication {
-  /** The new version: what nodes get when they apply the delta to the base. */
+  /** The new parameters: the base with the delta applied. */
   readonly published: Float32Array<ArrayBuffer>
   readonly delta: Uint8Array
-  /** What rounding left out. Pass it to the next publication. */
+  /** The quantization error. Pass it to the next call. */
   readonly carry: Float32Array<ArrayBuffer>
 }
 
@@ -38,7 +38,7 @@ export async function quantizeForPublication(request: PublicationRequest): Promi
   return { published, delta, carry: withoutExact(lackOf(published, request), layout) }
 }
 
-/** The difference of two vectors. A loop, since TypedArray.from with a function takes ten times the memory. */
+/** Computes next + carry − given. Uses a loop because TypedArray.from with a callback takes ten times the memory. */
 function lackOf(given: Float32Array, { next, carry }: PublicationRequest): Float32Array<ArrayBuffer> {
   const lack = new Float32Array(next.length)
   for (let i = 0; i < lack.length; i++)
@@ -46,7 +46,7 @@ function lackOf(given: Float32Array, { next, carry }: PublicationRequest): Float
   return lack
 }
 
-/** Running state is not rounded. A remainder that is carried on could make a small variance negative. */
+/** Zeroes the carry for running state. It is not quantized, and a carry could make a small variance negative. */
 function withoutExact(values: Float32Array<ArrayBuffer>, { matrices }: Layout): Float32Array<ArrayBuffer> {
   for (const { group, offset, length } of matrices) {
     if (group === EXACT) values.fill(0, offset, offset + length)
@@ -54,7 +54,7 @@ function withoutExact(values: Float32Array<ArrayBuffer>, { matrices }: Layout): 
   return values
 }
 
-/** @throws EncodingError when the bytes are not a quantised delta for this layout */
+/** @throws EncodingError if the bytes are not a quantized delta for this layout */
 export async function applyQuantizedDelta(
   base: Float32Array,
   delta: ByteSource,
@@ -68,7 +68,7 @@ export async function applyQuantizedDelta(
   return values
 }
 
-/** Bytes that a quantised delta never exceeds. */
+/** Upper bound on the quantized delta size in bytes. */
 export function quantizedDeltaSizeBound(layout: Layout): number {
   return quantizedSizeBound(layout)
 }

@@ -1,9 +1,8 @@
-// Updates as small integers (codecs Int8 and Int4). All trained tensors share one size of step, which gives the least
-// squared error for its bytes. Values are rounded with subtractive dither (dither.ts) and entropy-coded by the
-// magnitude that their row and column let expect. A low-rank part of large matrices is coded apart.
-//
-// Values of trained tensors are unbiased, with an error of at most half a step, and 0.289 steps on average (root mean
-// square). Rows and columns of zeros stay zeros. The same values and seed give the same bytes.
+// The Int8 and Int4 codecs. All trainable tensors share one step size, which minimizes the squared error for a given
+// size. Values are quantized with subtractive dither (dither.ts) and entropy-coded using the magnitude expected from
+// their row and column. Large matrices also get a separately coded low-rank part.
+// Quantization is unbiased, with an error of at most half a step and 0.289 steps RMS. All-zero rows and columns stay
+// zero. Output is deterministic for a given seed.
 import type { CodedUpdate } from '#kernels/kernels.ts'
 import type { UpdateReader } from '#federation/aggregation/reader.ts'
 import { BLOCK_LENGTH, containerSizeBound, partsOf, writeContainer } from './container.ts'
@@ -20,19 +19,18 @@ import type { ByteSource } from './source.ts'
 
 export interface Quantization {
   /**
-   * Size of a step as a share of the root mean square of a group, rows and columns of zeros left out. The expected
-   * relative error (in the Euclidean norm) is 0.289 times this, whatever the values.
+   * Step size relative to the group's RMS, excluding all-zero rows and columns. The expected relative L2 error is 0.289
+   * × step for any input.
    */
   readonly step: number
-  /** Largest rank of what is taken out of a matrix, from 0 (nothing) to 32. */
+  /** Maximum rank of the low-rank part, from 0 (disabled) to 32. */
   readonly rank: number
 }
 
 export const QUANTIZED_KIND = 1
 /**
- * @param values finite, as many as the layout has
- * @param seed 32 bits, new for each update
- * @throws RangeError when a value is not finite or there are too many or too few
+ * @param seed 32 random bits, fresh for each update
+ * @throws RangeError if a value is not finite or the length does not match the layout
  */
 export function encodeQuantized(
   values: Float32Array,
@@ -63,12 +61,14 @@ export function encodeQuantized(
   })
 }
 
-/** Bytes that an encoding never exceeds. */
+/** Upper bound on the encoded size in bytes. */
 export function quantizedSizeBound(layout: Layout): number {
   return containerSizeBound(layout, fieldsSize(layout))
 }
 
-/** Opens an encoding; the reader takes the source over and holds the factors, the tables and at most one decoded block. */
+/**
+ * The reader takes ownership of the source. It holds the factors, the tables and at most one decoded block in memory.
+ */
 export async function openQuantized(
   source: ByteSource,
   layout: Layout,
@@ -122,7 +122,7 @@ async function decodeValues(
   checkFinite(into, start)
 }
 
-/** What kernels must know to decode blocks. */
+/** Builds the descriptor that the native decoder needs. */
 function codedUpdate(container: Container, { seed, steps, exact }: Fields): CodedUpdate {
   const { layout, lowRanks, levels, factors, tables } = container
   const at = { levels: 0, factors: 0, exact: 0 }
@@ -153,10 +153,10 @@ interface Slices {
 }
 
 interface Slice {
-  /** First value. */
+  /** Index of the first value. */
   readonly at: number
   readonly step: number
-  /** What the low-rank part says of each value; 0 where there is none. */
+  /** The low-rank prediction for each value, or 0 without a low-rank part. */
   readonly predicted: Float64Array
 }
 
@@ -197,7 +197,7 @@ function stepsOf(values: Float32Array, layout: Layout, share: number): Float32Ar
   })
 }
 
-/** Elements that are in no row or column of zeros: only they take part in the error. */
+/** Counts the elements outside all-zero rows and columns. Only they contribute to the error. */
 function codedCount({ offset, rows, columns }: Matrix, values: Float32Array): number {
   const usedRows = new Uint8Array(rows)
   const usedColumns = new Uint8Array(columns)

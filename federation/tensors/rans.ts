@@ -1,6 +1,6 @@
-// Entropy coding by asymmetric numeral systems (Duda 2013), the range variant, with one 31-bit state and
-// renormalisation by bytes. A token of probability p costs log2(1/p) bits to within 0.01. Damaged bytes give wrong
-// tokens, but decoding always ends and never reads beyond them.
+// rANS entropy coding (Duda 2013) with a single 31-bit state and bytewise renormalization. A token of probability p
+// costs log2(1/p) bits, to within 0.01. Corrupt input yields wrong tokens, but decoding always terminates and stays in
+// bounds.
 import { EncodingError } from './errors.ts'
 
 const PROBABILITY_BITS = 12
@@ -10,7 +10,7 @@ const MASK = TOTAL - 1
 const LOWEST = 1 << 23
 const STATE_BYTES = 4
 
-/** Frequencies of tokens that sum to 4096 (or all 0: no token can be coded), and where each begins. */
+/** Token frequencies and their cumulative starts. Frequencies sum to 4096, or to 0 for an unused table. */
 export class FrequencyTable {
   readonly frequencies: Uint16Array
   readonly starts: Uint16Array
@@ -30,7 +30,7 @@ export class FrequencyTable {
     }
   }
 
-  /** The frequencies nearest to the counts, with at least 1 for every token that occurs. */
+  /** Normalizes counts to frequencies, giving at least 1 to every token that occurs. */
   static fromCounts(counts: Uint32Array): FrequencyTable {
     const sum = counts.reduce((total, count) => total + count, 0)
     const frequencies = new Uint16Array(counts.length)
@@ -48,7 +48,7 @@ export class FrequencyTable {
     return new FrequencyTable(frequencies)
   }
 
-  /** The token of each of the 4096 slots; made when first needed. */
+  /** The slot-to-token lookup table, built lazily. */
   get tokens(): Uint8Array {
     if (this.#tokens) return this.#tokens
     const tokens = new Uint8Array(TOTAL)
@@ -60,13 +60,13 @@ export class FrequencyTable {
   }
 }
 
-/** Tokens must be put in the reverse of the order in which they will be taken. */
+/** rANS is last-in, first-out: put tokens in reverse decoding order. */
 export class RansEncoder {
   readonly #bytes: Uint8Array
   #at: number
   #state = LOWEST
 
-  /** @param capacity tokens that will be put at most */
+  /** @param capacity the maximum number of tokens */
   constructor(capacity: number) {
     this.#bytes = new Uint8Array(capacity * 2 + STATE_BYTES)
     this.#at = this.#bytes.length
@@ -99,25 +99,25 @@ export class RansDecoder {
   #at = STATE_BYTES
   #state: number
 
-  /** @throws EncodingError when there is no valid state at the beginning */
+  /** @throws EncodingError if the initial state is invalid */
   constructor(bytes: Uint8Array) {
     this.#bytes = bytes
     const [a = 0, b = 0, c = 0, d = 0] = bytes
     this.#state = ((a << 24) | (b << 16) | (c << 8) | d) >>> 0
     if (bytes.length < STATE_BYTES || this.#state < LOWEST || this.#state >= LOWEST * 256) {
-      throw new EncodingError('a block does not begin with the state of its tokens')
+      throw new EncodingError('a block has an invalid initial rANS state')
     }
   }
 
   /**
-   * The next token; missing bytes count as 0 and are found by `end`.
-   * @throws EncodingError when the table is empty, as nothing can have been coded with it
+   * Decodes the next token. Bytes past the end read as 0, and `end` then throws.
+   * @throws EncodingError if the table is empty
    */
   take(table: FrequencyTable): number {
     const slot = this.#state & MASK
     const token = table.tokens[slot] as number
     const frequency = table.frequencies[token] as number
-    if (frequency === 0) throw new EncodingError('a block has integers of a class that has no tokens')
+    if (frequency === 0) throw new EncodingError('a block uses a class whose frequency table is empty')
     let state = frequency * (this.#state >> PROBABILITY_BITS) + slot - (table.starts[token] as number)
     while (state < LOWEST && this.#at <= this.#bytes.length) {
       state = (state << 8) | (this.#bytes[this.#at++] ?? 0)
@@ -126,9 +126,9 @@ export class RansDecoder {
     return token
   }
 
-  /** Checks that exactly the given bytes made the tokens. */
+  /** Checks that all bytes were consumed and that the final state is valid. */
   end(): void {
     if (this.#at === this.#bytes.length && this.#state === LOWEST) return
-    throw new EncodingError('the bytes of a block do not belong to its tokens')
+    throw new EncodingError('a block is corrupt: invalid final rANS state')
   }
 }

@@ -23,13 +23,13 @@ async function openFloat32(file: string, length: number): Promise<UpdateReader> 
   return openUpdate(await openFile(file), layout, { type: 'Float32' })
 }
 
-describe('a Float32 update on disk', () => {
+describe('reading a Float32 update from disk', () => {
   it.each([
-    { name: 'as a whole', start: 0, count: 1000 },
-    { name: 'from the middle', start: 417, count: 100 },
+    { name: 'the whole update', start: 0, count: 1000 },
+    { name: 'a slice from the middle', start: 417, count: 100 },
     { name: 'the last value', start: 999, count: 1 },
-    { name: 'nothing at the end', start: 1000, count: 0 },
-  ])('is read $name', async ({ start, count }) => {
+    { name: 'an empty slice at the end', start: 1000, count: 0 },
+  ])('reads $name', async ({ start, count }) => {
     const reader = await openFloat32(path, 1000)
     const into = new Float32Array(count)
     await reader.read(start, into)
@@ -40,7 +40,7 @@ describe('a Float32 update on disk', () => {
   it.each([
     { length: 999, said: 'has 4000 bytes; 999 float32 values take 3996' },
     { length: 1001, said: 'has 4000 bytes; 1001 float32 values take 4004' },
-  ])('is refused when $length values are expected', async ({ length, said }) => {
+  ])('rejects 1000 values when $length are expected', async ({ length, said }) => {
     await expect(openFloat32(path, length)).rejects.toThrow(said)
   })
 
@@ -48,13 +48,13 @@ describe('a Float32 update on disk', () => {
     { start: -1, count: 1 },
     { start: 999, count: 2 },
     { start: 0.5, count: 1 },
-  ])('does not have $count values from $start on', async ({ start, count }) => {
+  ])('rejects an out-of-range read of $count values at $start', async ({ start, count }) => {
     const reader = await openFloat32(path, 1000)
     await expect(reader.read(start, new Float32Array(count))).rejects.toThrow(RangeError)
     await reader.close()
   })
 
-  it('is refused when the file became shorter after opening', async () => {
+  it('rejects a file that was truncated after opening', async () => {
     const shrinking = join(directory, 'shrinking')
     await writeFile(shrinking, new Uint8Array(8))
     const reader = await openFloat32(shrinking, 2)
@@ -64,7 +64,7 @@ describe('a Float32 update on disk', () => {
   })
 })
 
-it('bytes in memory end where they end', async () => {
+it('rejects a read past the end of an in-memory source', async () => {
   const source = bytesSource(Uint8Array.of(1, 2, 3))
   const into = new Uint8Array(2)
   await source.read(1, into)
@@ -72,15 +72,15 @@ it('bytes in memory end where they end', async () => {
   await expect(source.read(2, into)).rejects.toThrow('end at 3; 4 are needed')
 })
 
-describe('a transfer configuration', () => {
-  it('is float32 unless told', () => {
+describe('readTransferConfiguration', () => {
+  it('defaults to Float32 uploads and full downloads', () => {
     expect(readTransferConfiguration({})).toEqual({
       upload: { codec: { type: 'Float32' }, errorFeedback: false },
       download: { type: 'Full' },
     })
   })
 
-  it('has defaults for what a codec takes', () => {
+  it('applies defaults for codec parameters', () => {
     const { upload, download } = readTransferConfiguration({ upload: { codec: { type: 'Int8' } } })
     expect(upload).toEqual({ codec: { type: 'Int8', rank: 16 }, errorFeedback: false })
     expect(download).toEqual({ type: 'Full' })
@@ -93,7 +93,7 @@ describe('a transfer configuration', () => {
       said: 'upload.errorFeedback',
     },
     {
-      name: 'error feedback on exact values',
+      name: 'error feedback with Float32',
       value: { upload: { errorFeedback: true } },
       said: 'upload.errorFeedback',
     },
@@ -109,7 +109,7 @@ describe('a transfer configuration', () => {
       value: { upload: { codec: { type: 'Float32', bits: 8 } } },
       said: 'bits',
     },
-  ])('with $name is refused', ({ value, said }) => {
+  ])('rejects $name', ({ value, said }) => {
     expect(() => readTransferConfiguration(value)).toThrow(said)
   })
 })

@@ -1,6 +1,5 @@
-// How the merging engine sees an update, whatever its encoding: a vector of float32 values that is read slice by slice,
-// in any order. A reader checks sizes when it is opened and numbers when they are read. Damaged bytes reject with
-// EncodingError.
+// Readers that present any encoded update as a float32 vector with random access. Sizes are validated on open and
+// values on read. Corrupt input rejects with EncodingError.
 import type { UpdateReader } from '#federation/aggregation/reader.ts'
 import { EncodingError } from './errors.ts'
 import type { ByteSource } from './source.ts'
@@ -8,9 +7,9 @@ import type { ByteSource } from './source.ts'
 const BYTES_PER_VALUE = Float32Array.BYTES_PER_ELEMENT
 
 /**
- * Reads an update of codec Float32: little-endian values and nothing else; closing the reader closes the bytes.
- * Values that are not finite are handed out as they are; they are refused when the update arrives.
- * @param length values that the update must have; any other size is refused
+ * Reads a Float32 update (raw little-endian values). Closing the reader closes the source. Non-finite values are passed
+ * through, because the upload check has already rejected them.
+ * @param length the required number of values
  */
 export function float32Reader(source: ByteSource, length: number): UpdateReader {
   const want = length * BYTES_PER_VALUE
@@ -27,14 +26,13 @@ export function float32Reader(source: ByteSource, length: number): UpdateReader 
   }
 }
 
-/** Blocks that are decoded in one go, at most: enough that reading them takes little beside it. */
+/** Maximum number of blocks decoded per call, enough to amortize the cost of reading them. */
 const BLOCKS_TOGETHER = 8
 
 /**
- * A reader of an encoding in blocks. It decodes whole blocks in place, and keeps the last one that a slice had in part.
- * So slices in ascending order decode each block once.
- *
- * @param decode fills in the values of one or more blocks, from block `block` on; refuses those that are not finite
+ * A reader for block-based encodings. It decodes whole blocks directly into the output and caches the last partially
+ * read block, so sequential reads decode each block once.
+ * @param decode decodes one or more blocks starting at `block`, and must reject non-finite values
  */
 export function blockReader(
   source: ByteSource,
@@ -52,7 +50,7 @@ export function blockReader(
     kept = { block, values }
     return values
   }
-  /** How many of `count` values from `start` on are those of whole blocks. */
+  /** How many of the `count` values at `start` can be decoded as whole blocks. */
   const inBlocks = (start: number, count: number): number => {
     if (start % blockLength !== 0) return 0
     const most = Math.min(count, BLOCKS_TOGETHER * blockLength)
@@ -81,7 +79,7 @@ export function blockReader(
   }
 }
 
-/** @param start number of the first value */
+/** @param start the index of the first value, for the error message */
 export function checkFinite(values: Float32Array, start: number): void {
   for (let i = 0; i < values.length; i++) {
     if (Number.isFinite(values[i])) continue
@@ -89,18 +87,20 @@ export function checkFinite(values: Float32Array, start: number): void {
   }
 }
 
-/** A slice outside of the update is a mistake of the caller, not of the sender. */
+/** Throws RangeError rather than EncodingError, because an out-of-range slice is the caller's bug. */
 export function checkRange(start: number, count: number, length: number): void {
   if (Number.isSafeInteger(start) && start >= 0 && start + count <= length) return
-  throw new RangeError(`values ${start} to ${start + count} are not within the ${length} of the update`)
+  throw new RangeError(
+    `range ${start} to ${start + count} is out of bounds for an update of ${length} values`,
+  )
 }
 
-/** Float32 values are read and written as they lie in memory: every platform of Node.js is little-endian but s390x. */
+/** Uses native byte order. Every Node.js platform except s390x is little-endian. */
 function bytesOf(values: Float32Array): Uint8Array {
   return new Uint8Array(values.buffer, values.byteOffset, values.byteLength)
 }
 
-/** All values at once, for those who need them together anyway; closes the reader. */
+/** Decodes the whole update into memory and closes the reader. */
 export async function decodeAll(reader: UpdateReader): Promise<Float32Array<ArrayBuffer>> {
   const values = new Float32Array(reader.length)
   try {

@@ -1,16 +1,16 @@
-// Random access to the bytes of an encoded update or delta, on disk or in memory. A read fills its buffer or rejects.
-// Nothing is read ahead, so memory is what the reader asks for.
+// Random access to an encoded update or delta, on disk or in memory. A read either fills its buffer or rejects. There
+// is no read-ahead or buffering.
 import { open, type FileHandle } from 'node:fs/promises'
 
 export interface ByteSource {
-  /** Bytes in all, known before anything is read. */
+  /** Total size in bytes. */
   readonly size: number
-  /** Fills `into` with the bytes from `offset` on; rejects when they end before. */
+  /** Fills `into` with the bytes at `offset`. Rejects on a short read. */
   read(offset: number, into: Uint8Array): Promise<void>
   close(): Promise<void>
 }
 
-/** Opens a file for reading; its size is taken once, here. */
+/** Opens a file for reading. The size is captured once, at open. */
 export async function openFile(path: string): Promise<ByteSource> {
   const file = await open(path, 'r')
   try {
@@ -26,7 +26,7 @@ export async function openFile(path: string): Promise<ByteSource> {
   }
 }
 
-/** Bytes that are already in memory, such as what a node is about to send. */
+/** Wraps bytes that are already in memory. */
 export function bytesSource(bytes: Uint8Array): ByteSource {
   return {
     size: bytes.length,

@@ -1,7 +1,7 @@
-// Codecs TopK and SparseTernary: only the values of largest magnitude travel. Of each group, TopK sends a fraction as float16
-// (Aji, Heafield 2017); SparseTernary sends their signs and one mean magnitude (Sattler, Wiedemann, Müller, Samek 2019).
-// Both are biased and need error feedback. Positions are Rice-coded gaps within blocks of 16,384 values; a block is
-// decoded on its own. Running state is exact. The same values give the same bytes.
+// The TopK and SparseTernary codecs, which send only each group's largest values. TopK sends them as float16 (Aji,
+// Heafield 2017); SparseTernary sends signs and one mean magnitude (Sattler, Wiedemann, Müller, Samek 2019). Both are
+// biased and need error feedback. Positions are Rice-coded gaps within independent blocks of 16,384 values. Running
+// state is exact, and output is deterministic.
 import type { UpdateReader } from '#federation/aggregation/reader.ts'
 import { BitReader, BitWriter } from './bits.ts'
 import { ByteReader, ByteWriter } from './cursor.ts'
@@ -13,17 +13,14 @@ import type { ByteSource } from './source.ts'
 
 export interface Sparsity {
   readonly type: 'TopK' | 'SparseTernary'
-  /** Share of the values that travel: above 0, at most 1. At least one of each group does. */
+  /** Fraction of values to send, in (0, 1]. At least one value per group is selected. */
   readonly fraction: number
 }
 
 const BLOCK_LENGTH = 16_384
 const VALUE_BITS = { TopK: 16, SparseTernary: 1 } as const
 
-/**
- * @param values finite, as many as the layout has
- * @throws RangeError when a value is not finite or there are too many or too few
- */
+/** @throws RangeError if a value is not finite or the length does not match the layout */
 export function encodeSparse(values: Float32Array, layout: Layout, sparsity: Sparsity): Uint8Array {
   if (values.length !== layout.length) {
     throw new RangeError(`there are ${values.length} values; the layout has ${layout.length}`)
@@ -46,14 +43,14 @@ export function encodeSparse(values: Float32Array, layout: Layout, sparsity: Spa
   return new Uint8Array(Buffer.concat([head.finish(), ...blocks]))
 }
 
-/** Bytes that an encoding never exceeds. */
+/** Upper bound on the encoded size in bytes. */
 export function sparseSizeBound(layout: Layout, { type, fraction }: Sparsity): number {
   const kept = Math.min(layout.length, Math.ceil(layout.length * fraction) + layout.groups)
   const bits = kept * (VALUE_BITS[type] + riceBits(fraction) + 1) + (layout.length >> riceBits(fraction))
   return headSize(layout) + Math.ceil(bits / 8) + blocksOf(layout)
 }
 
-/** The reader takes the source over; it holds the head and one decoded block. */
+/** The reader takes ownership of the source. It holds the header and one decoded block in memory. */
 export async function openSparse(
   source: ByteSource,
   layout: Layout,
@@ -61,7 +58,7 @@ export async function openSparse(
 ): Promise<UpdateReader> {
   const bound = sparseSizeBound(layout, sparsity)
   if (source.size > bound) {
-    throw new EncodingError(`the update has ${source.size} bytes; ${bound} are the most`)
+    throw new EncodingError(`the update has ${source.size} bytes; the maximum is ${bound}`)
   }
   const { scales, exact, counts, offsets } = await readHead(source, layout)
   const groups = groupsOf(layout)
@@ -87,11 +84,11 @@ async function readHead(
 ): Promise<{ scales: Float32Array; exact: Float32Array; counts: Float64Array; offsets: Float64Array }> {
   const size = headSize(layout)
   if (source.size < size) {
-    throw new EncodingError(`the update has ${source.size} bytes; its beginning alone takes ${size}`)
+    throw new EncodingError(`the update has ${source.size} bytes; its header alone takes ${size}`)
   }
   const bytes = new Uint8Array(size)
   await source.read(0, bytes)
-  const head = new ByteReader(bytes, 'the head')
+  const head = new ByteReader(bytes, 'the header')
   const scales = Float32Array.from({ length: layout.groups }, () => head.scale())
   const exact = head.float32s(layout.exactLength)
   const counts = new Float64Array(blocksOf(layout))
@@ -106,7 +103,7 @@ async function readHead(
 }
 
 interface Block {
-  /** All values when encoding; those of the block when decoding. */
+  /** The whole update when encoding; only this block's values when decoding. */
   readonly values: Float32Array
   readonly scales: Float32Array
   readonly groups: (index: number) => number
@@ -141,7 +138,9 @@ function decodeBlock(block: Block, count: number, bytes: Uint8Array): void {
     while (bits.take(1) === 1) at += 2 ** rice
     at += bits.take(rice)
     if (at >= values.length) {
-      throw new EncodingError(`value ${i} of a block lies at ${at}; the block has ${values.length}`)
+      throw new EncodingError(
+        `value ${i} of a block has position ${at}; the block has ${values.length} values`,
+      )
     }
     const scale = scales[groups(start + at)] ?? 0
     const factor =
@@ -151,7 +150,9 @@ function decodeBlock(block: Block, count: number, bytes: Uint8Array): void {
   bits.end()
 }
 
-/** TopK: the power of two that brings the largest value of a group to between 1 and 2. SparseTernary: the mean magnitude. */
+/**
+ * One scale per group. TopK: the power of two that maps the largest value to [1, 2). SparseTernary: the mean magnitude.
+ */
 function scalesOf(values: Float32Array, layout: Layout, kept: Uint32Array, { type }: Sparsity): Float32Array {
   const groups = groupsOf(layout)
   const sums = new Float64Array(layout.groups)
@@ -171,7 +172,7 @@ function scalesOf(values: Float32Array, layout: Layout, kept: Uint32Array, { typ
   )
 }
 
-/** Low bits of a gap that are stored as they are: the gaps are geometric with mean 1 / fraction. */
+/** The Rice parameter for geometrically distributed gaps with mean 1 / fraction. */
 function riceBits(fraction: number): number {
   return Math.min(14, Math.max(0, Math.floor(Math.log2(Math.LN2 / fraction))))
 }
@@ -184,7 +185,7 @@ function blocksOf({ length }: Layout): number {
   return Math.ceil(length / BLOCK_LENGTH)
 }
 
-/** The group of a value; quick when positions come in ascending order. */
+/** Returns a lookup from value index to group, optimized for ascending indices. */
 function groupsOf({ matrices }: Layout): (index: number) => number {
   let current = 0
   return (index) => {

@@ -1,9 +1,9 @@
-// Unpacks zstd frames of others, with a limit on the memory that they may take.
+// Decompresses untrusted zstd frames with bounded output and window size.
 import { constants, zstdDecompressSync } from 'node:zlib'
 import { MAXIMUM_WINDOW_LOG } from './container.ts'
 import { EncodingError } from './errors.ts'
 
-/** @param what the bytes are, for the error */
+/** @param what names the input in error messages */
 export function unpack(bytes: Uint8Array, limit: number, what: string): Uint8Array {
   try {
     return zstdDecompressSync(bytes, {

@@ -1,5 +1,5 @@
-// Vectors that look like a node's update: matrices that are sums of few outer products with sparse factors, plus noise, rows and
-// columns of zeros, vectors, and running state. Drawn from a seed.
+// Generates realistic updates from a seed: noisy low-rank matrices with zero rows and columns, vectors, and running
+// state.
 import { Random } from '#training/runtime/random.ts'
 import { type Layout, updateLayout } from '../layout.ts'
 
