@@ -1,5 +1,5 @@
-// Waiting times between attempts: exponential, with jitter so that many nodes that lost the same link do not return
-// in step, and bounded. Randomness is given by the caller.
+// Capped exponential backoff with jitter, so that clients that lost the same link do not reconnect in lockstep. The
+// caller supplies the randomness.
 import { setTimeout as delay } from 'node:timers/promises'
 
 import { pushbackMs } from './pushback.ts'
@@ -7,11 +7,11 @@ import { pushbackMs } from './pushback.ts'
 export interface BackoffOptions {
   readonly initialMs: number
   readonly maximumMs: number
-  /** Another maximum for as long as the waits since the last success add up to less than this time. */
+  /** A lower cap that applies until the delays since the last success add up to `forMs`. */
   readonly early?: { readonly maximumMs: number; readonly forMs: number }
 }
 
-/** A peer that was away for no longer than it takes to start again is found within 5 s of its return; a longer outage is left alone. */
+/** Reconnects within 5 s of a peer's restart, and backs off further during a longer outage. */
 export const RECONNECT_BACKOFF: BackoffOptions = {
   initialMs: 500,
   maximumMs: 30_000,
@@ -21,8 +21,8 @@ export const RECONNECT_BACKOFF: BackoffOptions = {
 type Steps = Pick<BackoffOptions, 'initialMs' | 'maximumMs'>
 
 /**
- * The wait after a failure: between half of and the whole of a step, which doubles up to the maximum.
- * @param failures in a row, before this one
+ * Returns a delay between 50% and 100% of a step that doubles up to the maximum.
+ * @param failures consecutive failures before this one
  * @param random uniform in [0, 1)
  */
 export function backoffMs({ initialMs, maximumMs }: Steps, failures: number, random: number): number {
@@ -42,7 +42,7 @@ export class Backoff {
     this.#options = options
   }
 
-  /** @param error that may say how long to wait */
+  /** Returns the next delay in ms. @param error may carry a server-requested delay, which takes precedence */
   next(error?: Error): number {
     const askedMs = error && pushbackMs(error, this.#random())
     if (askedMs !== undefined) return askedMs
@@ -55,7 +55,7 @@ export class Backoff {
     return waitMs
   }
 
-  /** After a success, or after progress: the next failure waits the shortest time again. */
+  /** Call after success or progress to restart from the initial delay. */
   reset(): void {
     this.#failures = 0
     this.#waitedMs = 0
@@ -68,7 +68,7 @@ export class Backoff {
   }
 }
 
-/** Resolves after the time; rejects with the signal's reason as soon as it is aborted. */
+/** Resolves after the delay, or rejects with the signal's reason on abort. */
 export async function sleep(milliseconds: number, signal: AbortSignal): Promise<void> {
   try {
     await delay(milliseconds, undefined, { signal })

@@ -33,14 +33,14 @@ async function receive(body: PassThrough, room = 1e9): Promise<BodyEnd> {
   return receiveBody(body, { file, check, room, onBytes })
 }
 
-describe('a body', () => {
+describe('receiveBody', () => {
   it.each([
-    { name: 'nothing', length: 0, piece: 1 },
+    { name: 'zero bytes', length: 0, piece: 1 },
     { name: 'a few bytes', length: 10, piece: 3 },
-    { name: 'more pieces than a batch has', length: 3_000, piece: 1 },
-    { name: 'more bytes than a batch has', length: 5_000_000, piece: 65_536 },
-    { name: 'pieces larger than a batch', length: 5_000_000, piece: 1_500_000 },
-  ])('reaches the disk and the check: $name', async ({ length, piece }) => {
+    { name: 'more chunks than one batch', length: 3_000, piece: 1 },
+    { name: 'more bytes than one batch', length: 5_000_000, piece: 65_536 },
+    { name: 'chunks larger than a batch', length: 5_000_000, piece: 1_500_000 },
+  ])('writes and validates a body of $name', async ({ length, piece }) => {
     const body = new PassThrough()
     const all = bytes(length)
     const received = receive(body)
@@ -54,7 +54,7 @@ describe('a body', () => {
     expect([check.size, counted]).toEqual([length, length])
   })
 
-  it('gives the memory of its pieces back once they are written, but not memory that others use', async () => {
+  it('frees written chunks but leaves shared buffers intact', async () => {
     const [own, shared] = [new Uint8Array(1_000), new Uint8Array(1_000)]
     const body = new PassThrough()
     const received = receive(body)
@@ -64,7 +64,7 @@ describe('a body', () => {
     expect([own.byteLength, shared.byteLength]).toEqual([0, 1_000])
   })
 
-  it('that breaks off leaves on the disk what had arrived, and the check knows it', async () => {
+  it('writes and validates the bytes received before a disconnect', async () => {
     const body = new PassThrough()
     const received = receive(body)
     body.write(bytes(1_000))
@@ -74,7 +74,7 @@ describe('a body', () => {
     expect([(await readFile(path)).length, check.size]).toEqual([1_000, 1_000])
   })
 
-  it('that had broken off before it was looked at is interrupted', async () => {
+  it('reports an already destroyed body as interrupted', async () => {
     const body = new PassThrough()
     body.on('error', () => undefined)
     body.destroy(new Error('gone'))
@@ -82,7 +82,7 @@ describe('a body', () => {
     expect(await receive(body)).toBe('interrupted')
   })
 
-  it('that stands still is on the disk all the same', async () => {
+  it('writes a partial batch when the body stalls', async () => {
     const body = new PassThrough()
     const received = receive(body)
     body.write(bytes(100))
@@ -91,7 +91,7 @@ describe('a body', () => {
     expect(await received).toBe('whole')
   })
 
-  it('that is too long ends before the piece that is too much', async () => {
+  it('stops before the chunk that exceeds the size limit', async () => {
     const body = new PassThrough()
     const received = receive(body, 150)
     body.write(bytes(100))
@@ -100,7 +100,7 @@ describe('a body', () => {
     expect([(await readFile(path)).length, check.size, body.destroyed]).toEqual([100, 100, false])
   })
 
-  it('is not accepted when the disk failed while more was arriving', async () => {
+  it('rejects and truncates the file when a background fsync fails', async () => {
     file.datasync = async () => Promise.reject(new Error('EIO'))
     const body = new PassThrough()
     const received = receive(body)
@@ -109,7 +109,7 @@ describe('a body', () => {
     expect((await readFile(path)).length).toBe(0)
   })
 
-  it('is not accepted by a disk that refuses it', async () => {
+  it('rejects when a write fails', async () => {
     await file.close()
     file = await open(path, 'r')
     const body = new PassThrough()

@@ -1,31 +1,31 @@
-// Brings the body of a request or a response to the disk in large writes, and shows every byte to a check on the way, so that
-// nothing is read again. While one batch is written the next arrives and the one being written is checked; a sender that is faster than the
-// disk is made to wait. What had arrived when a connection ended is on the disk as well: the sender goes on from there.
+// Streams an HTTP body to disk in large batches and validates it on the way, so the file is never re-read. Receiving,
+// writing and validation overlap, and a slow disk applies backpressure. Bytes received before a disconnect are written
+// too, so the transfer can resume.
 import type { FileHandle } from 'node:fs/promises'
 import { finished, type Readable } from 'node:stream'
 
-/** Bytes that make a batch; about twice as many are in memory for one body. */
+/** Batch size. About two batches per body are in memory at once. */
 const BATCH_BYTES = 1024 * 1024
-/** Pieces that make a batch, however small they are. */
+/** Maximum number of chunks per batch. */
 const BATCH_PIECES = 256
-/** Bytes after which the disk begins to make durable what it was given, while more arrives. */
+/** A background fsync starts each time this many bytes have been written. */
 const FLUSH_BYTES = 4 * BATCH_BYTES
-/** What has arrived is written after this time even if it is little: on a slow link, progress must survive, too. */
+/** A partial batch is written after this delay, so that progress on a slow link is not lost. */
 const LONGEST_WAIT_MS = 100
 
-/** Looks at the bytes of a file from its first one on. */
+/** A streaming validator that sees the file's bytes in order from the start. */
 export interface BodyCheck {
   /** Bytes seen so far. */
   readonly size: number
-  /** Takes the bytes that follow. */
+  /** Consumes the next chunk. */
   push(bytes: Uint8Array): void
 }
 
 export interface BodyTarget {
   readonly file: FileHandle
-  /** Knows the file's bytes so far, and is shown those that follow. */
+  /** Must have seen the file's existing bytes. Receives the new ones. */
   readonly check: BodyCheck
-  /** The most bytes that may come. */
+  /** Maximum number of bytes to accept. */
   readonly room: number
   readonly onBytes?: (count: number) => void
 }
@@ -33,8 +33,8 @@ export interface BodyTarget {
 export type BodyEnd = 'whole' | 'interrupted' | 'tooLong'
 
 /**
- * Rejects when the disk does; then the check no longer says what the file holds, which is nothing where bytes may be lost. The body is
- * not destroyed.
+ * Rejects on a disk error, after which the check no longer matches the file. If an fsync failed, the file is truncated
+ * to zero. Does not destroy the body stream.
  */
 export async function receiveBody(body: Readable, target: BodyTarget): Promise<BodyEnd> {
   const batches = new Batches(body, target)
@@ -42,7 +42,7 @@ export async function receiveBody(body: Readable, target: BodyTarget): Promise<B
   try {
     for (let batch = await batches.next(); batch.length > 0; batch = await batches.next()) {
       const written = writeFully(target.file, batch, target.check.size)
-      // Should checking throw, the write has been waited for by nobody.
+      // Avoids an unhandled rejection if the check throws before the write is awaited.
       written.catch(() => undefined)
       for (const piece of batch) target.check.push(piece)
       await written
@@ -57,7 +57,7 @@ export async function receiveBody(body: Readable, target: BodyTarget): Promise<B
   return batches.end ?? 'interrupted'
 }
 
-/** Shows a check the bytes of a file from where it is to before `end`: those that were written when nobody looked. */
+/** Replays the file's bytes [check.size, end) into the check, to resume a transfer that it has not seen. */
 export async function catchUp(check: BodyCheck, file: FileHandle, end: number): Promise<void> {
   const buffer = Buffer.allocUnsafe(Math.min(BATCH_BYTES, Math.max(0, end - check.size)))
   while (check.size < end) {
@@ -69,8 +69,8 @@ export async function catchUp(check: BodyCheck, file: FileHandle, end: number): 
 }
 
 /**
- * Has the disk work while the network does, so that the flush before an acknowledgement finds little left to do. An error is
- * kept and thrown, and the file emptied: the kernel tells of it once, and no later flush would hear of it.
+ * Fsyncs in the background so that the final fsync before the acknowledgment is fast. On failure it truncates the file
+ * and throws, because the kernel reports a write error only once.
  */
 class Flushes {
   readonly #file: FileHandle
@@ -88,7 +88,7 @@ class Flushes {
     this.#running = this.#flush()
   }
 
-  /** The file may be closed after this. */
+  /** Waits for any running fsync, after which the file may be closed. */
   async end(): Promise<void> {
     await this.#running
     if (this.#failure) await this.#file.truncate(0)
@@ -109,7 +109,7 @@ class Flushes {
   }
 }
 
-/** Collects what a body's events bring. */
+/** Groups a body's chunks into batches. */
 class Batches {
   readonly #body: Readable
   readonly #target: BodyTarget
@@ -120,7 +120,7 @@ class Batches {
   #received = 0
   #wake: (() => void) | undefined
   #due: NodeJS.Timeout | undefined
-  /** How the body ended; undefined while more may come. */
+  /** Undefined until the body has ended. */
   end: BodyEnd | undefined
 
   constructor(body: Readable, target: BodyTarget) {
@@ -132,7 +132,7 @@ class Batches {
     body.on('data', this.#onData)
   }
 
-  /** The next batch; what is left when the body has ended; nothing after that. */
+  /** Returns the next batch, which may be partial, or an empty array once the body is exhausted. */
   async next(): Promise<Buffer[]> {
     if (!this.#isFull() && this.end === undefined) {
       if (this.#bytes > 0) this.#wakeSoon()
@@ -146,7 +146,7 @@ class Batches {
     return batch
   }
 
-  /** Leaves the body to whoever comes next. */
+  /** Detaches from the body stream. */
   release(): void {
     clearTimeout(this.#due)
     this.#body.off('data', this.#onData)
@@ -185,14 +185,14 @@ class Batches {
 }
 
 /**
- * Gives a piece's memory back at once. Left to the garbage collector, megabytes of pieces pile up, and it then goes through the
- * whole heap again and again: more work than receiving. A piece that shares its memory with others is left alone.
+ * Frees a chunk's memory immediately. Otherwise chunks pile up and trigger full garbage collections, which cost more
+ * than the transfer itself. Skips chunks that share their buffer.
  */
 function release({ buffer, byteLength }: Buffer): void {
   if (buffer instanceof ArrayBuffer && buffer.byteLength === byteLength) buffer.transfer(0)
 }
 
-/** Writes all of the pieces, one after another, from this position of the file on. */
+/** Writes all chunks at `position`, retrying short writes. */
 export async function writeFully(
   file: FileHandle,
   pieces: readonly Uint8Array[],
@@ -207,7 +207,7 @@ export async function writeFully(
   }
 }
 
-/** What of the pieces comes after the first `count` bytes. */
+/** Drops the first `count` bytes from a list of chunks. */
 function after(pieces: readonly Uint8Array[], count: number): Uint8Array[] {
   let left = count
   return pieces.flatMap((piece) => {

@@ -1,6 +1,6 @@
-// gRPC clients of the hub or an edge controller: TLS with what its endpoint trusts and nothing else, the endpoint's fixed server
-// name whatever address is dialled, and the bearer token of this moment on every call. The connection is kept alive only while a call is open, so an
-// idle client costs a metered link nothing.
+// Creates gRPC clients for the hub or an edge controller. TLS trusts only the endpoint's certificates and verifies a
+// fixed server name for any address. Every call carries the current bearer token. Keepalives are sent only during
+// calls, so an idle client uses no traffic on a metered link.
 import {
   type ChannelCredentials,
   type ClientOptions,
@@ -22,16 +22,16 @@ type ClientConstructor<Client> = new (
   options: Partial<ClientOptions>,
 ) => Client
 
-/** How often the hub is asked for a sign of life while a call is open, and how long that may take. */
+/** The interval and timeout of keepalive pings during a call. */
 export interface Keepalive {
   readonly timeMs: number
   readonly timeoutMs: number
 }
 
-/** A connection that died without a word is given up within their sum. */
+/** A silently dropped connection is detected within timeMs + timeoutMs. */
 export const KEEPALIVE: Keepalive = { timeMs: 20_000, timeoutMs: 8_000 }
 
-/** @param Client a generated client, such as ParticipationClient. The caller closes what it gets. */
+/** @param Client a generated client class, such as ParticipationClient. The caller must close the result. */
 export function createHubClient<Client>(
   Client: ClientConstructor<Client>,
   hub: HubEndpoint,
@@ -57,13 +57,13 @@ const CHANNEL_OPTIONS: ClientOptions = {
   'grpc.max_send_message_length': MAXIMUM_MESSAGE_BYTES,
   'grpc.initial_reconnect_backoff_ms': RECONNECT_BACKOFF.initialMs,
   'grpc.max_reconnect_backoff_ms': RECONNECT_BACKOFF.maximumMs,
-  // A new client is a new connection: how often to try is its owner's decision alone.
+  // Give each client its own connection, so that the caller alone controls retries.
   'grpc.use_local_subchannel_pool': 1,
-  // The environment is read once for calls and bytes, by proxy.ts; gRPC reads it in another way.
+  // proxy.ts resolves the proxy for both gRPC and HTTP. gRPC would interpret the environment differently.
   'grpc.enable_http_proxy': 0,
 }
 
-/** What gRPC itself adds for a proxy that it finds in the environment. */
+/** The options that gRPC would set for a proxy configured in the environment. */
 function throughProxy(hub: HubEndpoint, { username, password }: URL): ClientOptions {
   return {
     'grpc.http_connect_target': `dns:${formatHubAddress(hub)}`,
@@ -71,10 +71,10 @@ function throughProxy(hub: HubEndpoint, { username, password }: URL): ClientOpti
   }
 }
 
-/** For another pod's token the hub has the second one. */
+/** The hub returns PERMISSION_DENIED for a token that belongs to another pod. */
 const REFUSALS = new Set([status.UNAUTHENTICATED, status.PERMISSION_DENIED])
 
-/** Tells the endpoint of calls whose token was not taken. */
+/** Notifies the endpoint when a call's token is rejected. */
 function sayingRefusals({ onRefused }: HubEndpoint): Interceptor {
   return (options, nextCall) =>
     new InterceptingCall(nextCall(options), {
@@ -105,7 +105,7 @@ function withToken(transport: ChannelCredentials, hub: HubEndpoint): ChannelCred
   return credentials.combineChannelCredentials(transport, bearer)
 }
 
-/** The reason that a gRPC error carries in its trailer. */
+/** Returns the reason from a gRPC error's trailer, if present. */
 export function reasonOf(error: unknown): string | undefined {
   const { metadata } = error as Partial<{ metadata: { get: (key: string) => unknown[] } }>
   const reason = metadata?.get(REASON_TRAILER)[0]

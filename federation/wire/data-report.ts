@@ -1,16 +1,16 @@
-// What a node reports of its data set, and when that deserves a warning.
+// A node's data set report, and the rule for warning about dropped data.
 import { z } from 'zod'
 
 import { SKIP_REASONS, type SkipReason } from './skipped.ts'
 
-/** Of one report, and of a sum of reports. */
+/** Applies to a single report and to a sum of reports. */
 export const MAX_REASONS = 64
 export const MAX_NOTES = 10
 export const MAX_NOTE_LENGTH = 512
-/** A node that drops more of its data gets a warning. */
+/** Dropping more than this share of the data triggers a warning. */
 const WARNING_SHARE = 0.01
 
-/** The sum over any fleet stays a safe integer. */
+/** Capped so that fleet-wide sums remain safe integers. */
 const Count = z.int().min(0).max(1e11)
 
 /** Accepts reasons that a later release adds. */
@@ -56,7 +56,7 @@ export function describeLoss({ rows, samples, skipped }: DataReport): string | u
   return `${(100 * share).toFixed(1)} % of the data is dropped: ${formatCounts({ ...lostRows, ...lostSamples })}`
 }
 
-/** Lines for people: what was skipped, and the notes. None if there is nothing to tell. */
+/** Human-readable lines with the skip counts and notes. Empty if there is nothing to report. */
 export function describeData(report: DataReport): string[] {
   const { samples, skipped, notes } = report
   const counts = formatCounts(skipped)
@@ -64,7 +64,7 @@ export function describeData(report: DataReport): string[] {
   return [...(counts ? [`${samples} samples; skipped: ${counts}`] : []), ...(loss ? [loss] : []), ...notes]
 }
 
-/** Windows across a gap never existed, so they are no loss. */
+/** Excludes `gap`: windows that would span a gap never existed, so they are not lost data. */
 function lossesIn(skipped: SkipCounts, unit: 'row' | 'sample'): SkipCounts {
   const isLoss = (reason: string): boolean =>
     reason !== 'gap' &&

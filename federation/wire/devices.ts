@@ -1,4 +1,5 @@
-// What a node says of the device that it trains on. It ends in the campaign's status, so its words and size are bounded.
+// A node's report of the accelerator it trains on. It goes into the campaign's status, so values and size are
+// restricted.
 import { z } from 'zod'
 
 const LONGEST_MESSAGE = 512

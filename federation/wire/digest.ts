@@ -1,4 +1,4 @@
-// Content digests as they stand on the wire: `sha256:` and 64 lower-case hexadecimal digits.
+// Content digests in wire format: `sha256:` followed by 64 lowercase hex digits.
 import { createHash } from 'node:crypto'
 import { createReadStream } from 'node:fs'
 import { pipeline } from 'node:stream/promises'
@@ -9,7 +9,7 @@ export function isDigest(value: string): boolean {
   return DIGEST.test(value)
 }
 
-/** The 64 digits of a digest; they are safe as a file name. */
+/** Validates a digest and returns its hex part, which is safe to use as a file name. */
 export function digestHex(digest: string): string {
   if (!isDigest(digest)) {
     throw new Error(
@@ -23,12 +23,12 @@ export function digestOf(bytes: Uint8Array): string {
   return `sha256:${createHash('sha256').update(bytes).digest('hex')}`
 }
 
-/** The digest of bytes that pass by. */
+/** Computes a digest incrementally. */
 export class RunningDigest {
   readonly #hash = createHash('sha256')
   #size = 0
 
-  /** Bytes taken so far. */
+  /** Bytes hashed so far. */
   get size(): number {
     return this.#size
   }
@@ -38,7 +38,7 @@ export class RunningDigest {
     this.#size += bytes.byteLength
   }
 
-  /** Of the bytes so far; more may follow. */
+  /** The digest of the bytes so far. More bytes may be pushed afterward. */
   value(): string {
     return `sha256:${this.#hash.copy().digest('hex')}`
   }

@@ -47,8 +47,8 @@ function options(changes: Partial<DownloadOptions> = {}): DownloadOptions {
 
 const partialPath = () => join(folder, `${digestHex(blob.digest)}.partial`)
 
-describe('a download', () => {
-  it('leaves exactly the whole file, and does not fetch it twice', async () => {
+describe('downloadBlob', () => {
+  it('stores only the complete file and does not download it twice', async () => {
     const path = await downloadBlob(blob, folder, options())
     expect((await readFile(path)).equals(BYTES)).toBe(true)
     expect(await readdir(folder)).toEqual([digestHex(blob.digest)])
@@ -56,7 +56,7 @@ describe('a download', () => {
     expect(hub.requests).toHaveLength(1)
   })
 
-  it('is made again when the disk could not keep it, of which the kernel tells once', async () => {
+  it('restarts from zero after a failed fsync', async () => {
     await failNext('datasync', 'EIO')
     await expect(downloadBlob(blob, folder, options())).rejects.toMatchObject({ reason: 'DiskUnusable' })
     const path = await downloadBlob(blob, folder, options())
@@ -64,7 +64,7 @@ describe('a download', () => {
     expect(hub.requests.map(({ range }) => range)).toEqual([undefined, undefined])
   })
 
-  it('sends the token of the moment with each request', async () => {
+  it('sends the current token with each request', async () => {
     let count = 0
     http.destroy()
     http = new HubHttp({ ...hub.endpoint, readToken: async () => `token-${++count}` })
@@ -73,7 +73,7 @@ describe('a download', () => {
     expect(hub.requests.map(({ token }) => token)).toEqual(['token-1', 'token-2'])
   })
 
-  it('goes on where the connection was cut, at any byte', async () => {
+  it('resumes after a disconnect at any byte', async () => {
     const cuts = Array.from({ length: 12 }, () => Math.floor(Math.random() * 60_000))
     hub.faults = cuts.map((cutResponseAfter) => ({ cutResponseAfter }))
     const path = await downloadBlob(blob, folder, options({ maximumFruitlessAttempts: 100 }))
@@ -83,7 +83,7 @@ describe('a download', () => {
     expect(starts.at(-1)).toBeGreaterThan(0)
   })
 
-  it('tells the hub what it may take of the link, if that is limited', async () => {
+  it('sends its bandwidth limit to the hub only if it has one', async () => {
     const limited = new HubHttp(hub.endpoint, { pacer: new Pacer(125_000) })
     await downloadBlob(blob, folder, options({ http: limited }))
     await downloadBlob(hub.addBlob(randomBytes(10)), folder, options())
@@ -91,28 +91,28 @@ describe('a download', () => {
     limited.destroy()
   })
 
-  it('goes on from what an earlier process left', async () => {
+  it('resumes a partial file left by an earlier process', async () => {
     await writeFile(partialPath(), BYTES.subarray(0, 100_000))
     await downloadBlob(blob, folder, options())
     expect(hub.requests.map(({ range }) => range)).toEqual(['bytes=100000-'])
   })
 
   it.each([
-    { name: 'has other bytes', left: randomBytes(5000) },
+    { name: 'is corrupt', left: randomBytes(5000) },
     { name: 'is longer than the blob', left: randomBytes(300_001) },
-  ])('starts over when what an earlier process left $name', async ({ left }) => {
+  ])('restarts from zero when the partial file $name', async ({ left }) => {
     await writeFile(partialPath(), left)
     const path = await downloadBlob(blob, folder, options())
     expect((await readFile(path)).equals(BYTES)).toBe(true)
   })
 
-  it('starts over when a file of the final name has other bytes', async () => {
+  it('downloads again when the final file is corrupt', async () => {
     await writeFile(join(folder, digestHex(blob.digest)), randomBytes(300_000))
     const path = await downloadBlob(blob, folder, options())
     expect((await readFile(path)).equals(BYTES)).toBe(true)
   })
 
-  it('fetches again what was changed after this process had verified it, and nothing else', async () => {
+  it('downloads a verified file again only if it was modified', async () => {
     const verified = new VerifiedFiles()
     const path = await downloadBlob(blob, folder, options({ verified }))
     await downloadBlob(blob, folder, options({ verified }))
@@ -123,14 +123,14 @@ describe('a download', () => {
     expect(hub.requests).toHaveLength(2)
   })
 
-  it('fetches again after a byte was changed on the way', async () => {
+  it('retries after a byte is corrupted in transit', async () => {
     hub.faults = [{ flipByte: 77 }]
     const path = await downloadBlob(blob, folder, options())
     expect((await readFile(path)).equals(BYTES)).toBe(true)
     expect(hub.requests.map(({ range }) => range)).toEqual([undefined, undefined])
   })
 
-  it('gives up on a hub that always sends other bytes, and leaves nothing', async () => {
+  it('fails after three corrupt downloads and leaves no files', async () => {
     hub.faults = [
       { flipByte: 1 },
       { cutResponseAfter: 10 },
@@ -143,17 +143,20 @@ describe('a download', () => {
   })
 
   it.each<{ name: string; fault: Fault }>([
-    { name: 'says so in its length', fault: { extraBytes: 10 } },
-    { name: 'hides its length', fault: { extraBytes: 10, hideLength: true } },
-    { name: 'hides its length and never ends', fault: { extraBytes: 5_000_000, hideLength: true } },
-  ])('never takes more bytes than announced from a hub that $name', async ({ fault }) => {
+    { name: 'declares a larger content-length', fault: { extraBytes: 10 } },
+    { name: 'omits content-length', fault: { extraBytes: 10, hideLength: true } },
+    {
+      name: 'omits content-length and sends megabytes extra',
+      fault: { extraBytes: 5_000_000, hideLength: true },
+    },
+  ])('never writes more than the expected size when the hub $name', async ({ fault }) => {
     hub.faults = [fault]
     await expect(downloadBlob(blob, folder, options())).rejects.toMatchObject({ reason: 'BlobSizeMismatch' })
     expect((await stat(partialPath())).size).toBeLessThanOrEqual(blob.size)
     expect(hub.requests).toHaveLength(1)
   })
 
-  it.each([401, 429, 500, 503])('tries again after status %i', async (status) => {
+  it.each([401, 429, 500, 503])('retries after status %i', async (status) => {
     hub.faults = [{ status }]
     await downloadBlob(blob, folder, options())
     expect(hub.requests).toHaveLength(2)
@@ -162,13 +165,13 @@ describe('a download', () => {
   it.each([
     { status: 403, title: 'NotForThisPod' },
     { status: 404, title: 'UnknownBlob' },
-  ])('takes $status as final and names its reason', async ({ status, title }) => {
+  ])('does not retry status $status and reports its reason', async ({ status, title }) => {
     hub.faults = [{ status, title }]
     await expect(downloadBlob(blob, folder, options())).rejects.toMatchObject({ reason: title })
     expect(hub.requests).toHaveLength(1)
   })
 
-  it('gives up a connection on which nothing moves, and tries again', async () => {
+  it('times out a stalled connection and retries', async () => {
     hub.faults = [{ silent: true }]
     const errors: string[] = []
     const onRetry = (error: Error) => errors.push(error.message)
@@ -176,7 +179,7 @@ describe('a download', () => {
     expect(errors).toEqual(['the connection stalled: fewer than 1 bytes in 0.2 s moved'])
   })
 
-  it('goes on over another connection when one falls silent in the middle of the bytes', async () => {
+  it('resumes on a new connection when a transfer stalls midway', async () => {
     const link = await Link.open({ port: hub.endpoint.port, bytesPerSecond: 600_000 })
     const behindLink = new HubHttp({ ...hub.endpoint, port: link.port })
     const running = downloadBlob(
@@ -192,14 +195,14 @@ describe('a download', () => {
     link.close()
   })
 
-  it('gives up after some attempts without a further byte', async () => {
+  it('fails after the maximum number of attempts without progress', async () => {
     hub.faults = Array.from({ length: 9 }, () => ({ status: 503, title: 'Busy' }))
     const attempt = downloadBlob(blob, folder, options({ maximumFruitlessAttempts: 3 }))
     await expect(attempt).rejects.toThrow('the hub answered 503 Busy')
     expect(hub.requests).toHaveLength(3)
   })
 
-  it("ends with the signal's reason", async () => {
+  it("rejects with the signal's reason on abort", async () => {
     hub.faults = [{ silent: true }]
     const controller = new AbortController()
     const running = downloadBlob(blob, folder, options({ signal: controller.signal }))
@@ -207,7 +210,7 @@ describe('a download', () => {
     await expect(running).rejects.toThrow('a newer round')
   })
 
-  it('takes an empty blob', async () => {
+  it('downloads an empty blob', async () => {
     const path = await downloadBlob(hub.addBlob(Buffer.alloc(0)), folder, options())
     expect((await stat(path)).size).toBe(0)
   })
@@ -217,14 +220,19 @@ describe('a download', () => {
     { digest: `sha256:${'A'.repeat(64)}`, size: 1 },
     { digest: `sha256:${'a'.repeat(64)}`, size: 3 * 1024 ** 3 },
     { digest: `sha256:${'a'.repeat(64)}`, size: -1 },
-  ])('asks for nothing when the announcement is $digest with $size bytes', async (announced) => {
-    await expect(downloadBlob(announced, folder, options())).rejects.toThrow(/expected sha256|allowed are/)
-    expect(hub.requests).toEqual([])
-  })
+  ])(
+    'rejects the invalid reference $digest with $size bytes without sending a request',
+    async (announced) => {
+      await expect(downloadBlob(announced, folder, options())).rejects.toThrow(
+        /expected sha256|expected 0 to/,
+      )
+      expect(hub.requests).toEqual([])
+    },
+  )
 })
 
-describe('the connection', () => {
-  it('trusts the given authority and no other', async () => {
+describe('download TLS', () => {
+  it('rejects a server certificate from a different CA', async () => {
     http.destroy()
     const { authority } = await testCertificate()
     http = new HubHttp({ ...hub.endpoint, authority })

@@ -1,7 +1,6 @@
-// Fetches a content-addressed blob from the hub into a folder. The file appears under its final name only when it is
-// whole, has the announced digest and is on disk; until then a `.partial` file beside it holds what has arrived, also
-// across restarts. Never more bytes than announced are written, and none is read again but those that an earlier process
-// left. One caller at a time for a blob in a folder.
+// Resumable download of a content-addressed blob. Bytes go to a `.partial` file, which survives restarts and is renamed
+// only after the digest is verified and the file is fsynced. Never writes more than the declared size, and re-reads
+// only bytes left by an earlier process. Concurrent downloads of one blob into one directory are not supported.
 import { constants } from 'node:fs'
 import type { IncomingMessage } from 'node:http'
 import { type FileHandle, mkdir, open, rename, rm, stat } from 'node:fs/promises'
@@ -28,19 +27,19 @@ export interface DownloadOptions {
   readonly signal: AbortSignal
   /** Uniform in [0, 1). */
   readonly random: () => number
-  /** Called before each wait for another attempt. */
+  /** Called before each backoff delay. */
   readonly onRetry?: (error: Error, waitMs: number) => void
-  /** Attempts in a row that bring no further byte before giving up. */
+  /** Maximum number of consecutive attempts without progress. */
   readonly maximumFruitlessAttempts?: number
   readonly backoff?: BackoffOptions
   readonly pace?: Pace
-  /** Files that need not be read to know that they are whole. */
+  /** Cache of verified files, to avoid hashing them again. */
   readonly verified?: VerifiedFiles
 }
 
-/** A download that another attempt would not mend. `reason` is CamelCase, the message a sentence. */
+/** A non-retryable download failure. `reason` is a CamelCase code. */
 export class DownloadRefused extends Error {
-  override readonly name = 'DownloadRefused'
+  override readonly name = 'DownloadError'
   readonly reason: string
 
   constructor(reason: string, message: string, options?: ErrorOptions) {
@@ -50,12 +49,12 @@ export class DownloadRefused extends Error {
 }
 
 const DEFAULT_FRUITLESS_ATTEMPTS = 8
-/** Whole transfers with another digest before giving up. */
+/** Maximum number of completed downloads with a digest mismatch. */
 const MAXIMUM_CORRUPT = 3
-/** Statuses after which the same request may succeed: token being rotated, overload, restart. */
+/** Retryable 4xx statuses: token rotation, timeout, overload. */
 const PASSING_STATUSES = new Set([401, 408, 425, 429])
 
-/** @returns the path of the whole, verified file in `folder` */
+/** @returns the path of the complete, verified file in `folder` */
 export async function downloadBlob(
   blob: BlobReference,
   folder: string,
@@ -82,7 +81,7 @@ export async function downloadBlob(
   }
 }
 
-/** What has arrived of a blob, with its digest: kept from attempt to attempt, so that no byte is read twice. */
+/** A partial download. Its running digest is cached between attempts to avoid re-reading the file. */
 class Partial {
   readonly path: string
   #digest: RunningDigest | undefined
@@ -91,7 +90,7 @@ class Partial {
     this.path = path
   }
 
-  /** The digest of the file's bytes so far. It belongs to the caller until it is kept again. */
+  /** Returns the digest of the file's current contents. The caller owns it until it calls `keep`. */
   async take(file: FileHandle): Promise<RunningDigest> {
     const { size } = await file.stat()
     const kept = this.#digest
@@ -102,13 +101,13 @@ class Partial {
     return digest
   }
 
-  /** For the next attempt; it must be the digest of exactly what the file holds. */
+  /** Caches the digest for the next attempt. It must match the file's contents exactly. */
   keep(digest: RunningDigest): void {
     this.#digest = digest
   }
 }
 
-/** Decides whether a failed attempt is followed by another, and waits until then. */
+/** Decides whether to retry a failed attempt, and waits out the backoff. */
 class Patience {
   readonly #options: DownloadOptions
   readonly #backoff: Backoff
@@ -134,7 +133,7 @@ class Patience {
   }
 }
 
-/** Throws what another attempt would not mend. */
+/** Returns the error if it is retryable, and throws otherwise. */
 function passingError(error: unknown): Error {
   if (!(error instanceof Error) || error instanceof DownloadRefused) throw error
   if (!isDiskUnusable(error)) return error
@@ -143,23 +142,23 @@ function passingError(error: unknown): Error {
 
 class BlobCorrupt extends Error {}
 
-/** Where a downloaded blob lies. */
+/** Returns a blob's local path. Throws if its declared size is out of range. */
 export function blobFile(folder: string, blob: BlobReference): string {
   if (!Number.isSafeInteger(blob.size) || blob.size < 0 || blob.size > MAXIMUM_BLOB_BYTES) {
     throw new DownloadRefused(
       'BlobTooLarge',
-      `blob ${blob.digest} is announced with ${blob.size} bytes, allowed are 0 to ${MAXIMUM_BLOB_BYTES}`,
+      `blob ${blob.digest} declares ${blob.size} bytes; expected 0 to ${MAXIMUM_BLOB_BYTES}`,
     )
   }
   return join(folder, digestHex(blob.digest))
 }
 
-/** What has arrived of the file so far. */
+/** The path of the incomplete download for `path`. */
 export function partialFile(path: string): string {
   return `${path}.partial`
 }
 
-/** Whether the file has just the announced bytes; read only where nobody has seen them before. */
+/** Whether the file matches the blob's size and digest. Skips hashing if it is in the verified cache. */
 export async function isWhole(path: string, blob: BlobReference, verified?: VerifiedFiles): Promise<boolean> {
   if (await verified?.has(path)) return true
   if ((await sizeOf(path)) !== blob.size) return false
@@ -168,7 +167,7 @@ export async function isWhole(path: string, blob: BlobReference, verified?: Veri
   return true
 }
 
-/** Afterwards the partial file is whole, has the announced digest and is on the disk. */
+/** Downloads the remaining bytes. On success the partial file is complete, verified and fsynced. */
 async function fetchRest(blob: BlobReference, partial: Partial, options: DownloadOptions): Promise<void> {
   await using file = await open(partial.path, constants.O_RDWR | constants.O_CREAT)
   if ((await file.stat()).size > blob.size) await file.truncate(0)
@@ -194,7 +193,7 @@ async function fetchRest(blob: BlobReference, partial: Partial, options: Downloa
 
 interface Position {
   readonly blob: BlobReference
-  /** Of the bytes that are there. */
+  /** The digest of the bytes already on disk. */
   readonly digest: RunningDigest
 }
 
@@ -217,7 +216,7 @@ async function receive(
   }
 }
 
-/** The digest of what the file holds when the response's body starts; the file ends there. */
+/** Checks the status and aligns the file with the start of the response body. Returns the file's digest. */
 async function atStartOfBody(
   response: IncomingMessage,
   file: FileHandle,
@@ -225,7 +224,7 @@ async function atStartOfBody(
 ): Promise<RunningDigest> {
   switch (response.statusCode) {
     case 200:
-      // Only when it must be: a connection that ends before anybody reads its body takes along what had arrived of it.
+      // Avoid an unnecessary await: if the connection closes before the body is read, its buffered bytes are lost.
       if (digest.size > 0) await file.truncate(0)
       return new RunningDigest()
     case 206: {
@@ -233,11 +232,11 @@ async function atStartOfBody(
       if (range === `bytes ${digest.size}-${blob.size - 1}/${blob.size}`) return digest
       await file.truncate(0)
       const got = range ?? 'no content-range'
-      throw new Error(`blob ${blob.digest}: asked for bytes from ${digest.size} of ${blob.size}, got ${got}`)
+      throw new Error(`blob ${blob.digest}: requested bytes from ${digest.size} of ${blob.size}, got ${got}`)
     }
     case 416:
       await file.truncate(0)
-      throw new Error(`blob ${blob.digest}: the hub has no byte ${digest.size} of it`)
+      throw new Error(`blob ${blob.digest}: the hub rejected the range starting at byte ${digest.size}`)
     default:
       throw await failure(response, blob)
   }
@@ -254,7 +253,7 @@ async function failure(response: IncomingMessage, blob: BlobReference): Promise<
 function tooLong(blob: BlobReference, bytes?: number): DownloadRefused {
   return new DownloadRefused(
     'BlobSizeMismatch',
-    `blob ${blob.digest}: announced with ${blob.size} bytes, the hub sends ${bytes ?? 'more'}`,
+    `blob ${blob.digest}: expected ${blob.size} bytes, but the hub sent ${bytes ?? 'more'}`,
   )
 }
 

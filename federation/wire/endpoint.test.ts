@@ -7,7 +7,7 @@ describe('parseHubAddress', () => {
     { given: 'hub.example.org:443', want: { host: 'hub.example.org', port: 443 } },
     { given: '192.0.2.10:30843', want: { host: '192.0.2.10', port: 30_843 } },
     { given: '[2001:db8::1]:8443', want: { host: '2001:db8::1', port: 8443 } },
-  ])('reads $given, and writes it the same way', ({ given, want }) => {
+  ])('round-trips $given', ({ given, want }) => {
     expect(parseHubAddress(given)).toEqual(want)
     expect(formatHubAddress(want)).toBe(given)
   })
@@ -22,7 +22,7 @@ describe('parseHubAddress', () => {
     'https://hub:443',
     '2001:db8::1:443',
     'hub:44 3',
-  ])('refuses %j and shows what is right', (given) => {
+  ])('rejects %j and shows the expected format', (given) => {
     expect(() => parseHubAddress(given)).toThrow(/expected host:port, such as 192\.0\.2\.10:30843/)
   })
 })

@@ -1,5 +1,5 @@
-// Where the hub, or an edge controller in its place, is, how it shows that it is the one that was meant, and how to prove who
-// is asking: the one value that every client of theirs is given.
+// The connection settings that every client of the hub or an edge controller needs: address, server trust and client
+// token.
 import { X509Certificate } from 'node:crypto'
 import { type PeerCertificate, checkServerIdentity } from 'node:tls'
 
@@ -11,21 +11,21 @@ const MAXIMUM_CERTIFICATE_LENGTH = 64 * 1024
 export interface HubEndpoint {
   readonly host: string
   readonly port: number
-  /** PEM of the authority that signed the server's certificate, or, when pinned, of that certificate; nothing else is trusted. */
+  /** The only trusted certificate, as PEM: the CA or, if pinned, the server's own certificate. */
   readonly authority: string
-  /** Name in the server's certificate, asked for whatever address is dialled; the hub's unless given. */
+  /** The name to verify in the server's certificate, regardless of the address. Defaults to the hub's. */
   readonly serverName?: string
-  /** True: the server's certificate must be `authority` itself, and none that it signed. */
+  /** If true, the server must present `authority` itself, not a certificate signed by it. */
   readonly pinned?: boolean
-  /** Asked anew for each call: tokens are renewed. */
+  /** Called for every request, because tokens rotate. */
   readonly readToken: () => Promise<string>
-  /** Called when the hub does not take the token. */
+  /** Called when the server rejects the token. */
   readonly onRefused?: () => void
-  /** The HTTP proxy on the way there; none unless given. */
+  /** An optional HTTP proxy. */
   readonly proxy?: URL | undefined
 }
 
-/** An edge controller as it was introduced: exactly its certificate, for its address. */
+/** Builds the endpoint of an edge controller, pinned to the certificate that the hub supplied. */
 export function controllerEndpoint(
   { tier, address, certificate }: Parent,
   readToken: HubEndpoint['readToken'],
@@ -46,7 +46,7 @@ export interface ServerIdentity {
   readonly checkServerIdentity: (host: string, certificate: PeerCertificate) => Error | undefined
 }
 
-/** What a TLS client must be told to reach this server and no other. */
+/** Returns the TLS options that authenticate this endpoint's server. */
 export function serverIdentity({ authority, serverName, pinned }: HubEndpoint): ServerIdentity {
   const servername = serverName ?? HUB_SERVER_NAME
   const only = pinned === true ? new X509Certificate(authority).raw : undefined
@@ -55,7 +55,7 @@ export function serverIdentity({ authority, serverName, pinned }: HubEndpoint): 
     servername,
     checkServerIdentity: (_host, certificate) => {
       if (only && !only.equals(certificate.raw))
-        return new Error('the certificate is not the one that was introduced')
+        return new Error('the server certificate does not match the pinned certificate')
       return checkServerIdentity(servername, certificate)
     },
   }
@@ -69,7 +69,7 @@ function isCertificate(pem: string): boolean {
   }
 }
 
-/** Reads `host:port`; an IPv6 address stands in brackets. */
+/** Parses `host:port`. IPv6 addresses must be in brackets. */
 export function parseHubAddress(address: string): { host: string; port: number } {
   const match = /^(?:\[([0-9A-Fa-f:.]+)\]|([A-Za-z0-9._-]+)):(\d{1,5})$/.exec(address)
   const host = match?.[1] ?? match?.[2]

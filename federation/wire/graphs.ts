@@ -1,7 +1,7 @@
-// The files of a compiled model, for all who pass them on without reading them.
+// Lists a compiled model's blobs, for code that forwards them without parsing them.
 import type { Blob, CompiledGraphs } from './generated/tributary.ts'
 
-/** Only those that the campaign has, by their fields. */
+/** Returns the blobs that are set, keyed by field name. */
 export function presentGraphs(graphs: CompiledGraphs | undefined): Record<string, Blob> {
   const fields: Record<string, Blob | undefined> = { ...graphs }
   return Object.fromEntries(Object.entries(fields).flatMap(([field, blob]) => (blob ? [[field, blob]] : [])))

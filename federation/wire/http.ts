@@ -1,5 +1,5 @@
-// One HTTP/1.1 request over TLS to the hub or an edge controller: what its endpoint trusts and nothing else, the endpoint's fixed
-// server name, the bearer token of this moment, and a watchdog that ends a connection on which too few bytes move, so that no peer can hold a caller for ever.
+// The HTTP/1.1 client for the hub and edge controllers. TLS trusts only the endpoint's certificates and verifies a
+// fixed server name. Every request carries the current bearer token, and a watchdog aborts stalled connections.
 import { once } from 'node:events'
 import type { ClientRequest, IncomingHttpHeaders, IncomingMessage } from 'node:http'
 import { Agent, request } from 'node:https'
@@ -13,44 +13,44 @@ import type { Pacer } from './pacer.ts'
 
 const MAXIMUM_PROBLEM_BYTES = 64 * 1024
 
-/** Fewer than this many bytes in any window of this length, and the connection is given up. */
+/** Minimum throughput. A connection is aborted if it transfers less than `minimumBytes` in any window. */
 export interface Pace {
   readonly windowMs: number
   readonly minimumBytes: number
 }
 
-/** With the time between two looks, a connection that is dead in one direction is given up within 28 s. */
+/** Including the check interval, a dead connection is detected within 28 s. */
 export const DEFAULT_PACE: Pace = { windowMs: 24_000, minimumBytes: 1024 }
-/** How often in a window the bytes are looked at. */
+/** Number of throughput checks per window. */
 export const LOOKS_IN_A_WINDOW = 6
-/** A kept connection that nothing is asked on is probed by the system after this time, so that few requests begin on a dead one. */
+/** TCP keepalive delay for idle pooled connections, so that requests rarely start on a dead one. */
 const PROBE_IDLE_MS = 15_000
 
 export interface HubRequest {
   readonly method: 'GET' | 'HEAD' | 'PATCH'
   readonly path: string
   readonly headers?: Record<string, string>
-  /** Writes the body, no faster than the pacer says; `content-length` must be among the headers. */
+  /** Writes the body at the pacer's rate. The headers must include `content-length`. */
   readonly body?: (outgoing: Writable, pacer: Pacer | undefined) => Promise<void>
   readonly signal: AbortSignal
   readonly pace?: Pace
 }
 
-/** What the hub says of a request that it did not grant (RFC 9457). */
+/** The problem details of an error response (RFC 9457). */
 export interface Problem {
   readonly title: string
   readonly detail: string
 }
 
-/** What carries requests: one connection's owner, or something that chooses among several. */
+/** Anything that can send a request: a single client, or a wrapper that chooses among several. */
 export type Sender = Pick<HubHttp, 'send'>
 
 export interface HubHttpOptions {
-  /** Of all bodies that are sent; each that is fetched is asked for at the same speed. Without it, as fast as the link. */
+  /** Limits the rate of uploads, and asks the server to limit downloads likewise. Unlimited by default. */
   readonly pacer?: Pacer | undefined
 }
 
-/** Keeps connections for the requests that follow one another. The caller destroys it. */
+/** Reuses connections across requests. The caller must call `destroy`. */
 export class HubHttp {
   readonly #hub: HubEndpoint
   readonly #serverName: string
@@ -72,7 +72,7 @@ export class HubHttp {
     })
   }
 
-  /** Resolves at the response's head; its body is the caller's to read or destroy, within the same watchdog. */
+  /** Resolves once the headers arrive. The caller must read or destroy the body; the stall watchdog still applies. */
   async send(hubRequest: HubRequest): Promise<IncomingMessage> {
     const token = await this.#hub.readToken()
     hubRequest.signal.throwIfAborted()
@@ -107,13 +107,16 @@ export class HubHttp {
   }
 }
 
-/** The first of: a response, or the failure of either direction. A server may answer before it has read everything. */
+/**
+ * Sends the request and settles on the response or the first error. The server may respond before reading the whole
+ * body.
+ */
 export async function exchange(
   outgoing: ClientRequest,
   body: (() => Promise<void>) | undefined,
 ): Promise<IncomingMessage> {
   const answered = once(outgoing, 'response')
-  // A connection may still break once the response is there: that shows on the response's own stream.
+  // Connection errors after the response has arrived surface on the response stream.
   outgoing.on('error', () => {})
   if (body) {
     const fail = (error: Error): void => void outgoing.destroy(error)
@@ -128,7 +131,7 @@ export async function exchange(
 
 export function watchPace(outgoing: ClientRequest, pace: Pace): void {
   const moved = () => (outgoing.socket ? outgoing.socket.bytesRead + outgoing.socket.bytesWritten : 0)
-  /** What had moved at each look of the window, oldest first. */
+  /** Byte counts at each check in the window, oldest first. */
   let looks = [0]
   outgoing.once('socket', () => {
     looks = looks.map(moved)
@@ -146,7 +149,7 @@ export function watchPace(outgoing: ClientRequest, pace: Pace): void {
   })
 }
 
-/** Reads a response that is not a success. Never throws: the status alone is worth reporting. */
+/** Parses an error response. Never throws; falls back to the status code. */
 export async function readProblem(response: IncomingMessage): Promise<Problem> {
   const unnamed = {
     title: `Status${response.statusCode ?? 0}`,
@@ -165,7 +168,7 @@ export async function readProblem(response: IncomingMessage): Promise<Problem> {
 
 const ProblemBody = z.object({ title: z.string().max(256), detail: z.string().max(8192).default('') })
 
-/** Rejects as soon as there is more. */
+/** Reads a stream into memory, and rejects as soon as it exceeds `maximum` bytes. */
 export async function readBounded(stream: Readable, maximum: number): Promise<Buffer> {
   const chunks: Buffer[] = []
   let size = 0
@@ -177,7 +180,7 @@ export async function readBounded(stream: Readable, maximum: number): Promise<Bu
   return Buffer.concat(chunks)
 }
 
-/** A header that is a decimal number of bytes; undefined when it is absent or anything else. */
+/** Parses a header as a decimal byte count. Returns undefined if it is missing or malformed. */
 export function byteCountHeader(headers: IncomingHttpHeaders, name: string): number | undefined {
   const value = headers[name]
   if (typeof value !== 'string' || !/^\d{1,15}$/.test(value)) return undefined

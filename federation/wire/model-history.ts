@@ -1,4 +1,5 @@
-// What an EdgeModel records about its versions. The operator sends it with every plan, so that the hub can detect lost data.
+// The version history recorded in an EdgeModel. The operator sends it with every plan so that the hub can detect data
+// loss.
 import { z } from 'zod'
 
 const uid = z.string().min(1).max(64)

@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest'
 import { Pacer } from './pacer.ts'
 
-describe('a sender at 1000 bytes a second', () => {
+describe('Pacer at 1000 bytes per second', () => {
   it.each([
     {
-      name: 'waits after each piece',
+      name: 'waits after each chunk',
       sent: [
         [0, 500],
         [400, 500],
@@ -12,7 +12,7 @@ describe('a sender at 1000 bytes a second', () => {
       waits: [400, 500],
     },
     {
-      name: 'makes up for what was lost within a tenth of a second',
+      name: 'catches up on a delay of under 100 ms',
       sent: [
         [0, 500],
         [460, 500],
@@ -20,16 +20,16 @@ describe('a sender at 1000 bytes a second', () => {
       waits: [400, 440],
     },
     {
-      name: 'does not make up for a long pause',
+      name: 'does not burst after a long pause',
       sent: [
         [0, 500],
         [60_000, 500],
       ],
       waits: [400, 400],
     },
-    { name: 'waits longer after more bytes', sent: [[0, 3000]], waits: [2900] },
+    { name: 'waits longer after a larger chunk', sent: [[0, 3000]], waits: [2900] },
     {
-      name: 'does not wait when it was slow',
+      name: 'does not wait when the sender is below the rate',
       sent: [
         [0, 100],
         [200, 50],
@@ -41,7 +41,7 @@ describe('a sender at 1000 bytes a second', () => {
     expect(sent.map(([nowMs = 0, bytes = 0]) => pacer.waitMs(bytes, nowMs))).toEqual(waits)
   })
 
-  it('sends at most its rate and a tenth over any number of seconds', () => {
+  it('holds the rate over 20 seconds, within the catch-up allowance and one chunk', () => {
     const pacer = new Pacer(1000)
     let [now, total] = [0, 0]
     while (now < 20_000) {

@@ -14,7 +14,7 @@ it.each([
   { bytes: 256 * KIB, pieces: 1 },
   { bytes: 256 * KIB + 1, pieces: 2 },
   { bytes: 3_000 * KIB, pieces: 12 },
-])('a message of $bytes bytes travels in $pieces pieces', async ({ bytes, pieces }) => {
+])('splits a message of $bytes bytes into $pieces pieces and reassembles it', async ({ bytes, pieces }) => {
   const message = Buffer.from(Uint8Array.from({ length: bytes }, (_, index) => index % 251))
   const sent = piecesOf(message)
   expect(sent).toHaveLength(pieces)
@@ -24,12 +24,12 @@ it.each([
 
 it.each([
   { what: 'whose last piece is missing', sent: piecesOf(Buffer.alloc(600 * KIB)).slice(0, -1) },
-  { what: 'that never began', sent: [] },
-])('a message $what does not count', async ({ sent }) => {
-  await expect(joined(streamOf(sent))).rejects.toThrow('the end of a message is missing')
+  { what: 'with no pieces', sent: [] },
+])('rejects a message $what', async ({ sent }) => {
+  await expect(joined(streamOf(sent))).rejects.toThrow('the message is incomplete')
 })
 
-it('a message that is too large is refused with its first piece', async () => {
+it('rejects an oversized message at its first piece', async () => {
   const first = { bytes: Buffer.alloc(10), left: MAXIMUM_JOINED_BYTES }
   const taken: number[] = []
   const pieces = async function* (): AsyncGenerator<Piece> {

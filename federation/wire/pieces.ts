@@ -1,9 +1,9 @@
-// Messages that may be larger than gRPC takes at once travel in pieces, and count only when all of them have come.
+// Splits messages that may exceed the gRPC size limit into pieces, and reassembles them.
 import type { Piece } from './generated/tributary.ts'
 
 const PIECE_BYTES = 256 * 1024
 
-/** Of a joined message: enough for 50,000 nodes. A plan of this size still fits into a record on the hub's disk. */
+/** Enough for 50,000 nodes. A plan of this size still fits in a record on the hub's disk. */
 export const MAXIMUM_JOINED_BYTES = 8 * 1024 * 1024
 
 export function piecesOf(message: Uint8Array): Piece[] {
@@ -15,7 +15,7 @@ export function piecesOf(message: Uint8Array): Piece[] {
   })
 }
 
-/** Rejects when the message is too large, or when its end is missing. */
+/** Reassembles a message. Rejects if it is too large or incomplete. */
 export async function joined(pieces: AsyncIterable<Piece>): Promise<Buffer> {
   const parts: Buffer[] = []
   let [bytes, left] = [0, 1]
@@ -26,6 +26,6 @@ export async function joined(pieces: AsyncIterable<Piece>): Promise<Buffer> {
     if (bytes + left > MAXIMUM_JOINED_BYTES)
       throw new Error(`a message of ${bytes + left} bytes is too large: at most ${MAXIMUM_JOINED_BYTES}`)
   }
-  if (left > 0) throw new Error(`the end of a message is missing: ${bytes} bytes came`)
+  if (left > 0) throw new Error(`the message is incomplete: received ${bytes} bytes`)
   return Buffer.concat(parts)
 }

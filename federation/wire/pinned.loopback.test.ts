@@ -1,4 +1,4 @@
-// Calls and bytes of an edge controller over real TLS: exactly the certificate that was introduced, and no other, whoever signed it.
+// Tests certificate pinning for gRPC and HTTP connections to an edge controller, over real TLS.
 import { afterEach, describe, expect, it } from 'vitest'
 
 import { createHubClient } from './channel.ts'
@@ -12,7 +12,9 @@ import { TestHub } from './testing/test-hub.ts'
 let controller: TestHub | undefined
 afterEach(() => controller?.close())
 
-/** What an edge controller that shows one certificate answers to a client that was told of another. */
+/**
+ * Makes one gRPC call and one HTTP request to a server that presents `shown`, with the client pinned to another PEM.
+ */
 async function reach(shown: TestCertificate, introduced: string): Promise<{ call: string; bytes: string }> {
   const participation = {
     participate: (call: { write: (assignment: Assignment) => unknown; end: () => unknown }) => {
@@ -50,8 +52,8 @@ const REFUSED = {
   bytes: expect.stringContaining('Error') as string,
 }
 
-describe('an edge controller', () => {
-  it('is reached under the certificate that was introduced', async () => {
+describe('certificate pinning', () => {
+  it('connects to an edge controller that presents the pinned certificate', async () => {
     const shown = await selfSignedCertificate()
     expect(await reach(shown, shown.certificate)).toEqual({ call: 'idle', bytes: '200' })
     expect(controller?.requests.map(({ token }) => token)).toEqual(['a-token'])
@@ -59,27 +61,27 @@ describe('an edge controller', () => {
 
   it.each([
     {
-      name: 'another certificate for the same name',
+      name: 'a different certificate for the same name',
       make: async () => ({
         shown: await selfSignedCertificate(),
         introduced: (await selfSignedCertificate()).certificate,
       }),
     },
     {
-      name: 'a certificate that the introduced one has signed',
+      name: 'a certificate signed by the pinned one',
       make: async () => {
         const shown = await testCertificate(CONTROLLER_SERVER_NAME)
         return { shown, introduced: shown.authority }
       },
     },
     {
-      name: 'the introduced certificate when it is for another name',
+      name: 'the pinned certificate with the wrong name',
       make: async () => {
         const shown = await selfSignedCertificate('tributary-hub')
         return { shown, introduced: shown.certificate }
       },
     },
-  ])('is told nothing, not even the token, when it shows $name', async ({ make }) => {
+  ])('sends no request or token to a server that presents $name', async ({ make }) => {
     const { shown, introduced } = await make()
     expect(await reach(shown, introduced)).toEqual(REFUSED)
     expect(controller?.requests).toEqual([])
@@ -89,13 +91,13 @@ describe('an edge controller', () => {
 describe('controllerEndpoint', () => {
   const parent = { tier: 'north', epoch: 1, address: '192.0.2.7:7443', certificate: '' }
 
-  it('refuses what is no certificate, and says so', () => {
+  it('rejects an invalid certificate', () => {
     expect(() => controllerEndpoint({ ...parent, certificate: 'none' }, async () => '')).toThrow(
       'certificate of the edge controller of north: 4 characters; expected one X.509 certificate in PEM',
     )
   })
 
-  it('refuses what is no address, and says so', async () => {
+  it('rejects an invalid address', async () => {
     const { certificate } = await selfSignedCertificate()
     expect(() => controllerEndpoint({ ...parent, address: 'north', certificate }, async () => '')).toThrow(
       /"north": expected host:port/,

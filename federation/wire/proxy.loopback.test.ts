@@ -1,4 +1,4 @@
-// Calls and bytes through a real HTTP proxy. Nobody listens at the hub's address: only the proxy leads to it.
+// Tests gRPC and HTTP through a real proxy. Nothing listens at the hub's address, so only the proxy can reach it.
 import { afterEach, expect, it } from 'vitest'
 
 import { createHubClient } from './channel.ts'
@@ -33,7 +33,7 @@ async function start(): Promise<{ hub: TestHub; proxy: TestProxy; endpoint: HubE
   return { hub, proxy, endpoint: { ...hub.endpoint, host: 'localhost', port: 1, proxy: url } }
 }
 
-it('calls reach the hub through a proxy, under its own name and authority', async () => {
+it("tunnels gRPC calls through the proxy and verifies the hub's certificate", async () => {
   const { proxy, endpoint } = await start()
   const client = createHubClient(ParticipationClient, endpoint)
   ends.push(() => client.close())
@@ -45,7 +45,7 @@ it('calls reach the hub through a proxy, under its own name and authority', asyn
   expect([answer, proxy.asked, proxy.credentials]).toEqual(['idle', ['localhost:1'], ['edge:p@ss']])
 })
 
-it('bytes reach the hub through a proxy, on one connection, and are watched as without it', async () => {
+it('tunnels HTTP requests over one proxy connection and still detects stalls', async () => {
   const { hub, proxy, endpoint } = await start()
   const bytes = Buffer.alloc(3_000_000, 7)
   const path = blobPath(hub.addBlob(bytes).digest)

@@ -1,5 +1,5 @@
-// Which connections go through an HTTP proxy: HTTPS_PROXY and NO_PROXY as most programs read them, in capitals or not. The proxy is
-// asked to connect (CONNECT) and sees nothing of what is said: TLS begins behind it.
+// Selects an HTTP proxy from HTTPS_PROXY and NO_PROXY, in upper or lower case. Connections are tunneled with CONNECT,
+// so the proxy sees only TLS traffic.
 import { BlockList, isIP } from 'node:net'
 
 type Environment = Readonly<Record<string, string | undefined>>
@@ -9,7 +9,7 @@ interface Target {
   readonly port: number
 }
 
-/** Undefined: straight to the target. Throws when the proxy is not given as `http://host:port`. */
+/** Returns undefined for a direct connection. Throws unless the proxy has the form `http://host:port`. */
 export function proxyFor(target: Target, environment: Environment): URL | undefined {
   const [name, text] = first(environment, 'https_proxy', 'HTTPS_PROXY')
   const [, exceptions] = first(environment, 'no_proxy', 'NO_PROXY')
@@ -17,7 +17,7 @@ export function proxyFor(target: Target, environment: Environment): URL | undefi
     return undefined
   const proxy = URL.parse(text.includes('://') ? text : `http://${text}`)
   if (proxy?.protocol === 'http:' && proxy.hostname !== '') return proxy
-  // Without the value, which may hold a password.
+  // Do not quote the value; it may contain a password.
   throw new Error(`${name}: expected the address of an HTTP proxy, such as http://192.0.2.1:3128`)
 }
 
@@ -31,7 +31,10 @@ function first(environment: Environment, ...names: readonly [string, string]): [
   return [name, environment[name]?.trim() ?? '']
 }
 
-/** An exception is `*`, an address, a range such as 10.0.0.0/8, or a domain with all below it; each but a range may end with a port. */
+/**
+ * Matches a NO_PROXY entry: `*`, an IP address, a CIDR range, or a domain and its subdomains. All but ranges may have a
+ * port.
+ */
 function isMeant({ host, port }: Target, exception: string): boolean {
   if (exception === '') return false
   const [, name = exception, onlyPort] = isIP(exception) ? [] : (/^(.*):(\d+)$/.exec(exception) ?? [])
@@ -41,7 +44,7 @@ function isMeant({ host, port }: Target, exception: string): boolean {
   return isIP(given) === 0 ? given.endsWith(`.${wanted}`) : isWithin(given, wanted)
 }
 
-/** In small letters, without brackets, a leading `*.` or `.`, and the dot of a full name. */
+/** Lowercases a name and strips brackets, a leading `*.` or `.`, and a trailing dot. */
 function plain(name: string): string {
   return name
     .toLowerCase()

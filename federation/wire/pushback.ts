@@ -1,15 +1,15 @@
-// When a server that is full wants to be asked again. It says so by gRPC's trailer or HTTP's header, and clients wait that
-// long, and up to half as long again so that a crowd does not return in step.
+// Retry delays requested by an overloaded server, through a gRPC trailer or the Retry-After header. Clients add up to
+// 50% jitter so that they do not all retry at once.
 import type { IncomingMessage } from 'node:http'
 
 import { PUSHBACK_TRAILER } from './names.ts'
 
-/** A server that asks for more is not believed. */
+/** Caps the delay that a server can request. */
 const LONGEST_MS = 10 * 60_000
 
-/** An HTTP answer with a time to come back. */
+/** An HTTP error response with a Retry-After header. */
 export class TurnedAway extends Error {
-  override readonly name = 'TurnedAway'
+  override readonly name = 'RetryAfterError'
   readonly waitMs: number
 
   constructor(message: string, waitMs: number) {
@@ -18,7 +18,7 @@ export class TurnedAway extends Error {
   }
 }
 
-/** The error for an answer that another attempt may mend. */
+/** Builds the error for a retryable response. */
 export function errorOfAnswer(message: string, { headers }: Pick<IncomingMessage, 'headers'>): Error {
   const seconds = headers['retry-after']
   return seconds !== undefined && /^\d{1,6}$/.test(seconds)
@@ -27,7 +27,7 @@ export function errorOfAnswer(message: string, { headers }: Pick<IncomingMessage
 }
 
 /**
- * The wait that the server asked for by this error; undefined when it asked for none.
+ * Returns the server-requested delay with jitter, or undefined if the error carries none.
  * @param random uniform in [0, 1)
  */
 export function pushbackMs(error: Error, random: number): number | undefined {

@@ -1,5 +1,5 @@
-// A key and a certificate that a server makes for itself: nobody vouches for it, so whoever should trust it is told exactly this
-// certificate by somebody whom they trust already.
+// Generates a server key and a self-signed certificate. Clients must receive the certificate over a trusted channel and
+// pin it.
 import 'reflect-metadata'
 import { webcrypto } from 'node:crypto'
 

@@ -21,7 +21,7 @@ afterEach(async () => {
   await rm(folder, { recursive: true })
 })
 
-/** Takes each piece only after other work had its turn, as a connection does, and copies it then. */
+/** Copies each chunk asynchronously, like a socket, to expose premature buffer reuse. */
 class Slow extends Writable {
   readonly pieces: Buffer[] = []
   override _write(piece: Buffer, _encoding: string, done: () => void): void {
@@ -32,13 +32,13 @@ class Slow extends Writable {
   }
 }
 
-describe('a file on its way', () => {
+describe('sendFile', () => {
   it.each([
     { start: 0, end: 700_001 },
     { start: 123, end: 124 },
     { start: 262_144, end: 700_000 },
     { start: 5, end: 5 },
-  ])('arrives as it is, bytes $start to $end', async ({ start, end }) => {
+  ])('sends bytes $start to $end unchanged', async ({ start, end }) => {
     const outgoing = new Slow()
     let counted = 0
     await sendFile(file, { start, end }, outgoing, {
@@ -50,7 +50,7 @@ describe('a file on its way', () => {
     expect([counted, outgoing.writableEnded]).toEqual([end - start, false])
   })
 
-  it('is divided into pieces that its pacer has counted', async () => {
+  it('splits the file into chunks and reports each to the pacer', async () => {
     const outgoing = new Slow()
     const pacer = new Pacer(2_000_000)
     const waitMs = vi.spyOn(pacer, 'waitMs').mockReturnValue(0)
@@ -59,13 +59,13 @@ describe('a file on its way', () => {
     expect(waitMs.mock.calls.map(([bytes]) => bytes)).toEqual([250_000, 250_000, 200_001])
   })
 
-  it('that is shorter than announced is an error', async () => {
+  it('rejects if the file is shorter than the range', async () => {
     const sending = sendFile(file, { start: 0, end: 700_002 }, new Slow())
     await expect(sending).rejects.toThrow('the file ends at byte 700001, not at 700002')
   })
 
   it.each(['before', 'while'] as const)(
-    'does not outlive a connection that ends %s it is sent',
+    'rejects if the connection closes %s the file is sent',
     async (when) => {
       const outgoing = new Writable({ write: () => undefined })
       outgoing.on('error', () => undefined)

@@ -1,5 +1,5 @@
-// Sends part of a file over a connection. Two buffers take turns, one being read into while the other is on its way, so that
-// nothing is allocated for a piece and nobody has to collect it afterwards; a slow receiver makes the disk wait.
+// Streams a range of a file to a connection with backpressure. Double buffering overlaps reading and sending and avoids
+// allocating per chunk.
 import type { FileHandle } from 'node:fs/promises'
 import type { Writable } from 'node:stream'
 import { setTimeout as delay } from 'node:timers/promises'
@@ -8,22 +8,22 @@ import type { Pacer } from './pacer.ts'
 
 const PIECE_BYTES = 256 * 1024
 
-/** Bytes `start` to before `end`. */
+/** The half-open range [start, end). */
 export interface ByteRange {
   readonly start: number
   readonly end: number
 }
 
 export interface SendOptions {
-  /** Called with the length of each piece that the system has taken. */
+  /** Called with the length of each chunk once it is written to the socket. */
   readonly onSent?: (bytes: number) => void
-  /** Without one, as fast as the connection is. */
+  /** Limits the rate. Unlimited by default. */
   readonly pacer?: Pacer | undefined
 }
 
 /**
- * Fulfilled once the system has taken all bytes; the stream is left open. Rejects when the file is too short or the
- * connection ends.
+ * Resolves once all bytes are written, and leaves the stream open. Rejects if the file is too short or the connection
+ * closes.
  */
 export async function sendFile(
   file: FileHandle,
@@ -40,7 +40,7 @@ export async function sendFile(
     if (bytesRead === 0) throw new Error(`the file ends at byte ${at}, not at ${end}`)
     await sent
     sent = write(outgoing, piece.subarray(0, bytesRead)).then(() => onSent?.(bytesRead))
-    // Whoever awaits it may still be reading the file.
+    // Avoids an unhandled rejection while the loop is still reading the next chunk.
     sent.catch(() => undefined)
     at += bytesRead
     if (pacer) await delay(pacer.waitMs(bytesRead, performance.now()))
@@ -49,7 +49,7 @@ export async function sendFile(
   await sent
 }
 
-/** Fulfilled when the bytes may be overwritten. A connection that ends may never say so. */
+/** Resolves when the buffer can be reused. Also watches 'close', because the write callback may never fire. */
 async function write(outgoing: Writable, bytes: Uint8Array): Promise<void> {
   await new Promise<void>((resolve, reject) => {
     const gone = (): void => reject(new Error('the connection ended before everything was sent'))

@@ -1,4 +1,5 @@
-// Why a reader skips part of a data set. The counts leave the node and reach the FederatedRound's status, so the names are API.
+// The reasons for skipping part of a data set. Their counts appear in the FederatedRound's status, so the names are
+// API.
 
 /**
  * - `line`: was never a row, so nothing is lost.
@@ -39,7 +40,7 @@ export const SKIP_REASONS = {
 export type SkipReason = keyof typeof SKIP_REASONS
 export type Skipped = Partial<Record<SkipReason, number>>
 
-/** A count of 0 leaves no entry. */
+/** Adds to a reason's count. Adding 0 creates no entry. */
 export function countSkipped(counts: Skipped, reason: SkipReason, count = 1): void {
   if (count > 0) counts[reason] = (counts[reason] ?? 0) + count
 }

@@ -1,4 +1,4 @@
-// The calls to the hub over real TLS: who is trusted, what is sent along, and what happens when the link fails.
+// Tests gRPC streams to the hub over real TLS: trust, tokens and reconnection.
 import type { Metadata, ServerDuplexStream } from '@grpc/grpc-js'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 
@@ -80,8 +80,8 @@ function keep(
   return kept
 }
 
-describe('a stream to the hub', () => {
-  it('says hello under the token of the moment, on every stream anew', async () => {
+describe('keepStreamOpen', () => {
+  it('sends a hello with the current token on every new stream', async () => {
     let count = 0
     const kept = keep({ ...hub.endpoint, readToken: async () => `token-${++count}` })
     for (const streams of [1, 2, 3]) {
@@ -96,7 +96,7 @@ describe('a stream to the hub', () => {
     ])
   })
 
-  it('is opened again after the hub ends it', async () => {
+  it('reconnects after the hub closes the stream', async () => {
     onCall = (call) => {
       call.write(idle('WaitingForRound'))
       call.end()
@@ -106,7 +106,7 @@ describe('a stream to the hub', () => {
     expect(kept.errors[0]).toBe('the hub ended the stream')
   })
 
-  it('is opened again after an error of the hub', async () => {
+  it('reconnects after the hub returns an error', async () => {
     onCall = (call) => {
       if (metadata.length < 3) call.emit('error', { code: 7, details: 'NotThisPod' })
       else call.write(idle('WaitingForRound'))
@@ -116,7 +116,7 @@ describe('a stream to the hub', () => {
     expect(kept.errors).toEqual(['7 PERMISSION_DENIED: NotThisPod', '7 PERMISSION_DENIED: NotThisPod'])
   })
 
-  it('is given up and opened again when the hub says nothing', async () => {
+  it('reconnects when the first message times out', async () => {
     onCall = (call) => {
       if (metadata.length > 1) call.write(idle('WaitingForRound'))
     }
@@ -125,7 +125,7 @@ describe('a stream to the hub', () => {
     expect(kept.errors).toContain('the hub sent nothing after the stream was opened')
   })
 
-  it('is given up and opened again when the link falls silent, which closes nothing', async () => {
+  it('reconnects when the link silently drops packets', async () => {
     const link = await Link.open({ port: hub.endpoint.port })
     const endpoint = { ...hub.endpoint, port: link.port }
     const open = () => {
@@ -139,26 +139,26 @@ describe('a stream to the hub', () => {
     link.close()
   })
 
-  it('is tried for as long as nobody listens', async () => {
+  it('keeps retrying while the server is down', async () => {
     const kept = keep({ ...hub.endpoint, port: 1 })
     await expect.poll(() => kept.errors.length).toBeGreaterThan(3)
     expect(kept.errors[0]).toContain('UNAVAILABLE')
   })
 
-  it('trusts no other authority', async () => {
+  it('rejects a server certificate from a different CA', async () => {
     const { authority } = await testCertificate()
     const kept = keep({ ...hub.endpoint, authority })
     await expect.poll(() => kept.errors.length).toBeGreaterThan(0)
     expect(metadata).toEqual([])
   })
 
-  it('says what may stand in between when the certificate is not the one of the hub', async () => {
+  it('hints at a TLS-terminating proxy when certificate verification fails', async () => {
     const { certificate } = await createSelfSigned('elsewhere', Date.now())
     const kept = keep({ ...hub.endpoint, authority: certificate })
     await expect.poll(() => kept.errors[0]).toContain('must pass TCP through and not end TLS')
   })
 
-  it('does not end while the token cannot be read, and is opened once it can', async () => {
+  it('retries while the token is unreadable and connects once it can be read', async () => {
     let readable = false
     const readToken = async () => {
       if (!readable) throw new Error('no such file')
@@ -171,7 +171,7 @@ describe('a stream to the hub', () => {
     await expect.poll(() => kept.messages.length).toBe(1)
   })
 
-  it("ends with the signal's reason, and sends no more", async () => {
+  it("rejects with the signal's reason on abort and sends nothing more", async () => {
     const kept = keep(hub.endpoint)
     await expect.poll(() => received.length).toBe(1)
     stop.abort(new Error('stopped'))

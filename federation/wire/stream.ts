@@ -1,11 +1,11 @@
-// A stream to the hub that is opened again for as long as the signal allows: after any error, after a silent peer, after
-// a clean end. What has to be said anew on each stream is said in `onOpen`; messages are handed over in order.
+// Keeps a gRPC stream to the hub open until aborted, reconnecting after an error, a timeout or a clean close. `onOpen`
+// sends the initial messages of each new stream. Messages are delivered in order.
 import type { ClientDuplexStream } from '@grpc/grpc-js'
 
 import { Backoff, type BackoffOptions, sleep } from './backoff.ts'
 import { withRemedy } from './foreign-certificate.ts'
 
-/** A newly opened call and what has to be closed with it. */
+/** A newly opened call and its cleanup function. */
 export interface OpenCall<Request, Response> {
   readonly call: ClientDuplexStream<Request, Response>
   readonly close: () => void
@@ -13,23 +13,23 @@ export interface OpenCall<Request, Response> {
 
 export interface StreamOptions<Request, Response> {
   readonly open: () => OpenCall<Request, Response>
-  /** Called first on every new stream; `send` does nothing once the stream is over. */
+  /** Called first on every new stream. `send` is a no-op once that stream has closed. */
   readonly onOpen: (send: (message: Request) => void) => void
   readonly onMessage: (message: Response) => void
   readonly onRetry: (error: Error, waitMs: number) => void
   readonly signal: AbortSignal
   /** Uniform in [0, 1). */
   readonly random: () => number
-  /** The hub's first message must come within this time. */
+  /** Timeout for the hub's first message. */
   readonly firstMessageMs?: number
   readonly backoff?: BackoffOptions | undefined
 }
 
 export const FIRST_MESSAGE_MS = 30_000
-/** A stream that lasted this long was a good one: the next failure waits the shortest time. */
+/** A stream that stays open this long resets the backoff. */
 export const GOOD_STREAM_MS = 10_000
 
-/** Rejects with the signal's reason, and never otherwise. */
+/** Rejects only on abort, with the signal's reason. */
 export async function keepStreamOpen<Request, Response>(
   options: StreamOptions<Request, Response>,
 ): Promise<never> {
@@ -48,7 +48,7 @@ export async function keepStreamOpen<Request, Response>(
   }
 }
 
-/** Resolves with the reason why the stream is over. */
+/** Runs one stream and resolves with the error that ended it. */
 async function oneStream<Request, Response>(options: StreamOptions<Request, Response>): Promise<Error> {
   const { call, close } = options.open()
   let over = false

@@ -22,7 +22,7 @@ afterEach(async () => {
 })
 
 describe('tokenFromFile', () => {
-  it('reads the file anew each time', async () => {
+  it('re-reads the file on every call', async () => {
     const readToken = tokenFromFile(path)
     await writeFile(path, 'first\n')
     expect(await readToken()).toBe('first')
@@ -33,12 +33,12 @@ describe('tokenFromFile', () => {
   it.each([
     { name: 'an empty file', content: '', want: /expected one bearer token/ },
     {
-      name: 'two lines, which would be two headers',
+      name: 'a line break, which would inject a header',
       content: 'a\r\nx: b',
       want: /expected one bearer token/,
     },
-    { name: 'a file without end', content: 'a'.repeat(64 * 1024 + 1), want: /more than 65536 bytes/ },
-  ])('refuses $name', async ({ content, want }) => {
+    { name: 'an oversized file', content: 'a'.repeat(64 * 1024 + 1), want: /more than 65536 bytes/ },
+  ])('rejects $name', async ({ content, want }) => {
     await writeFile(path, content)
     await expect(tokenFromFile(path)()).rejects.toThrow(want)
   })
@@ -47,12 +47,12 @@ describe('tokenFromFile', () => {
 interface Changes {
   readonly audience?: string
   readonly pod?: string
-  /** After START. */
+  /** Seconds after START. */
   readonly issued?: number
   readonly lives?: number
 }
 
-/** A token as the API server issues them, but for its signature. */
+/** An unsigned token with the claims that the API server issues. */
 function tokenOf({
   audience = 'tributary-hub',
   pod = 'own',
@@ -66,14 +66,14 @@ function tokenOf({
     .encode()
 }
 
-/** As OpenYurt makes them while the cloud is away. */
+/** The kind of token that OpenYurt issues while offline. */
 const withoutAudience = new UnsecuredJWT({ iss: 'openyurt' })
   .setIssuedAt(START)
   .setExpirationTime(START + 60)
   .encode()
 
-describe("a pod's token", () => {
-  /** Seconds since the start, by the steady clock; the time of day is as wrong as `wrongBy` says. */
+describe('PodToken', () => {
+  /** Monotonic seconds since the start. The wall clock is off by `wrongBy` seconds. */
   let passed = 0
   let wrongBy = 0
   let token: PodToken
@@ -89,20 +89,20 @@ describe("a pod's token", () => {
 
   const good = tokenOf()
   it.each([
-    { name: 'a newer one', next: tokenOf({ issued: 10 }), replaces: true },
-    { name: 'one for another audience', next: tokenOf({ audience: 'api', issued: 10 }), replaces: false },
-    { name: 'one without an audience', next: withoutAudience, replaces: false },
-    { name: "another pod's", next: tokenOf({ pod: 'other', issued: 10 }), replaces: false },
-    { name: 'one that has expired', next: tokenOf({ issued: -2 * HOUR }), replaces: false },
-    { name: 'something else', next: 'a-word', replaces: false },
-  ])('is replaced by $name: $replaces', async ({ next, replaces }) => {
+    { name: 'a newer token', next: tokenOf({ issued: 10 }), replaces: true },
+    { name: 'a token for another audience', next: tokenOf({ audience: 'api', issued: 10 }), replaces: false },
+    { name: 'a token without an audience', next: withoutAudience, replaces: false },
+    { name: "another pod's token", next: tokenOf({ pod: 'other', issued: 10 }), replaces: false },
+    { name: 'an expired token', next: tokenOf({ issued: -2 * HOUR }), replaces: false },
+    { name: 'a non-JWT token', next: 'a-word', replaces: false },
+  ])('decides whether $name replaces a valid token: $replaces', async ({ next, replaces }) => {
     await writeFile(path, good)
     expect(await token.read()).toBe(good)
     await writeFile(path, next)
     expect(await token.read()).toBe(replaces ? next : good)
   })
 
-  it('is kept while its file is away', async () => {
+  it('returns the cached token while the file is missing', async () => {
     await expect(token.read()).rejects.toThrow('ENOENT')
     await writeFile(path, good)
     await token.read()
@@ -110,14 +110,14 @@ describe("a pod's token", () => {
     expect(await token.read()).toBe(good)
   })
 
-  it('takes the place of another one that was there first', async () => {
+  it('replaces an invalid initial token with a valid one', async () => {
     await writeFile(path, withoutAudience)
     expect(await token.read()).toBe(withoutAudience)
     await writeFile(path, good)
     expect(await token.read()).toBe(good)
   })
 
-  it('ends the process once it has expired and is refused, and not before', async () => {
+  it('requests an exit only while the token is expired and not renewed', async () => {
     await writeFile(path, good)
     await token.read()
     expect(await token.reasonToEnd()).toBeUndefined()
@@ -127,7 +127,7 @@ describe("a pod's token", () => {
     expect(await token.reasonToEnd()).toBeUndefined()
   })
 
-  it('has expired after its life also where the clock is slow', async () => {
+  it('detects expiry from elapsed time when the wall clock is behind', async () => {
     wrongBy = -100 * HOUR
     await writeFile(path, good)
     await token.read()
@@ -136,11 +136,15 @@ describe("a pod's token", () => {
   })
 
   it.each([
-    { name: 'one that has expired', text: tokenOf({ issued: -2 * HOUR }), want: 'expired' },
-    { name: "another pod's", text: tokenOf({ pod: 'other', lives: 24 * HOUR }), want: 'not one of this pod' },
-    { name: 'one without an audience', text: withoutAudience, want: 'not one of this pod' },
-    { name: 'something else', text: 'a-word', want: undefined },
-  ])('ends the process at most once an hour when a start brings $name', async ({ text, want }) => {
+    { name: 'an expired token', text: tokenOf({ issued: -2 * HOUR }), want: 'expired' },
+    {
+      name: "another pod's token",
+      text: tokenOf({ pod: 'other', lives: 24 * HOUR }),
+      want: 'not issued to this pod',
+    },
+    { name: 'a token without an audience', text: withoutAudience, want: 'not issued to this pod' },
+    { name: 'a non-JWT token', text: 'a-word', want: undefined },
+  ])('requests no exit in the first hour after starting with $name', async ({ text, want }) => {
     await writeFile(path, text)
     await token.read()
     expect(await token.reasonToEnd()).toBeUndefined()

@@ -1,6 +1,6 @@
-// The pod's token for the hub, from the file that the kubelet renews, read anew for each call. Platforms for the edge put other tokens
-// there at times: OpenYurt one without our audience while the cloud is away, KubeEdge that of another pod. None of them takes the place
-// of a good one. KubeEdge may also stop renewing the file until the container starts again: then the process has to end.
+// Reads the pod's hub token from the kubelet-managed file on every call. Edge platforms sometimes write a wrong token
+// there (OpenYurt one without our audience while offline, KubeEdge another pod's), which never replaces a valid cached
+// token. KubeEdge may also stop renewing the file until the container restarts, in which case the process must exit.
 import { open } from 'node:fs/promises'
 import { decodeJwt } from 'jose'
 import { z } from 'zod'
@@ -8,7 +8,7 @@ import { z } from 'zod'
 import { TOKEN_AUDIENCE } from './names.ts'
 
 const MAXIMUM_TOKEN_BYTES = 64 * 1024
-/** A start that brought no good token did not help, and another one soon after would not either. */
+/** If the process started without a valid token, restarting did not help, so wait this long before restarting again. */
 const PATIENCE_MS = 3_600_000
 
 const Claims = z.object({
@@ -20,18 +20,18 @@ const Claims = z.object({
 
 interface Token {
   readonly text: string
-  /** Absent: the token says nothing of itself that we can read. */
+  /** Undefined if the token is not a JWT with the expected claims. */
   readonly claims: z.infer<typeof Claims> | undefined
-  /** When it was first read, by the clock that does not jump. */
+  /** When the token was first read, on the monotonic clock. */
   readonly seenMs: number
 }
 
 export interface PodTokenOptions {
-  /** Where it is known, only this pod's tokens are good ones. */
+  /** If set, only tokens bound to this pod are valid. */
   readonly podUid?: string | undefined
-  /** The time of day, which may be wrong: many edge nodes have no clock that runs without power. */
+  /** Wall-clock time. It may be wrong, because many edge nodes have no battery-backed clock. */
   readonly now?: () => number
-  /** Milliseconds of a clock that does not jump. */
+  /** Monotonic time in milliseconds. */
   readonly steadyNow?: () => number
 }
 
@@ -64,22 +64,22 @@ export class PodToken {
   }
 
   /**
-   * Call it when the hub has refused the token. Says why the process should end, if it should: the token has expired, or is not this
-   * pod's, and the file holds no other.
+   * Call this after the hub rejects the token. Returns a reason to exit if the token is expired or belongs to another
+   * pod and the file offers no replacement.
    */
   async reasonToEnd(): Promise<string | undefined> {
     await this.read()
     const fault = this.#fault()
     if (fault === undefined || this.#steadyNow() - this.#startedMs < (this.#patienceMs ?? 0)) return undefined
     return (
-      `the token for the hub in ${this.#path} ${fault}, and the hub refuses it; ` +
-      'this program ends, because a container that is started again gets the current one'
+      `the token for the hub in ${this.#path} ${fault}, and the hub rejects it; exiting so that the restarted container ` +
+      'gets a current token'
     )
   }
 
-  /** What another token would mend. */
+  /** Describes a problem that a new token would fix, if there is one. */
   #fault(): string | undefined {
-    if (!this.#kept) return 'is not one of this pod for the hub'
+    if (!this.#kept) return 'was not issued to this pod for the hub'
     const { claims } = this.#kept
     if (!claims || !this.#hasExpired(this.#kept)) return undefined
     return `expired at ${new Date(claims.exp * 1000).toISOString()} and was not renewed`
@@ -94,7 +94,7 @@ export class PodToken {
     return isOurs && (!kept || this.#hasExpired(kept) || !this.#hasExpired(found))
   }
 
-  /** By the time of day, or by how long it was good for: a clock that is slow does not hide its end. */
+  /** Checks both the wall clock and the elapsed lifetime, so that a slow clock cannot hide expiry. */
   #hasExpired({ claims, seenMs }: Token): boolean {
     if (!claims) return false
     const { iat, exp } = claims
@@ -110,13 +110,13 @@ export class PodToken {
   }
 }
 
-/** A reader of the token at this path. */
+/** Returns a function that reads the current token from `path`. */
 export function tokenFromFile(path: string): () => Promise<string> {
   const token = new PodToken(path)
   return async () => await token.read()
 }
 
-/** Nothing is checked here: the hub does that. */
+/** Decodes the claims without verifying them; the hub does that. */
 function claimsOf(token: string): Token['claims'] {
   try {
     return Claims.parse(decodeJwt(token))

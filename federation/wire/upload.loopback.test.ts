@@ -58,8 +58,8 @@ function options(changes: Partial<UploadOptions> = {}): UploadOptions {
   }
 }
 
-describe('an upload', () => {
-  it('arrives in chunks, with what the hub has to know', async () => {
+describe('uploadUpdate', () => {
+  it('uploads in chunks with the metadata headers', async () => {
     expect(await uploadUpdate(update, options())).toEqual({ kind: 'accepted' })
     const state = hub.uploads.get(PATH)!
     expect(state.received.equals(BYTES)).toBe(true)
@@ -80,7 +80,7 @@ describe('an upload', () => {
     ])
   })
 
-  it('of a tier names its offer in place of samples, steps and losses', async () => {
+  it('sends the offer digest instead of training metadata for a partial sum', async () => {
     const { samples: _samples, steps: _steps, loss: _loss, ...file } = update
     const members = digestOf(Buffer.from('the members'))
     expect(await uploadUpdate({ ...file, members }, options())).toEqual({ kind: 'accepted' })
@@ -89,26 +89,26 @@ describe('an upload', () => {
     expect(headers).not.toMatchObject({ 'update-samples': '120' })
   })
 
-  describe('of which nothing was ever sent', () => {
+  describe('with neverSent set', () => {
     const once = { chunkBytes: 1_000_000 }
     const requests = () => hub.requests.map(({ method, offset }) => `${method} ${offset ?? ''}`)
     beforeEach(() => {
       update = { ...update, neverSent: true }
     })
 
-    it('begins without asking', async () => {
+    it('skips the initial HEAD request', async () => {
       expect(await uploadUpdate(update, options(once))).toEqual({ kind: 'accepted' })
       expect(requests()).toEqual(['PATCH 0'])
     })
 
-    it('asks once the first request has failed, and sends what is missing only', async () => {
+    it('queries the offset after a failure and sends only the remaining bytes', async () => {
       hub.faults = [{ cutRequestAfter: 70_000 }]
       expect(await uploadUpdate(update, options(once))).toEqual({ kind: 'accepted' })
       expect(hub.uploads.get(PATH)!.received.equals(BYTES)).toBe(true)
       expect(requests()).toEqual(['PATCH 0', 'HEAD ', 'PATCH 70000'])
     })
 
-    it('goes on from where the hub is, should that not be the beginning', async () => {
+    it("resumes from the hub's offset if the hub already has some bytes", async () => {
       const received = Buffer.from(BYTES.subarray(0, 70_000))
       hub.uploads.set(PATH, { received, accepted: false, headers: {} })
       expect(await uploadUpdate(update, options(once))).toEqual({ kind: 'accepted' })
@@ -116,7 +116,7 @@ describe('an upload', () => {
     })
   })
 
-  it('takes no more of the link than it may, over all its requests', async () => {
+  it('applies the bandwidth limit across all requests', async () => {
     const pacer = new Pacer(200_000)
     const waitMs = vi.spyOn(pacer, 'waitMs').mockReturnValue(0)
     const limited = new HubHttp(hub.endpoint, { pacer })
@@ -125,27 +125,27 @@ describe('an upload', () => {
     limited.destroy()
   })
 
-  it('survives cuts at any byte, and sends what is missing only', async () => {
+  it('resumes after a disconnect at any byte', async () => {
     const cuts = Array.from({ length: 10 }, () => Math.floor(Math.random() * 60_000))
     hub.faults = cuts.flatMap((cutRequestAfter): Fault[] => [{}, { cutRequestAfter }])
     expect(await uploadUpdate(update, options())).toEqual({ kind: 'accepted' })
     expect(hub.uploads.get(PATH)?.received.equals(BYTES), `cuts after ${cuts.join(', ')}`).toBe(true)
   })
 
-  it('learns from the hub that a lost acknowledgement was one', async () => {
+  it('detects acceptance after a lost acknowledgment', async () => {
     hub.faults = [{}, { cutBeforeAnswer: true }]
     expect(await uploadUpdate(update, options({ chunkBytes: 1_000_000 }))).toEqual({ kind: 'accepted' })
     expect(hub.requests.map(({ method }) => method)).toEqual(['HEAD', 'PATCH', 'HEAD'])
   })
 
-  it('sends an accepted update again without sending its bytes', async () => {
+  it('does not resend the bytes of an accepted update', async () => {
     await uploadUpdate(update, options())
     const before = hub.requests.length
     expect(await uploadUpdate(update, options())).toEqual({ kind: 'accepted' })
     expect(hub.requests.slice(before).map(({ method }) => method)).toEqual(['HEAD'])
   })
 
-  it('follows the hub to another offset', async () => {
+  it("resumes from the hub's offset after a failed HEAD request", async () => {
     hub.uploads.set(PATH, { received: Buffer.from(BYTES.subarray(0, 70_000)), accepted: false, headers: {} })
     hub.faults = [{ status: 500 }]
     expect(await uploadUpdate(update, options())).toEqual({ kind: 'accepted' })
@@ -158,7 +158,7 @@ describe('an upload', () => {
     ])
   })
 
-  it.each([401, 429, 500, 503, 507])('tries again after status %i', async (status) => {
+  it.each([401, 429, 500, 503, 507])('retries after status %i', async (status) => {
     hub.faults = [{}, { status }]
     const onRefused = vi.fn()
     const asked = new HubHttp({ ...hub.endpoint, onRefused })
@@ -167,7 +167,7 @@ describe('an upload', () => {
     asked.destroy()
   })
 
-  it('is late when the round is closed', async () => {
+  it('reports the update as late when the round is closed', async () => {
     hub.verdict = { status: 410, title: 'RoundClosed', detail: 'round 3 is over' }
     expect(await uploadUpdate(update, options())).toEqual({ kind: 'late', detail: 'round 3 is over' })
   })
@@ -178,7 +178,7 @@ describe('an upload', () => {
     { status: 409, title: 'OtherBytesAccepted' },
     { status: 413, title: 'TooLarge' },
     { status: 422, title: 'UpdateRefused' },
-  ])('is refused once and for all by $status $title', async ({ status, title }) => {
+  ])('does not retry after $status $title', async ({ status, title }) => {
     hub.verdict = { status, title, detail: 'for a reason' }
     expect(await uploadUpdate(update, options())).toEqual({
       kind: 'refused',
@@ -188,7 +188,7 @@ describe('an upload', () => {
     expect(hub.requests.map(({ method }) => method)).toEqual(['HEAD', 'PATCH'])
   })
 
-  it('gives up a connection on which nothing moves, and tries again', async () => {
+  it('times out a stalled connection and retries', async () => {
     hub.faults = [{ silent: true }, {}, { silent: true }]
     const errors: string[] = []
     const changes = { onRetry: (error: Error) => errors.push(error.message), chunkBytes: 1_000_000 }
@@ -197,7 +197,7 @@ describe('an upload', () => {
     expect(errors).toHaveLength(2)
   })
 
-  it('goes on over another connection when one falls silent in the middle of the bytes', async () => {
+  it('resumes on a new connection when a transfer stalls midway', async () => {
     const link = await Link.open({ port: hub.endpoint.port, bytesPerSecond: 400_000 })
     const behindLink = new HubHttp({ ...hub.endpoint, port: link.port })
     const errors: string[] = []
@@ -208,13 +208,13 @@ describe('an upload', () => {
     link.silence()
     expect(await sending).toEqual({ kind: 'accepted' })
     expect(hub.uploads.get(PATH)!.received.equals(BYTES)).toBe(true)
-    // The next connection may seem to stand still too, on a machine that does.
+    // On an overloaded machine the next connection may time out too, so ignore duplicate errors.
     expect([...new Set(errors)]).toEqual(['the connection stalled: fewer than 1 bytes in 0.6 s moved'])
     behindLink.destroy()
     link.close()
   })
 
-  it("ends with the signal's reason and not otherwise", async () => {
+  it("retries until aborted and rejects with the signal's reason", async () => {
     hub.faults = Array.from({ length: 100 }, () => ({ status: 503 }))
     const controller = new AbortController()
     let retries = 0

@@ -1,6 +1,5 @@
-// Sends one participant's update to the hub, resuming where the hub's disk ends, until the hub has given its verdict:
-// accepted (durably), late or refused. Connections may break at any byte; a verdict is final and never asked for again.
-// Only the signal ends the attempts: how long an update is worth sending is the caller's to know.
+// Resumable upload of an update. Retries from the hub's persisted offset until the hub returns a final outcome:
+// accepted (durably), late or rejected. There is no retry limit; the caller sets the deadline through the signal.
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http'
 import { open } from 'node:fs/promises'
 import type { Writable } from 'node:stream'
@@ -16,14 +15,14 @@ interface UpdateFile {
   readonly campaign: string
   readonly round: number
   readonly participant: string
-  /** File of the update's bytes. */
+  /** Path of the update file. */
   readonly path: string
-  /** Its bytes. */
+  /** In bytes. */
   readonly size: number
   readonly digest: string
   /** Digest of the global parameters that training started from. */
   readonly parameters: string
-  /** True when nothing of it was ever sent: sending begins without asking the hub how far it is. */
+  /** True on the first attempt, which skips the HEAD request for the resume offset. */
   readonly neverSent?: boolean
 }
 
@@ -31,13 +30,13 @@ export interface Update extends UpdateFile {
   readonly samples: number
   readonly steps: number
   readonly loss: number
-  /** Where the strategy wants it. */
+  /** Set if the strategy needs it. */
   readonly initialLoss?: number | undefined
 }
 
-/** The sum of a tier's updates, under the tier's name. */
+/** A zone's partial sum, uploaded under the zone's name. */
 export interface IntermediateUpdate extends UpdateFile {
-  /** Digest of the offer that says whose updates these are, and of how many samples. */
+  /** Digest of the offer that lists the member updates and their sample counts. */
   readonly members: string
 }
 
@@ -53,15 +52,15 @@ export interface UploadOptions {
   readonly signal: AbortSignal
   /** Uniform in [0, 1). */
   readonly random: () => number
-  /** Called before each wait for another attempt. */
+  /** Called before each backoff delay. */
   readonly onRetry?: (error: Error, waitMs: number) => void
-  /** Bytes of one request's body. */
+  /** Maximum body size per request. */
   readonly chunkBytes?: number
   readonly backoff?: BackoffOptions | undefined
   readonly pace?: Pace
 }
 
-/** What one request brought: a verdict, or the bytes that are safely on the hub's disk. */
+/** The result of one request: a final outcome, or the number of bytes that the hub has persisted. */
 type Step = { readonly outcome: UploadOutcome } | { readonly offset: number }
 
 export async function uploadUpdate(update: AnyUpdate, options: UploadOptions): Promise<UploadOutcome> {
@@ -80,11 +79,11 @@ export async function uploadUpdate(update: AnyUpdate, options: UploadOptions): P
   return await untilAnswered(attempt, options, backoff)
 }
 
-/** What names an update: the key of exactly-once, and its bytes. */
+/** Identifies an update by its idempotency key and digest. */
 export type UpdateName = Pick<Update, 'campaign' | 'round' | 'participant' | 'digest'> &
   Partial<Pick<IntermediateUpdate, 'members'>>
 
-/** Whether the hub has accepted this very update. Asked until it answers; what it has no record of, it has not accepted. */
+/** Whether the hub has accepted exactly this update. Retries until the hub responds; an unknown update gives false. */
 export async function isAccepted(update: UpdateName, options: UploadOptions): Promise<boolean> {
   const backoff = new Backoff(options.random, options.backoff)
   return await untilAnswered(async () => 'outcome' in (await ask(update, options)), options, backoff)
@@ -108,7 +107,7 @@ async function untilAnswered<Answer>(
   }
 }
 
-/** One attempt: from where the hub is to its verdict. */
+/** One attempt: uploads from the hub's offset until there is an outcome. */
 async function sendRest(
   start: Step,
   update: AnyUpdate,
@@ -123,7 +122,7 @@ async function sendRest(
   return step.outcome
 }
 
-/** How far the hub is. */
+/** Queries the hub's persisted offset. */
 async function ask(update: UpdateName & { size?: number }, options: UploadOptions): Promise<Step> {
   const response = await options.http.send({
     method: 'HEAD',
@@ -139,10 +138,10 @@ async function ask(update: UpdateName & { size?: number }, options: UploadOption
   if (response.statusCode === 200) {
     return isComplete(response.headers) ? ACCEPTED : { offset: offsetHeader(response.headers, update) }
   }
-  // An answer to HEAD has no body that could say why; the same question as PATCH has.
+  // A HEAD response has no body with the error, so continue with a PATCH to get the reason.
   if (isFinal(response.statusCode ?? 0)) return { offset: 0 }
   throw errorOfAnswer(
-    `asking how much of the update has arrived: the hub answered ${response.statusCode ?? 0}`,
+    `failed to query the upload offset: the hub answered ${response.statusCode ?? 0}`,
     response,
   )
 }
@@ -207,15 +206,15 @@ async function verdict(response: IncomingMessage, update: AnyUpdate, sentFrom: n
   if (status === 410) return { outcome: { kind: 'late', detail } }
   if (isFinal(status)) return { outcome: { kind: 'refused', reason: title, detail } }
   throw errorOfAnswer(
-    `sending the update from byte ${sentFrom}: the hub answered ${status} ${title}: ${detail}`,
+    `failed to upload the update from byte ${sentFrom}: the hub answered ${status} ${title}: ${detail}`,
     response,
   )
 }
 
-/** A hub that does not get further could be asked in a loop without a pause: that is a failed attempt. */
+/** Throws if the offset did not advance, so that the caller backs off instead of busy-looping. */
 function nextOffset(headers: IncomingHttpHeaders, update: AnyUpdate, sentFrom: number): Step {
   const offset = offsetHeader(headers, update)
-  if (offset <= sentFrom) throw new Error(`the hub stays at byte ${offset} of the update`)
+  if (offset <= sentFrom) throw new Error(`the upload made no progress: the hub is at byte ${offset}`)
   return { offset }
 }
 
@@ -233,7 +232,7 @@ function isComplete(headers: IncomingHttpHeaders): boolean {
   return headers[UPLOAD_HEADERS.complete] === '?1'
 }
 
-/** Client errors are verdicts, but for those that pass: token being rotated, time-out, too many requests. */
+/** 4xx statuses are final, except for the retryable ones: token rotation, timeout, overload. */
 function isFinal(status: number): boolean {
   return status >= 400 && status < 500 && ![401, 408, 425, 429].includes(status)
 }

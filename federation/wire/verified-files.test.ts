@@ -17,30 +17,30 @@ beforeEach(async () => {
 })
 afterEach(async () => rm(folder, { recursive: true }))
 
-describe('a verified file', () => {
-  it('is known for as long as nobody touches it', async () => {
+describe('VerifiedFiles', () => {
+  it('remembers an unmodified file', async () => {
     expect(await files.has(path)).toBe(false)
     await files.add(path)
     expect(await files.has(path)).toBe(true)
   })
 
   it.each([
-    { name: 'it was shortened', touch: async () => truncate(path, 3) },
-    { name: 'it is gone', touch: async () => rm(path) },
+    { name: 'is truncated', touch: async () => truncate(path, 3) },
+    { name: 'is deleted', touch: async () => rm(path) },
     {
-      name: 'another file has its name',
+      name: 'is replaced',
       touch: async () => {
         await writeFile(join(folder, 'other'), 'bytes')
         await rename(join(folder, 'other'), path)
       },
     },
-  ])('is not known any more once $name', async ({ touch }) => {
+  ])('invalidates the entry when the file $name', async ({ touch }) => {
     await files.add(path)
     await touch()
     expect(await files.has(path)).toBe(false)
   })
 
-  it('is forgotten when many others have been verified since', async () => {
+  it('evicts the oldest entry beyond 64 files', async () => {
     await files.add(path)
     for (let i = 0; i < 64; i++) {
       const other = join(folder, String(i))
@@ -50,7 +50,7 @@ describe('a verified file', () => {
     expect(await files.has(path)).toBe(false)
   })
 
-  it('that is not there is not added', async () => {
+  it('ignores a file that does not exist', async () => {
     await files.add(join(folder, 'absent'))
     expect(await files.has(join(folder, 'absent'))).toBe(false)
   })

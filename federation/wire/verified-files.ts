@@ -1,5 +1,5 @@
-// Files whose bytes this process has seen to be right. As long as one looks untouched it need not be read again; a file that
-// another process left, or that was changed since, is not among them.
+// A cache of files whose digest this process has verified, so that they need not be hashed again. An entry is valid
+// only while the file's metadata is unchanged.
 import { stat } from 'node:fs/promises'
 
 const MOST_KEPT = 64
@@ -23,7 +23,7 @@ export class VerifiedFiles {
   }
 }
 
-/** Changes with every write to the file and with every file of the same name. */
+/** Changes whenever the file is written or replaced. */
 async function marksOf(path: string): Promise<string | undefined> {
   try {
     const { dev, ino, size, mtimeNs, ctimeNs } = await stat(path, { bigint: true })

@@ -30,10 +30,10 @@ export const protobufPackage = "tributary.v1alpha1";
 export const protobufFileName = "tributary.proto";
 
 /**
- * The calls between Tributary's tiers. Bulk bytes (parameters, graphs, updates) never travel here: they are
- * content-addressed blobs fetched and sent over HTTP/1.1 on the same port (docs/protocol.md).
- * Every stream is opened by the lower tier or by the operator; each message is at most 4 MiB.
- * Identity is never a field: it is the bearer token in the call's metadata.
+ * The gRPC API between Tributary's components. Bulk data (parameters, graphs, updates) is transferred as
+ * content-addressed blobs over HTTP/1.1 on the same port (docs/protocol.md). Edge components and the operator open all
+ * streams. Messages are at most 4 MiB. A caller is identified by the bearer token in the call's metadata, never by a
+ * field.
  */
 
 export const HoldoutSplit = {
@@ -81,14 +81,14 @@ export function holdoutSplitToNumber(object: HoldoutSplit): number {
   }
 }
 
-/** What becomes of an update to a round that takes none any more. Only Drop goes with every strategy. */
+/** How to handle an update for a round that has closed. Only DROP works with every strategy. */
 export const LateUpdates = {
-  /** UNSPECIFIED - as DROP */
+  /** UNSPECIFIED - same as DROP */
   UNSPECIFIED: "LATE_UPDATES_UNSPECIFIED",
   DROP: "DROP",
-  /** CARRY - it counts in the next round that collects */
+  /** CARRY - count it in the next round that collects updates */
   CARRY: "CARRY",
-  /** DISCOUNT - likewise, its weight divided by the square root of 1 + the rounds between */
+  /** DISCOUNT - like CARRY, with its weight divided by sqrt(1 + rounds elapsed) */
   DISCOUNT: "DISCOUNT",
 } as const;
 
@@ -144,7 +144,7 @@ export interface ParticipantMessage {
     | { $case: "evaluation"; value: EvaluationResult }
     | { $case: "failure"; value: ParticipantFailure }
     | //
-    /** replaces what the hello said */
+    /** replaces the list in the hello */
     { $case: "kept"; value: KeptUpdates }
     | { $case: "summary"; value: DataSummary }
     | undefined;
@@ -154,23 +154,23 @@ export interface ParticipantHello {
   /** UID of the FederatedRound */
   campaign: string;
   softwareVersion: string;
-  /** round of the training under way, or of the newest update in the outbox; 0: neither. For FedBuff and late updates */
+  /** round being trained, or of the newest update in the outbox; 0: neither. Used for FedBuff and late updates */
   round: number;
   kept?:
     | KeptUpdates
     | undefined;
-  /** the edge controller that the pod comes back from, as it did not answer */
+  /** the unresponsive edge controller that the pod is falling back from */
   left?: ControllerReference | undefined;
 }
 
-/** Finished updates that the pod keeps, as an edge controller may be lost with them; ascending. */
+/** Finished updates that the pod retains in case its edge controller is lost, in ascending order. */
 export interface KeptUpdates {
   updates: KeptUpdate[];
 }
 
 export interface KeptUpdate {
   round: number;
-  /** Whoever accepted it last; absent: nobody, or the pod does not know any more. */
+  /** The edge controller that last accepted the update; absent: none, or unknown. */
   acceptedBy?: ControllerReference | undefined;
 }
 
@@ -181,7 +181,7 @@ export interface ControllerReference {
 
 export interface TrainingProgress {
   round: number;
-  /** optimiser steps done in this round */
+  /** optimizer steps completed in this round */
   steps: number;
   totalSteps: number;
   /** mean over the samples seen so far in this round */
@@ -189,18 +189,18 @@ export interface TrainingProgress {
 }
 
 /**
- * Refused (a failure of the participant with the reason EvaluationRefused) unless samples are 1 to 1e9, or 0 without
- * metrics, and each metric is one of loss, accuracy, meanAbsoluteError, meanSquaredError within ±1e12.
+ * `samples` must be 1 to 1e9 (or 0 with no metrics), and each metric must be loss, accuracy, meanAbsoluteError or
+ * meanSquaredError, within ±1e12. Otherwise the participant fails with the reason EvaluationRefused.
  */
 export interface EvaluationResult {
   round: number;
-  /** what was evaluated */
+  /** the evaluated parameters */
   parametersDigest: string;
   /** held-out samples */
   samples: number;
   /** mean over the held-out samples, by metric name */
   metrics: { [key: string]: number };
-  /** digest of the names of the feature columns, in their order */
+  /** digest of the ordered feature column names */
   columns?:
     | string
     | undefined;
@@ -217,12 +217,12 @@ export interface EvaluationResult_MetricsEntry {
   value: number;
 }
 
-/** What a node read of its data set. Counts and notes only: no cell and no file name. data-report.ts has the limits. */
+/** A node's data set report: counts and notes only, never cells or file names. See data-report.ts for the limits. */
 export interface DataReport {
   rows: number;
-  /** for training and held out */
+  /** training plus held-out samples */
   samples: number;
-  /** by the reasons of skipped.ts */
+  /** keyed by the reasons in skipped.ts */
   skipped: { [key: string]: number };
   notes: string[];
 }
@@ -232,29 +232,29 @@ export interface DataReport_SkippedEntry {
   value: number;
 }
 
-/** What a node trains on, and why. devices.ts has the words. */
+/** The accelerator that a node trains on, and why. See accelerator.ts for the values. */
 export interface NodeDevice {
   device: string;
   reason: string;
   message: string;
 }
 
-/** What a node says of its training samples before the first round, when the hub asks for it. No value of a single sample. */
+/** A node's response to the survey before the first round. Contains no values of individual samples. */
 export interface DataSummary {
   round: number;
-  /** 0, and nothing else: they are fewer than the survey asks for */
+  /** 0, with all other data omitted, if below the survey's minimum */
   samples: number;
   /** in the order of the model's input */
   columns: ColumnSummary[];
-  /** samples of each declared class */
+  /** sample count per declared class */
   classes: number[];
 }
 
 export interface ColumnSummary {
-  /** values that are not missing; 0, and nothing else: they are fewer than the survey asks for */
+  /** non-missing values; 0, with all other fields omitted, if below the survey's minimum */
   count: number;
   mean: number;
-  /** sum of the squared distances from the mean */
+  /** sum of squared deviations from the mean */
   squares: number;
   missing: number;
 }
@@ -277,20 +277,20 @@ export interface Assignment {
     /** the campaign is over: exit with status 0 */
     { $case: "finished"; value: Finished }
     | //
-    /** go on with this edge controller; keep the address that you have for when it is lost */
+    /** switch to this edge controller; keep the current address as a fallback */
     { $case: "parent"; value: Parent }
     | { $case: "survey"; value: SurveyAssignment }
     | undefined;
   /**
-   * Updates trained from rounds up to this one are settled, counted or not: a node need not keep them any longer. An update
-   * that an edge controller accepted is settled when the hub says so.
+   * Updates from rounds up to this one are settled, whether or not they counted, and the node may delete them. Only the
+   * hub can settle an update that an edge controller accepted.
    */
   settledRound?:
     | number
     | undefined;
   /**
-   * Finished updates that the pod keeps and that an edge controller was lost with. They go to the hub itself, beside whatever else
-   * the pod does and whoever is its parent by then. Said by the hub alone.
+   * Retained updates that were lost with an edge controller. The pod re-uploads them directly to the hub, in parallel
+   * with its other work and regardless of its current parent. Set only by the hub.
    */
   wanted?: WantedUpdates | undefined;
 }
@@ -299,11 +299,11 @@ export interface WantedUpdates {
   rounds: number[];
 }
 
-/** An edge controller as the hub introduces it. Whoever is sent there trusts exactly this certificate. */
+/** An edge controller's endpoint, as supplied by the hub. Clients pin its certificate. */
 export interface Parent {
-  /** its name: a zone */
+  /** zone name */
   tier: string;
-  /** of the controllers of that tier; a later one has taken over from the earlier */
+  /** increases each time the zone's controller is replaced */
   epoch: number;
   /** host:port */
   address: string;
@@ -319,18 +319,18 @@ export interface Finished {
   reason: string;
 }
 
-/** Say what the samples look like: the model's scales are made of it. */
+/** Requests summary statistics of the node's samples, from which the model's input scales are computed. */
 export interface SurveyAssignment {
-  /** that waits for it */
+  /** the round that is waiting for the survey */
   round: number;
-  /** for the split: what is held out is not counted */
+  /** defines the split; held-out samples are excluded */
   training:
     | LocalTraining
     | undefined;
-  /** of fewer nothing is said */
+  /** nodes with fewer samples report nothing */
   minimumSamples: number;
   deadlineUnixMs: number;
-  /** of the model's input; 0: only classes are counted */
+  /** number of model input columns; 0: count only classes */
   columns: number;
 }
 
@@ -343,17 +343,17 @@ export interface TrainAssignment {
   parameters: Blob | undefined;
   training: LocalTraining | undefined;
   deadlineUnixMs: number;
-  /** SCAFFOLD's control variate of the hub; absent: zeros, or another strategy */
+  /** the hub's SCAFFOLD control variate; absent: zeros, or another strategy */
   serverControl:
     | Blob
     | undefined;
   /** send the loss of `parameters` on the training samples with the update */
   measureInitialLoss: boolean;
-  /** where the campaign wants them: the first makes `parameters`, each next one the base of the one before */
+  /** if enabled: a chain in which the first yields `parameters` and each later one yields the previous one's base */
   deltas: ParameterDelta[];
-  /** JSON: federation/tensors TransferConfiguration, for the update's codec */
+  /** JSON: TransferConfiguration (federation/codecs), which selects the update's codec */
   transfer: string;
-  /** Digest: a node that has these parameters keeps them, as those of the last round will be a small difference from them. */
+  /** Digest of parameters that the node should retain if it has them, as the base for the last round's delta. */
   keptParameters?: string | undefined;
 }
 
@@ -363,7 +363,7 @@ export interface EvaluateAssignment {
   parameters:
     | Blob
     | undefined;
-  /** for the split that separates the held-out samples */
+  /** defines the split that selects the held-out samples */
   training: LocalTraining | undefined;
   deadlineUnixMs: number;
   deltas: ParameterDelta[];
@@ -384,25 +384,28 @@ export interface CompiledGraphs {
   evaluation:
     | Blob
     | undefined;
-  /** Both or none: the model that a node trains for itself beside the global one (Ditto). Same parameters, same evaluation. */
+  /**
+   * Both or neither: the node's personal model (Ditto). It shares the global model's parameter layout and evaluation
+   * graph.
+   */
   personalManifest?: Blob | undefined;
   personalTrainingStep?:
     | Blob
     | undefined;
-  /** with adapters: the weights that do not learn, as the manifest lists them */
+  /** with adapters: the frozen weights, as listed in `manifest` */
   base?:
     | Blob
     | undefined;
-  /** ONNX; unless the campaign trains on the CPU */
+  /** ONNX; absent if the campaign trains on the CPU */
   gpuStep?: Blob | undefined;
   personalGpuStep?: Blob | undefined;
 }
 
-/** An offer: a node that has none of the bases, or cannot use a delta, fetches the parameters as a whole. */
+/** An optional shortcut. A node that lacks the base or cannot apply the delta downloads the full parameters. */
 export interface ParameterDelta {
-  /** of the parameters that the delta is applied to */
+  /** digest of the parameters that the delta applies to */
   baseDigest: string;
-  /** federation/tensors parameter-delta.ts: lossless, or what the parameters were rounded to */
+  /** a lossless or quantized delta (federation/codecs/deltas) */
   blob: Blob | undefined;
 }
 
@@ -417,7 +420,7 @@ export interface LocalTraining {
   epochs: number;
   learningRate: number;
   seed: number;
-  /** of the node's samples, kept for evaluation */
+  /** fraction of the node's samples held out for evaluation */
   holdoutFraction: number;
   holdoutSplit: HoldoutSplit;
 }
@@ -428,13 +431,13 @@ export interface AggregatorMessage {
     /** first message, exactly once */
     { $case: "hello"; value: AggregatorHello }
     | //
-    /** at once and after each change, at most once a second */
+    /** sent on connect and after each change, at most once per second */
     { $case: "report"; value: TierReport }
     | { $case: "evaluation"; value: MemberEvaluation }
     | { $case: "failure"; value: MemberFailure }
     | { $case: "dropped"; value: MemberDropped }
     | //
-    /** of a member with what the controller has accepted of it */
+    /** a member sent different bytes than the controller had accepted */
     { $case: "conflict"; value: Conflict }
     | undefined;
 }
@@ -444,15 +447,15 @@ export interface AggregatorHello {
   campaign: string;
   tier: string;
   softwareVersion: string;
-  /** host:port where the tier's training pods and agents reach it */
+  /** host:port for the zone's training pods and agents */
   address: string;
-  /** PEM of what it shows them */
+  /** the controller's server certificate, as PEM */
   certificate: string;
 }
 
 /**
- * What a training pod said to its edge controller, or what that refused of it, passed on; the parent answers nothing, and a repeat
- * changes nothing.
+ * MemberEvaluation and MemberFailure relay a training pod's message, or the controller's rejection of it, to the
+ * parent. They are idempotent and get no response.
  */
 export interface MemberEvaluation {
   node: string;
@@ -464,11 +467,11 @@ export interface MemberFailure {
   failure:
     | ParticipantFailure
     | undefined;
-  /** in which it could not train: says nothing of a later one. Absent: it could not evaluate */
+  /** the attempt in which training failed; later attempts are unaffected. Absent: evaluation failed */
   attempt?: number | undefined;
 }
 
-/** An update to this round, or its training, came to the controller when that could not take it any more. */
+/** The node's update or training for this round reached the controller too late to count. */
 export interface MemberDropped {
   node: string;
   round: number;
@@ -477,25 +480,25 @@ export interface MemberDropped {
 export interface TierReport {
   round: number;
   attempt: number;
-  /** of the tier; `update_accepted` means accepted by this controller */
+  /** the zone's participants; `update_accepted` means accepted by this controller */
   participants: ParticipantState[];
-  /** CamelCase, such as DiskFull; empty when all is well */
+  /** CamelCase, such as DiskFull; empty when healthy */
   problemReason: string;
   problemMessage: string;
-  /** nodes that have not failed, and of whom nothing comes in this attempt any more */
+  /** nodes that have not failed but will send nothing more in this attempt */
   givenUp: string[];
 }
 
 export interface TierAssignment {
   kind: { $case: "plan"; value: TierPlan } | //
-  /** this controller belongs below another one */
+  /** redirects this controller to another parent controller */
   { $case: "parent"; value: Parent } | undefined;
 }
 
 export interface TierPlan {
-  /** of this controller */
+  /** this controller's epoch */
   epoch: number;
-  /** the tier's part: its participants, its round with its own quorum and deadline, tiers below */
+  /** the zone's part: its participants, the round with the zone's quorum and deadline, and child zones */
   plan:
     | CampaignPlan
     | undefined;
@@ -503,11 +506,11 @@ export interface TierPlan {
   start:
     | CampaignStart
     | undefined;
-  /** of plan.round; absent without one */
+  /** for plan.round; absent if there is no round */
   basis:
     | RoundBasis
     | undefined;
-  /** the newest round that the hub has merged, to be evaluated; absent before the first */
+  /** the latest merged round, to be evaluated; absent before the first merge */
   merged:
     | MergedRound
     | undefined;
@@ -516,21 +519,21 @@ export interface TierPlan {
   tokenKeys:
     | TokenKeys
     | undefined;
-  /** who may fetch models from the controller */
+  /** the user that may fetch models from the controller */
   agentUsername: string;
 }
 
-/** What the hub made of the model when the campaign began. */
+/** The compiled model and initial parameters of a campaign. */
 export interface CampaignStart {
   graphs: CompiledGraphs | undefined;
   parameters: Blob | undefined;
   baseVersion: number;
   baseDigest: string;
-  /** values at the beginning of the parameters that training moves */
+  /** number of leading parameters that are trainable */
   trainableCount: number;
-  /** that the parameters are made of, in their order */
+  /** the parameter tensors, in order */
   tensors: TensorShape[];
-  /** of values that stay on the nodes */
+  /** parameter ranges that stay on the nodes */
   localRanges: ValueRange[];
 }
 
@@ -541,21 +544,21 @@ export interface TensorShape {
 
 export interface ValueRange {
   start: number;
-  /** behind the last */
+  /** exclusive */
   end: number;
 }
 
-/** What a round starts from, wherever in the tree its updates are collected. */
+/** The inputs of a round, which are the same for every zone. */
 export interface RoundBasis {
   round: number;
   parameters: Blob | undefined;
   learningRate: number;
   population: number;
-  /** to `parameters`, as in TrainAssignment */
+  /** deltas that yield `parameters`, as in TrainAssignment */
   deltas: ParameterDelta[];
-  /** nodes of the tier whose update for this round counts already, through whomever it came */
+  /** the zone's nodes whose update for this round is already counted, by any route */
   counted: string[];
-  /** nodes of the tier that cannot reach its controller, and told the parent that they cannot train */
+  /** the zone's nodes that cannot reach the controller and reported a training failure to the parent */
   failed: string[];
 }
 
@@ -564,11 +567,11 @@ export interface MergedRound {
   parameters: Blob | undefined;
   deltas: ParameterDelta[];
   evaluationDeadlineUnixMs: number;
-  /** nodes of the tier whose evaluation is still missing */
+  /** the zone's nodes that have not yet sent an evaluation */
   evaluators: string[];
 }
 
-/** Keys that the cluster signs service-account tokens with (RFC 7517), so that a controller can check a token by itself. */
+/** The cluster's service-account signing keys (RFC 7517), so that a controller can verify tokens offline. */
 export interface TokenKeys {
   issuer: string;
   /** JSON */
@@ -578,7 +581,7 @@ export interface TokenKeys {
 export interface IntermediateOffer {
   campaign: string;
   tier: string;
-  /** whose parameters the updates were trained from */
+  /** the round whose parameters the updates were trained from */
   round: number;
   /** sorted by node */
   members: Member[];
@@ -587,7 +590,7 @@ export interface IntermediateOffer {
 /** One update within an intermediate update. */
 export interface Member {
   node: string;
-  /** of the update's bytes as its node sent them */
+  /** digest of the update as uploaded by its node */
   digest: string;
   samples: number;
   steps: number;
@@ -595,18 +598,18 @@ export interface Member {
 }
 
 export interface OfferAnswer {
-  /** members that this sum may not hold, as their update counts already: offer again without them */
+  /** members to exclude because they are already counted; offer again without them */
   counted: string[];
-  /** of these, the ones whose place is in a later round than the others': offer them by themselves */
+  /** the subset of `counted` that belongs in a later round; offer these separately */
   apart: string[];
-  /** sha256 of the member list; goes with the bytes as update-members */
+  /** sha256 of the member list; sent with the upload as the update-members header */
   offerDigest: string;
 }
 
 export interface AgentReport {
   softwareVersion: string;
   models: ServedModel[];
-  /** absent: unchanged on this stream, or an agent that cannot upload */
+  /** absent: unchanged on this stream, or the agent does not support uploads */
   stored?: StoredVersions | undefined;
 }
 
@@ -620,7 +623,7 @@ export interface ServedModel {
   name: string;
   /** 0: none loaded yet */
   version: number;
-  /** of the .onnx that is loaded and answers, empty when none is */
+  /** digest of the .onnx being served; empty if none */
   digest: string;
   /** why the desired version is not loaded, empty when it is */
   failureReason: string;
@@ -631,23 +634,26 @@ export interface ServedModel {
 }
 
 export interface ServedDetails {
-  /** since it loaded each version; they replace what it said before. At most 8 */
+  /** totals since each version was loaded, replacing earlier reports; at most 8 */
   counts: AnswerCount[];
-  /** since when the node's owner keeps the version that is loaded; 0: nobody does */
+  /** when a local override pinned the loaded version; 0: not pinned */
   heldSinceUnixMs: number;
-  /** fetched and tried; it waits for its window or its owner's word. 0: none */
+  /** downloaded and smoke-tested, awaiting its window or local confirmation; 0: none */
   preparedVersion: number;
-  /** when the loaded version was signed: a lower one is taken only if signed later */
+  /** signing time of the loaded version; a lower version is accepted only if signed later */
   floorUnixMs: number;
-  /** how much its answers of the last day differ from those of its first one: an index from 0 */
+  /** stability index (0 or more) of the last day's predictions against the first day's; */
   drift?: number | undefined;
 }
 
-/** How an agent answered with one version: `bad` of `total` answers, by metric (errorRate, latencyP95Seconds, agreement, accuracy). */
+/**
+ * Prediction counts for one version and metric (errorRate, latencyP95Seconds, agreement, accuracy): `bad` out of
+ * `total`.
+ */
 export interface AnswerCount {
   version: number;
   metric: string;
-  /** failed, slower than the limit, unlike the version before, or wrong */
+  /** failed, too slow, different from the previous version, or wrong */
   bad: number;
   total: number;
 }
@@ -659,14 +665,14 @@ export interface DesiredModels {
 
 /** The hub has lost a version that the node stores, and asks for it (Recovery.UploadVersion). */
 export interface UploadRequest {
-  /** of an envelope of StoredVersions */
+  /** digest of an envelope in StoredVersions */
   manifestDigest: string;
-  /** differs for each request of a hub process */
+  /** unique per request within a hub process */
   serial: number;
 }
 
 export interface VersionPiece {
-  /** in the first piece */
+  /** set in the first piece */
   manifestDigest: string;
   /** the next part of the .onnx file */
   bytes: Buffer;
@@ -683,59 +689,62 @@ export interface DesiredModel {
   manifest:
     | Blob
     | undefined;
-  /** an edge controller of the node's zone that has the bytes, too; absent: none */
+  /** an edge controller in the node's zone that also serves the blobs; absent: none */
   mirror?:
     | Parent
     | undefined;
-  /** absent: switch at once, count nothing. Agents of older releases always do */
+  /** absent: switch immediately and count nothing, as older agents always do */
   rules?:
     | SwitchRules
     | undefined;
-  /** ways to make the .onnx from one that the node has */
+  /** deltas that yield the .onnx from a version that the node has */
   deltas: ModelDelta[];
   upcoming?: UpcomingVersion | undefined;
 }
 
-/** A version whose turn has not come on this node. The agent only fetches these blobs, while its edge controller is there, and keeps them. */
+/**
+ * A version not yet rolled out to this node. The agent only prefetches its blobs while the edge controller is
+ * available.
+ */
 export interface UpcomingVersion {
-  /** its manifest, and the .onnx or what makes it */
+  /** the version manifest, and the .onnx or a delta for it */
   blobs: Blob[];
 }
 
-/** How a version takes over from the one before. */
+/** Controls how a version replaces the previous one. */
 export interface SwitchRules {
-  /** answers that take longer are bad for latencyP95Seconds; 0: not counted */
+  /** slower predictions count as bad for latencyP95Seconds; 0: not counted */
   slowerThanSeconds: number;
-  /** of requests that the version before answers as well, unseen, for agreement; 0: none */
+  /** percent of requests also run on the previous version to measure agreement; 0: none */
   comparedPercent: number;
-  /** of requests that this version answers unseen before it takes over; 0: none */
+  /** percent of requests shadowed to this version before it becomes active; 0: none */
   shadowPercent: number;
-  /** absent: it may take over at any time */
+  /** absent: the version may become active at any time */
   window?:
     | SwitchWindow
     | undefined;
-  /** it takes over once the node's owner has confirmed it */
+  /** requires local confirmation before the version becomes active */
   confirm: boolean;
-  /** it is on a rollout step: report counts promptly, and roll back locally if it fails most requests */
+  /** the version is in a rollout step: report counts promptly, and roll back locally if most requests fail */
   candidate?:
     | boolean
     | undefined;
-  /** a higher number retries a rejected version: the agent forgets its failures. Absent: 0 */
+  /** a higher number clears the agent's recorded failures and retries a rejected version; absent: 0 */
   attempt?: number | undefined;
 }
 
-/** Counted from the arrival of the message, as clocks of nodes may be wrong. */
+/** Times are relative to receipt of the message, because node clocks may be wrong. */
 export interface SwitchWindow {
-  /** 0: it is open */
+  /** 0: already open */
   opensInSeconds: number;
   lastsSeconds: number;
 }
 
-/** An offer, as ParameterDelta is: whoever lacks the base fetches the whole file. */
+/** An optional shortcut, like ParameterDelta. An agent that lacks the base downloads the whole file. */
 export interface ModelDelta {
-  /** of the .onnx that it is applied to */
+  /** digest of the .onnx that the delta applies to */
   baseDigest: string;
-  /** federation/artefact model-delta.ts */
+  /** see federation/artifact/model-delta.ts */
   blob: Blob | undefined;
 }
 
@@ -750,29 +759,29 @@ export interface CollectorReport {
   actuators: ActuatorReport[];
 }
 
-/** Counts are since the collector started; a later report replaces what an earlier one said. */
+/** Counts are totals since the collector started; each report replaces the previous one. */
 export interface SensorReport {
   name: string;
-  /** heard within the last hour, or the last three steps when these are longer */
+  /** devices seen in the last hour or the last three steps, whichever is longer */
   devices: number;
-  /** stored */
+  /** rows stored */
   rows: number;
-  /** messages that are no reading, as their problem says */
+  /** messages that are not valid readings; the problem fields give the cause */
   refused: number;
-  /** readings of a step that was over, or with a time that cannot be */
+  /** readings for a closed step, or with an implausible time */
   late: number;
-  /** readings that no room was left for */
+  /** readings dropped for lack of space */
   dropped: number;
   /** 0: none */
   lastReadingUnixMs: number;
-  /** CamelCase, such as SourceUnreachable; empty when all is well */
+  /** CamelCase, such as SourceUnreachable; empty when healthy */
   problemReason: string;
   problemMessage: string;
-  /** times that a device went on after steps without a row */
+  /** times that a device resumed after steps without a row */
   gaps?:
     | number
     | undefined;
-  /** times that the clock of the node went back */
+  /** times that the node's clock jumped back */
   clockSteps?:
     | number
     | undefined;
@@ -795,7 +804,7 @@ export interface SensorReport_GuessedEntry {
 export interface ActuatorReport {
   name: string;
   sent: number;
-  /** devices that have been sent the fail-safe payload, and nothing since */
+  /** devices whose last command was the fail-safe payload */
   failSafe: number;
   problemReason: string;
   problemMessage: string;
@@ -823,7 +832,7 @@ export interface Orphaned {
 
 export interface CampaignReference {
   uid: string;
-  /** for DeleteCampaign: the FederatedRound vanished without a deletion, so its completion stays on record */
+  /** for DeleteCampaign: the FederatedRound is gone without an observed deletion, so keep its completion record */
   orphaned?: boolean | undefined;
 }
 
@@ -884,30 +893,30 @@ export function change_KindToNumber(object: Change_Kind): number {
   }
 }
 
-/** Part of a message that may be larger than gRPC takes at once. It is read when all pieces have come. */
+/** One piece of a message that may exceed the gRPC size limit. The message is decoded once all pieces have arrived. */
 export interface Piece {
   bytes: Buffer;
-  /** bytes of the message that follow in further pieces */
+  /** bytes remaining in later pieces */
   left: number;
 }
 
 export interface CollectionRequest {
   /** UID of the DeviceProfile */
   profile: string;
-  /** pods of others may not report on it */
+  /** reports from pods in other namespaces are not accepted */
   namespace: string;
 }
 
 export interface CollectionState {
-  /** that are connected */
+  /** connected collectors */
   collectors: number;
-  /** heard, by all of them */
+  /** active devices across all collectors */
   devices: number;
   /** at most 50 */
   problems: CollectorProblem[];
   /** collectors with a problem */
   troubled: number;
-  /** this and the next two: those of the reports, summed */
+  /** this and the next two fields are sums over the reports */
   skipped: { [key: string]: number };
   guessed: { [key: string]: number };
   ignored: { [key: string]: number };
@@ -941,9 +950,9 @@ export interface CollectorProblem {
 export interface StateRequest {
   kind: Change_Kind;
   uid: string;
-  /** of the state that the operator has; empty: it has none */
+  /** the state version that the operator has; empty: none */
   version: string;
-  /** of a campaign, for CampaignState.completion */
+  /** campaigns only; used to look up CampaignState.completion */
   identity?: CampaignIdentity | undefined;
 }
 
@@ -955,23 +964,23 @@ export interface CampaignIdentity {
 }
 
 /**
- * A model's or a campaign's state. Of its nodes (ModelState.agents, CampaignState.participants) it has those whose state is
- * another than in the version that the operator named. Progress and times of a node that the operator does not use are 0.
+ * The state of a model or campaign. ModelState.agents and CampaignState.participants list only the nodes that changed
+ * since the requested version. Per-node progress and times that the operator does not use are 0.
  */
 export interface StateChanges {
-  /** means something to this hub process alone; empty: the next answer will have all nodes */
+  /** opaque and valid only for this hub process; empty: the next response will list all nodes */
   version: string;
-  /** these are all nodes: forget the others */
+  /** true if all nodes are listed; discard any others */
   whole: boolean;
-  /** nodes that the state does not have any more */
+  /** nodes removed from the state */
   gone: string[];
-  /** digest of the Plan that was taken last; empty when this process has taken none */
+  /** digest of the last applied Plan; empty if this process has applied none */
   plan: string;
-  /** one of the two */
+  /** either `model` or `campaign` is set */
   model:
     | ModelState
     | undefined;
-  /** current.participants is empty when the attempt is the one of the version named */
+  /** current.participants is empty if the attempt is unchanged since the requested version */
   campaign: CampaignState | undefined;
 }
 
@@ -992,21 +1001,21 @@ export interface ModelPlan {
   /** expected sha256 of the file, empty: not checked (configmap only) */
   digest: string;
   servingNodes: string[];
-  /** JSON: what the EdgeModel says of its data (operator/edge-model/data.ts); empty: nothing */
+  /** JSON: the EdgeModel's data description (operator/edge-model/data.ts); empty: none */
   data: string;
   /** absent: a new version goes to all nodes at once */
   rollout?:
     | RolloutPlan
     | undefined;
-  /** absent: versions are copied nowhere */
+  /** absent: versions are not exported */
   publishing?:
     | PublishingPlan
     | undefined;
-  /** JSON: what the EdgeModel records of its versions, and spec.recovery (federation/wire/model-history.ts) */
+  /** JSON: the EdgeModel's version history and spec.recovery (ModelHistory in federation/wire/reports) */
   history?: string | undefined;
 }
 
-/** Where versions are copied to once they are rolled out (spec.publishTo). */
+/** Export destinations for versions that have been rolled out (spec.publishTo). */
 export interface PublishingPlan {
   /** oci://... or s3://... */
   storageUris: string[];
@@ -1015,9 +1024,9 @@ export interface PublishingPlan {
 }
 
 export interface RolloutPlan {
-  /** JSON: spec.rollout (crds/rollout.ts) */
+  /** JSON: the EdgeModel's spec.rollout */
   rollout: string;
-  /** of steps with a nodeSelector */
+  /** only steps that have a nodeSelector */
   steps: StepNodes[];
   /** serving nodes with the label tributary.dev/hold */
   heldNodes: string[];
@@ -1039,14 +1048,14 @@ export interface ModelState {
   message: string;
   /** newest first, at most 20 */
   versions: ModelVersion[];
-  /** one a serving node that has ever reported */
+  /** one per serving node that has ever reported */
   agents: AgentState[];
   parameterCount: number;
   /** absent: a hub of an older release, or no rollout in the plan */
   rollout?:
     | RolloutState
     | undefined;
-  /** one for each storage URI of the plan; a hub of an older release names none */
+  /** one per export destination in the plan; empty from older hubs */
   places: PlaceState[];
   /** absent: a hub of an older release, or no version */
   drift?:
@@ -1122,11 +1131,11 @@ export function modelState_PhaseToNumber(object: ModelState_Phase): number {
 
 /** Lets the operator and the hub detect that one of them was restored from a backup. */
 export interface HistoryState {
-  /** that the versions are signed for; empty while an adoption is undecided */
+  /** the UID that versions are signed for; empty while an adoption is pending */
   uid: string;
   /** grows with each new, stable or rejected version */
   revision: number;
-  /** ever published, even if it is lost */
+  /** highest version ever published, even if it is lost */
   highestVersion: number;
   /** newest first, at most 20 */
   lostVersions: number[];
@@ -1139,47 +1148,47 @@ export interface HistoryState {
 
 export interface PlaceState {
   storageUri: string;
-  /** copied there last; 0: none */
+  /** last version exported to this destination; 0: none */
   version: number;
-  /** of this version */
+  /** location of that version */
   address: string;
-  /** the version on its way; 0: none */
+  /** version being exported; 0: none */
   next: number;
-  /** of the condition Published, when the last attempt failed */
+  /** reason for the Published condition, if the last attempt failed */
   reason: string;
   message: string;
 }
 
-/** Of the version that campaigns start from: how many nodes answer unlike on its first day. */
+/** Prediction drift, relative to the first day, of the version that campaigns start from. */
 export interface DriftState {
   version: number;
-  /** nodes that gave enough answers to tell */
+  /** nodes with enough predictions to evaluate */
   judged: number;
-  /** those of them that answer otherwise */
+  /** evaluated nodes whose predictions have drifted */
   drifted: number;
 }
 
-/** How far a version has come that reaches the nodes in steps. */
+/** The progress of a staged rollout. */
 export interface RolloutState {
-  /** the version of all nodes that are on no step */
+  /** the version on nodes that no step has reached */
   stable: number;
-  /** the version on its way; 0: none */
+  /** the version being rolled out; 0: none */
   candidate: number;
-  /** from 1; 0: none */
+  /** 1-based; 0: none */
   step: number;
   steps: number;
   /** nodes that should have the candidate */
   chosen: number;
-  /** connected nodes that answer with the version that they should have */
+  /** connected nodes that serve their desired version */
   updated: number;
-  /** of the condition RolledOut */
+  /** reason for the RolledOut condition */
   reason: string;
   message: string;
   gates: GateState[];
-  /** versions that the fleet gave back */
+  /** versions that were rolled back */
   refused: number[];
   stepSinceUnixMs: number;
-  /** of the RolloutPlan.rollout that this state reflects. Absent: the hub ignores abort, reject, retry and promote */
+  /** digest of the RolloutPlan.rollout that this state reflects; absent: the hub ignores abort, reject, retry and promote */
   specDigest?:
     | string
     | undefined;
@@ -1187,7 +1196,7 @@ export interface RolloutState {
   previous?:
     | number
     | undefined;
-  /** at most 50, those that need attention first */
+  /** at most 50, with nodes that need attention first */
   stepNodes: StepNode[];
   /** versions whose rollout has not started, the newest 20 */
   waiting: number[];
@@ -1209,12 +1218,12 @@ export interface GateState {
   metric: string;
   /** Passed, Failed or Undecided */
   verdict: string;
-  /** between these lies the share of bad answers */
+  /** `low` and `high` bound the share of bad predictions */
   low: number;
   high: number;
-  /** answers that were counted */
+  /** predictions counted */
   total: number;
-  /** the measured figure in the gate's own unit; absent: nothing was counted */
+  /** the measured value in the gate's unit; absent: nothing was counted */
   value?:
     | number
     | undefined;
@@ -1224,7 +1233,7 @@ export interface GateState {
 
 export interface ModelVersion {
   version: number;
-  /** of the .onnx */
+  /** digest of the .onnx */
   digest: string;
   size: number;
   /** empty for the first version */
@@ -1234,7 +1243,7 @@ export interface ModelVersion {
   campaign: string;
   round: number;
   metrics: { [key: string]: number };
-  /** how many, never who */
+  /** a count only; identities are never recorded */
   participants: number;
   samples: number;
 }
@@ -1253,7 +1262,7 @@ export interface AgentState {
   failedVersion: number;
   lastReportUnixMs: number;
   connected: boolean;
-  /** since when this hub has not heard the agent, at the earliest its own start; 0 while connected */
+  /** when the hub last heard from the agent, but not before the hub's start; 0 while connected */
   silentSinceUnixMs: number;
   /** see ServedDetails */
   heldSinceUnixMs?: number | undefined;
@@ -1277,11 +1286,11 @@ export interface CampaignPlan {
   round:
     | RoundPlan
     | undefined;
-  /** tell the training pods to exit */
+  /** tells the training pods to exit */
   finished: boolean;
   finishedReason: string;
   evaluationDeadlineSeconds: number;
-  /** edge controllers; empty: all training pods belong to the hub */
+  /** edge controllers; empty: all training pods connect to the hub */
   tiers: TierNode[];
   /** immutable */
   lateUpdates: LateUpdates;
@@ -1293,37 +1302,37 @@ export interface CampaignPlan {
   completion?:
     | string
     | undefined;
-  /** of a finished campaign: its edge controllers go on to hand out models to agents of their zones */
+  /** after the campaign finishes, its edge controllers keep serving models to their zones' agents */
   controllersStay: boolean;
 }
 
-/** An edge controller in the tree of a campaign. */
+/** An edge controller in a campaign's aggregation tree. */
 export interface TierNode {
-  /** of the zone */
+  /** zone name */
   name: string;
-  /** name of the tier above, empty: the hub */
+  /** name of the parent zone; empty: the hub */
   parent: string;
-  /** where it runs */
+  /** the node that runs the controller */
   node: string;
-  /** the only pod whose token may speak for the tier: a later epoch has another name */
+  /** the only pod authorized to act for the zone; each epoch has a different pod name */
   pod: string;
-  /** from 1 */
+  /** 1-based */
   epoch: number;
-  /** whose training pods belong to it */
+  /** nodes whose training pods connect to this controller */
   nodes: string[];
-  /** quorum of the tier; at most as many as it is asked for */
+  /** the zone's quorum, capped at its number of participants */
   minimumUpdates: number;
-  /** from the moment the controller first sees an attempt; inside the round's */
+  /** measured from when the controller first sees an attempt; within the round's deadline */
   deadlineSeconds: number;
-  /** true: its nodes wait for the next epoch; false: they belong to the parent meanwhile */
+  /** if the controller is lost, true: its nodes wait for the next epoch; false: they fall back to the parent */
   replacedWhenLost: boolean;
 }
 
-/** Configurations are JSON, each read by the schema of the folder that owns the subject; defaults may be left out. */
+/** Configurations are JSON, parsed by the named schemas. Fields with defaults may be omitted. */
 export interface TrainingPlan {
-  /** training/ TrainingConfiguration: what is compiled into the graphs */
+  /** training/ TrainingConfiguration, which is compiled into the graphs */
   training: string;
-  /** what is told to the nodes with each round; the learning rate that the schedule begins from */
+  /** sent to the nodes each round; its learning rate is the schedule's initial value */
   local:
     | LocalTraining
     | undefined;
@@ -1331,47 +1340,47 @@ export interface TrainingPlan {
   schedule: string;
   /** federation/aggregation StrategyConfiguration */
   strategy: string;
-  /** federation/tensors TransferConfiguration */
+  /** federation/codecs TransferConfiguration */
   transfer: string;
   /** training/ Personalization; absent: one model for all nodes */
   personalization?:
     | string
     | undefined;
-  /** absent: nobody is asked what the data look like */
+  /** absent: no survey */
   survey?: SurveyPlan | undefined;
 }
 
-/** What nodes say of their data before the first round. */
+/** The data survey that runs before the first round. */
 export interface SurveyPlan {
-  /** of fewer a node says nothing */
+  /** nodes with fewer samples report nothing */
   minimumSamples: number;
-  /** of the model's input; 0: only classes are counted */
+  /** number of model input columns; 0: count only classes */
   columns: number;
-  /** declared ones; 0: none are */
+  /** number of declared classes; 0: none */
   classes: number;
 }
 
 export interface Participant {
   /** also the participant's name in the round */
   node: string;
-  /** the only pod whose token may speak for this node */
+  /** the only pod authorized to act for this node */
   pod: string;
 }
 
 export interface RoundPlan {
-  /** from 1 */
+  /** 1-based */
   round: number;
-  /** from 1; a further attempt keeps the accepted updates and starts a new deadline */
+  /** 1-based; a new attempt keeps the accepted updates and starts a new deadline */
   attempt: number;
   /** nodes */
   participants: string[];
   /** quorum */
   minimumUpdates: number;
-  /** from the moment the hub first sees this attempt */
+  /** measured from when the hub first sees this attempt */
   deadlineSeconds: number;
-  /** of the campaign, as planned now: where its schedule ends */
+  /** currently planned number of rounds, where the learning rate schedule ends */
   rounds: number;
-  /** nodes that may be drawn, Ready or not */
+  /** number of eligible nodes, Ready or not */
   population: number;
 }
 
@@ -1387,23 +1396,23 @@ export interface CampaignState {
   /** finished rounds, newest first, at most 10 */
   history: RoundState[];
   participants: ParticipantState[];
-  /** the campaign cannot go on: the model does not compile for this training, ... */
+  /** set if the campaign cannot continue, for example because the model does not compile */
   failureReason: string;
   failureMessage: string;
   /** UID of the model the campaign was planned on, empty when the campaign is unknown */
   modelUid: string;
   /** round of the newest version published from this campaign, 0 when there is none */
   publishedRound: number;
-  /** that version, however many versions were published since */
+  /** that version's number, even if other versions were published since */
   publishedVersion: number;
   tiers: TierState[];
   /** newest first, at most 10 */
   conflicts: Conflict[];
-  /** absent before it is over, and where nobody is asked */
+  /** absent until the survey ends, or if there is no survey */
   survey?:
     | DataSurvey
     | undefined;
-  /** why the first round does not begin at the moment, such as a full disk; it is tried again */
+  /** why the first round cannot start yet, such as a full disk; the hub retries */
   problem: string;
   /** absent in campaigns on the CPU */
   trainedOn?:
@@ -1425,7 +1434,7 @@ export interface FleetData {
   skipped: { [key: string]: number };
   /** the 10 most frequent */
   notes: DataNote[];
-  /** that drop more than 1 % of their data */
+  /** nodes that drop more than 1 % of their data */
   droppingNodes: number;
   /** the first 50 of them by name */
   dropping: DroppingNode[];
@@ -1438,9 +1447,9 @@ export interface FleetData_SkippedEntry {
 
 export interface DataNote {
   message: string;
-  /** nodes */
+  /** number of nodes with this note */
   count: number;
-  /** the first by name */
+  /** the first such node by name */
   node: string;
 }
 
@@ -1453,30 +1462,30 @@ export interface TrainedOn {
   groups: DeviceGroup[];
 }
 
-/** Nodes that train on the same kind of device for the same reason. */
+/** Nodes that train on the same kind of accelerator for the same reason. */
 export interface DeviceGroup {
   device: string;
   reason: string;
-  /** of the first node */
+  /** the first node's message */
   message: string;
   count: number;
   /** the first 50 by name */
   nodes: string[];
 }
 
-/** What the data of the nodes look like, all together. */
+/** The survey results, aggregated over all nodes. */
 export interface DataSurvey {
-  /** that told anything */
+  /** nodes that reported any samples */
   nodes: number;
   samples: number;
   /** in the order of the model's input */
   columns: SurveyedColumn[];
-  /** samples of each declared class */
+  /** sample count per declared class */
   classes: number[];
 }
 
 export interface SurveyedColumn {
-  /** values that are not missing */
+  /** non-missing values */
   count: number;
   mean: number;
   /** standard deviation */
@@ -1484,7 +1493,10 @@ export interface SurveyedColumn {
   missing: number;
 }
 
-/** Other bytes were sent for an update that was accepted already. Kept once a (round, node): the first of them. */
+/**
+ * A node sent different bytes for an update that was already accepted. Only the first conflict per (round, node) is
+ * kept.
+ */
 export interface Conflict {
   round: number;
   node: string;
@@ -1497,12 +1509,12 @@ export interface TierState {
   epoch: number;
   connected: boolean;
   lastSeenUnixMs: number;
-  /** of the facts below */
+  /** the round that the fields below describe */
   round: number;
   /** updates that the controller has accepted */
   received: number;
   wanted: number;
-  /** its intermediate update of the round is accepted */
+  /** true once the zone's intermediate update for the round is accepted */
   delivered: boolean;
   problemReason: string;
   problemMessage: string;
@@ -1515,7 +1527,7 @@ export interface RoundState {
   received: number;
   wanted: number;
   minimumUpdates: number;
-  /** training samples behind the merged parameters */
+  /** total training samples of the merged updates */
   samples: number;
   /** sample-weighted mean over the evaluations received */
   metrics: { [key: string]: number };
@@ -1529,9 +1541,9 @@ export interface RoundState {
   trainingLoss: number;
   /** nodes of this attempt; only in CampaignState.current */
   participants: string[];
-  /** why the attempt ended short (DeadlineExceeded, QuorumOutOfReach) or does not go on */
+  /** why the attempt missed quorum (DeadlineExceeded, QuorumOutOfReach) or is blocked */
   reason: string;
-  /** now (DiskFull, InternalError, tried again); empty otherwise */
+  /** and being retried (DiskFull, InternalError); both fields are empty otherwise */
   message: string;
   late: LateCounts | undefined;
 }
@@ -1547,7 +1559,7 @@ export const RoundState_Phase = {
   DONE: "DONE",
   /** SHORT - the attempt ended below quorum; accepted updates are kept */
   SHORT: "SHORT",
-  /** SURVEYING - the first round waits for what nodes say of their data; `received` counts those that did */
+  /** SURVEYING - the first round is waiting for the survey; `received` counts the responses */
   SURVEYING: "SURVEYING",
 } as const;
 
@@ -1618,16 +1630,16 @@ export interface RoundState_MetricsEntry {
 }
 
 export interface LateCounts {
-  /** nodes that came with an update to this round, or its training, when it could not count any more */
+  /** nodes whose update or training for this round came too late to count */
   dropped: number;
-  /** updates that count in this round and were trained from an earlier one's parameters */
+  /** updates counted in this round that were trained from an earlier round's parameters */
   counted: number;
 }
 
 export interface ParticipantState {
   node: string;
   connected: boolean;
-  /** round of the facts below */
+  /** the round that the fields below describe */
   round: number;
   updateAccepted: boolean;
   evaluated: boolean;
@@ -1636,15 +1648,15 @@ export interface ParticipantState {
   lastSeenUnixMs: number;
   steps: number;
   totalSteps: number;
-  /** FedBuff: round whose parameters it trains from, perhaps an earlier one; 0: it does not train */
+  /** FedBuff: the round whose parameters the node is training from; 0: not training */
   trainsFrom: number;
-  /** FedBuff: an update of it counts in the round after the current one already */
+  /** FedBuff: the node already has an update counted toward the next round */
   countsNext: boolean;
-  /** its feature columns are not those of most nodes, or in another order */
+  /** the node's feature columns differ from the majority's, in names or order */
   otherColumns: boolean;
   /**
-   * Said by the hub alone: rounds opened since the last one that asked the node. 0: the current one did. As many as the hub
-   * remembers: none of these did.
+   * Set only by the hub: the number of rounds opened since the node was last selected. 0: selected in the current
+   * round. Capped at the number of rounds that the hub remembers.
    */
   idleRounds?: number | undefined;
 }
@@ -13833,8 +13845,8 @@ export const PublishRequest: MessageFns<PublishRequest> = {
 export type ParticipationService = typeof ParticipationService;
 export const ParticipationService = {
   /**
-   * One stream a training pod, for the life of its campaign. The hub sends the current assignment when the stream
-   * opens and whenever it changes; the same assignment may arrive again and must have the same effect.
+   * One stream per training pod for the whole campaign. The hub sends the current assignment when the stream opens and
+   * whenever it changes. Assignments may repeat and must be handled idempotently.
    */
   participate: {
     path: "/tributary.v1alpha1.Participation/Participate" as const,
@@ -13849,16 +13861,16 @@ export const ParticipationService = {
 
 export interface ParticipationServer extends UntypedServiceImplementation {
   /**
-   * One stream a training pod, for the life of its campaign. The hub sends the current assignment when the stream
-   * opens and whenever it changes; the same assignment may arrive again and must have the same effect.
+   * One stream per training pod for the whole campaign. The hub sends the current assignment when the stream opens and
+   * whenever it changes. Assignments may repeat and must be handled idempotently.
    */
   participate: handleBidiStreamingCall<ParticipantMessage, Assignment>;
 }
 
 export interface ParticipationClient extends Client {
   /**
-   * One stream a training pod, for the life of its campaign. The hub sends the current assignment when the stream
-   * opens and whenever it changes; the same assignment may arrive again and must have the same effect.
+   * One stream per training pod for the whole campaign. The hub sends the current assignment when the stream opens and
+   * whenever it changes. Assignments may repeat and must be handled idempotently.
    */
   participate(): ClientDuplexStream<ParticipantMessage, Assignment>;
   participate(options: Partial<CallOptions>): ClientDuplexStream<ParticipantMessage, Assignment>;
@@ -13874,12 +13886,12 @@ export const ParticipationClient = makeGenericClientConstructor(
   serviceName: string;
 };
 
-/** Served by the hub and, so that trees may be of any depth, by edge controllers. */
+/** Served by the hub and by edge controllers, which allows trees of any depth. */
 export type AggregationService = typeof AggregationService;
 export const AggregationService = {
   /**
-   * One stream an edge controller, for the life of its campaign. The parent sends what the tier should do when the stream
-   * opens and whenever it changes; the same may arrive again and must have the same effect.
+   * One stream per edge controller for the whole campaign. The parent sends the zone's assignment when the stream opens
+   * and whenever it changes. Assignments may repeat and must be handled idempotently.
    */
   aggregate: {
     path: "/tributary.v1alpha1.Aggregation/Aggregate" as const,
@@ -13891,8 +13903,8 @@ export const AggregationService = {
     responseDeserialize: (value: Buffer): TierAssignment => TierAssignment.decode(value),
   },
   /**
-   * Says whose updates an intermediate update will hold, before its bytes are sent. Idempotent. Refused with EpochFenced when
-   * another controller has taken over.
+   * Declares the members of an intermediate update before it is uploaded. Idempotent. Fails with EpochFenced if the
+   * controller has been replaced.
    */
   offer: {
     path: "/tributary.v1alpha1.Aggregation/Offer" as const,
@@ -13907,28 +13919,28 @@ export const AggregationService = {
 
 export interface AggregationServer extends UntypedServiceImplementation {
   /**
-   * One stream an edge controller, for the life of its campaign. The parent sends what the tier should do when the stream
-   * opens and whenever it changes; the same may arrive again and must have the same effect.
+   * One stream per edge controller for the whole campaign. The parent sends the zone's assignment when the stream opens
+   * and whenever it changes. Assignments may repeat and must be handled idempotently.
    */
   aggregate: handleBidiStreamingCall<AggregatorMessage, TierAssignment>;
   /**
-   * Says whose updates an intermediate update will hold, before its bytes are sent. Idempotent. Refused with EpochFenced when
-   * another controller has taken over.
+   * Declares the members of an intermediate update before it is uploaded. Idempotent. Fails with EpochFenced if the
+   * controller has been replaced.
    */
   offer: handleUnaryCall<IntermediateOffer, OfferAnswer>;
 }
 
 export interface AggregationClient extends Client {
   /**
-   * One stream an edge controller, for the life of its campaign. The parent sends what the tier should do when the stream
-   * opens and whenever it changes; the same may arrive again and must have the same effect.
+   * One stream per edge controller for the whole campaign. The parent sends the zone's assignment when the stream opens
+   * and whenever it changes. Assignments may repeat and must be handled idempotently.
    */
   aggregate(): ClientDuplexStream<AggregatorMessage, TierAssignment>;
   aggregate(options: Partial<CallOptions>): ClientDuplexStream<AggregatorMessage, TierAssignment>;
   aggregate(metadata: Metadata, options?: Partial<CallOptions>): ClientDuplexStream<AggregatorMessage, TierAssignment>;
   /**
-   * Says whose updates an intermediate update will hold, before its bytes are sent. Idempotent. Refused with EpochFenced when
-   * another controller has taken over.
+   * Declares the members of an intermediate update before it is uploaded. Idempotent. Fails with EpochFenced if the
+   * controller has been replaced.
    */
   offer(
     request: IntermediateOffer,
@@ -13959,8 +13971,8 @@ export const AggregationClient = makeGenericClientConstructor(
 export type DistributionService = typeof DistributionService;
 export const DistributionService = {
   /**
-   * One stream an agent. The agent reports what it has loaded at once and after each change, at the latest every
-   * 2 min; the hub answers with the models this node should serve, after the first report and after each change.
+   * One stream per agent. The agent reports its loaded models on connect, after each change and at least every 2 min.
+   * The hub sends the node's desired models after the first report and whenever they change.
    */
   follow: {
     path: "/tributary.v1alpha1.Distribution/Follow" as const,
@@ -13975,16 +13987,16 @@ export const DistributionService = {
 
 export interface DistributionServer extends UntypedServiceImplementation {
   /**
-   * One stream an agent. The agent reports what it has loaded at once and after each change, at the latest every
-   * 2 min; the hub answers with the models this node should serve, after the first report and after each change.
+   * One stream per agent. The agent reports its loaded models on connect, after each change and at least every 2 min.
+   * The hub sends the node's desired models after the first report and whenever they change.
    */
   follow: handleBidiStreamingCall<AgentReport, DesiredModels>;
 }
 
 export interface DistributionClient extends Client {
   /**
-   * One stream an agent. The agent reports what it has loaded at once and after each change, at the latest every
-   * 2 min; the hub answers with the models this node should serve, after the first report and after each change.
+   * One stream per agent. The agent reports its loaded models on connect, after each change and at least every 2 min.
+   * The hub sends the node's desired models after the first report and whenever they change.
    */
   follow(): ClientDuplexStream<AgentReport, DesiredModels>;
   follow(options: Partial<CallOptions>): ClientDuplexStream<AgentReport, DesiredModels>;
@@ -14051,8 +14063,8 @@ export const RecoveryClient = makeGenericClientConstructor(
 export type CollectionService = typeof CollectionService;
 export const CollectionService = {
   /**
-   * One stream a collector: what it hears from sensors and tells actuators, at once, after each change of a problem, and at the latest
-   * every 60 s. No value of a reading. The hub only says that it has taken the first report.
+   * One stream per collector. It reports sensor and actuator status, never readings, on connect, whenever a problem
+   * changes and at least every 60 s. The hub acknowledges only the first report.
    */
   report: {
     path: "/tributary.v1alpha1.Collection/Report" as const,
@@ -14068,16 +14080,16 @@ export const CollectionService = {
 
 export interface CollectionServer extends UntypedServiceImplementation {
   /**
-   * One stream a collector: what it hears from sensors and tells actuators, at once, after each change of a problem, and at the latest
-   * every 60 s. No value of a reading. The hub only says that it has taken the first report.
+   * One stream per collector. It reports sensor and actuator status, never readings, on connect, whenever a problem
+   * changes and at least every 60 s. The hub acknowledges only the first report.
    */
   report: handleBidiStreamingCall<CollectorReport, CollectorReportTaken>;
 }
 
 export interface CollectionClient extends Client {
   /**
-   * One stream a collector: what it hears from sensors and tells actuators, at once, after each change of a problem, and at the latest
-   * every 60 s. No value of a reading. The hub only says that it has taken the first report.
+   * One stream per collector. It reports sensor and actuator status, never readings, on connect, whenever a problem
+   * changes and at least every 60 s. The hub acknowledges only the first report.
    */
   report(): ClientDuplexStream<CollectorReport, CollectorReportTaken>;
   report(options: Partial<CallOptions>): ClientDuplexStream<CollectorReport, CollectorReportTaken>;
@@ -14093,7 +14105,7 @@ export const CollectionClient = makeGenericClientConstructor(
   serviceName: string;
 };
 
-/** Called by the operator's service account only. Every call is idempotent: the same plan has the same effect. */
+/** Only the operator's service account may call this service. Every call is idempotent. */
 export type ControlService = typeof ControlService;
 export const ControlService = {
   applyModel: {
@@ -14123,7 +14135,10 @@ export const ControlService = {
     responseSerialize: (value: Deleted): Buffer => Buffer.from(Deleted.encode(value).finish()),
     responseDeserialize: (value: Buffer): Deleted => Deleted.decode(value),
   },
-  /** The EdgeModel does not exist, but its deletion was not seen. The model leaves the nodes after a grace period and stays on the hub. */
+  /**
+   * For an EdgeModel that is gone without an observed deletion. The hub keeps the model but unloads it from nodes after
+   * a grace period.
+   */
   orphanModel: {
     path: "/tributary.v1alpha1.Control/OrphanModel" as const,
     requestStream: false as const,
@@ -14170,8 +14185,8 @@ export const ControlService = {
     responseDeserialize: (value: Buffer): ModelVersion => ModelVersion.decode(value),
   },
   /**
-   * What GetModel, GetCampaign, ApplyModel and ApplyCampaign do, for a fleet of any size. ReadState answers with StateChanges,
-   * SendPlan takes a Plan.
+   * Streaming equivalents of GetModel, GetCampaign, ApplyModel and ApplyCampaign for fleets of any size. ReadState
+   * returns a StateChanges; SendPlan takes a Plan.
    */
   readState: {
     path: "/tributary.v1alpha1.Control/ReadState" as const,
@@ -14191,7 +14206,7 @@ export const ControlService = {
     responseSerialize: (value: PlanTaken): Buffer => Buffer.from(PlanTaken.encode(value).finish()),
     responseDeserialize: (value: Buffer): PlanTaken => PlanTaken.decode(value),
   },
-  /** What the collectors of a DeviceProfile say, all together. */
+  /** Returns the aggregated reports of a DeviceProfile's collectors. */
   readCollection: {
     path: "/tributary.v1alpha1.Control/ReadCollection" as const,
     requestStream: false as const,
@@ -14201,7 +14216,10 @@ export const ControlService = {
     responseSerialize: (value: CollectionState): Buffer => Buffer.from(CollectionState.encode(value).finish()),
     responseDeserialize: (value: Buffer): CollectionState => CollectionState.decode(value),
   },
-  /** Names what changed, never how: the operator reads the state again. Starts with one Change for everything known. */
+  /**
+   * Streams the identity of each changed object; the operator then re-reads its state. Starts with one Change per known
+   * object.
+   */
   watch: {
     path: "/tributary.v1alpha1.Control/Watch" as const,
     requestStream: false as const,
@@ -14217,21 +14235,27 @@ export interface ControlServer extends UntypedServiceImplementation {
   applyModel: handleUnaryCall<ModelPlan, ModelState>;
   getModel: handleUnaryCall<ModelReference, ModelState>;
   deleteModel: handleUnaryCall<ModelReference, Deleted>;
-  /** The EdgeModel does not exist, but its deletion was not seen. The model leaves the nodes after a grace period and stays on the hub. */
+  /**
+   * For an EdgeModel that is gone without an observed deletion. The hub keeps the model but unloads it from nodes after
+   * a grace period.
+   */
   orphanModel: handleUnaryCall<ModelReference, Orphaned>;
   applyCampaign: handleUnaryCall<CampaignPlan, CampaignState>;
   getCampaign: handleUnaryCall<CampaignReference, CampaignState>;
   deleteCampaign: handleUnaryCall<CampaignReference, Deleted>;
   publishVersion: handleUnaryCall<PublishRequest, ModelVersion>;
   /**
-   * What GetModel, GetCampaign, ApplyModel and ApplyCampaign do, for a fleet of any size. ReadState answers with StateChanges,
-   * SendPlan takes a Plan.
+   * Streaming equivalents of GetModel, GetCampaign, ApplyModel and ApplyCampaign for fleets of any size. ReadState
+   * returns a StateChanges; SendPlan takes a Plan.
    */
   readState: handleServerStreamingCall<StateRequest, Piece>;
   sendPlan: handleClientStreamingCall<Piece, PlanTaken>;
-  /** What the collectors of a DeviceProfile say, all together. */
+  /** Returns the aggregated reports of a DeviceProfile's collectors. */
   readCollection: handleUnaryCall<CollectionRequest, CollectionState>;
-  /** Names what changed, never how: the operator reads the state again. Starts with one Change for everything known. */
+  /**
+   * Streams the identity of each changed object; the operator then re-reads its state. Starts with one Change per known
+   * object.
+   */
   watch: handleServerStreamingCall<WatchRequest, Change>;
 }
 
@@ -14278,7 +14302,10 @@ export interface ControlClient extends Client {
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: Deleted) => void,
   ): ClientUnaryCall;
-  /** The EdgeModel does not exist, but its deletion was not seen. The model leaves the nodes after a grace period and stays on the hub. */
+  /**
+   * For an EdgeModel that is gone without an observed deletion. The hub keeps the model but unloads it from nodes after
+   * a grace period.
+   */
   orphanModel(
     request: ModelReference,
     callback: (error: ServiceError | null, response: Orphaned) => void,
@@ -14355,8 +14382,8 @@ export interface ControlClient extends Client {
     callback: (error: ServiceError | null, response: ModelVersion) => void,
   ): ClientUnaryCall;
   /**
-   * What GetModel, GetCampaign, ApplyModel and ApplyCampaign do, for a fleet of any size. ReadState answers with StateChanges,
-   * SendPlan takes a Plan.
+   * Streaming equivalents of GetModel, GetCampaign, ApplyModel and ApplyCampaign for fleets of any size. ReadState
+   * returns a StateChanges; SendPlan takes a Plan.
    */
   readState(request: StateRequest, options?: Partial<CallOptions>): ClientReadableStream<Piece>;
   readState(request: StateRequest, metadata?: Metadata, options?: Partial<CallOptions>): ClientReadableStream<Piece>;
@@ -14374,7 +14401,7 @@ export interface ControlClient extends Client {
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: PlanTaken) => void,
   ): ClientWritableStream<Piece>;
-  /** What the collectors of a DeviceProfile say, all together. */
+  /** Returns the aggregated reports of a DeviceProfile's collectors. */
   readCollection(
     request: CollectionRequest,
     callback: (error: ServiceError | null, response: CollectionState) => void,
@@ -14390,7 +14417,10 @@ export interface ControlClient extends Client {
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: CollectionState) => void,
   ): ClientUnaryCall;
-  /** Names what changed, never how: the operator reads the state again. Starts with one Change for everything known. */
+  /**
+   * Streams the identity of each changed object; the operator then re-reads its state. Starts with one Change per known
+   * object.
+   */
   watch(request: WatchRequest, options?: Partial<CallOptions>): ClientReadableStream<Change>;
   watch(request: WatchRequest, metadata?: Metadata, options?: Partial<CallOptions>): ClientReadableStream<Change>;
 }

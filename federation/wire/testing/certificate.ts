@@ -1,5 +1,4 @@
-// Certificates for tests that speak TLS with themselves: one for the hub's name with the authority that signed it, and one that an
-// edge controller makes for itself.
+// Test certificates: a CA-signed certificate for the hub, and a self-signed one for an edge controller.
 import 'reflect-metadata'
 import { webcrypto } from 'node:crypto'
 
@@ -48,7 +47,7 @@ export async function testCertificate(serverName: string = HUB_SERVER_NAME): Pro
   }
 }
 
-/** Its own authority. */
+/** The certificate is its own CA. */
 export async function selfSignedCertificate(
   serverName: string = CONTROLLER_SERVER_NAME,
 ): Promise<TestCertificate> {

@@ -1,4 +1,4 @@
-// A disk that fails once, for tests: the next operation of this name on any open file of the process rejects.
+// Injects one disk failure: the next call of the given FileHandle method in this process rejects.
 import { open, type FileHandle } from 'node:fs/promises'
 import { vi } from 'vitest'
 

@@ -1,8 +1,8 @@
-// Ports for servers that come back under the same address.
+// Stable ports for test servers that restart on the same address.
 import { once } from 'node:events'
 import { type AddressInfo, type Server, createServer } from 'node:net'
 
-/** Ports that Linux lends to no connection: who listens on one, on whatever address, finds it free after each kill. */
+/** Below Linux's ephemeral range, so no outgoing connection takes the port while the server is down. */
 const LASTING_PORTS = { first: 20_000, count: 12_000 }
 const MOST_TRIES = 50
 
@@ -19,7 +19,7 @@ export async function listenOnLastingPort(server: Server, host: string): Promise
   }
 }
 
-/** One that nobody uses now, for a server that is still to be started. */
+/** Finds a currently free port for a server that will start later. */
 export async function lastingPort(): Promise<number> {
   const server = createServer()
   await listenOnLastingPort(server, '127.0.0.1')

@@ -1,6 +1,5 @@
-// A link between two programs on this machine that fails on demand: it falls silent (nothing is forwarded and nothing closed,
-// as when a router forgets a connection), it is cut (reset), or it is cut again and again after so many bytes. It counts what
-// crosses it, and may have a speed. Bytes count once they were taken from their sender.
+// A local TCP proxy that injects network faults. It can blackhole connections (as when a router drops its state), reset
+// them once or every N bytes, and limit bandwidth. It counts bytes as it reads them from the sender.
 import { once } from 'node:events'
 import { type AddressInfo, type Server, type Socket, connect, createServer } from 'node:net'
 import { setTimeout as delay } from 'node:timers/promises'
@@ -8,20 +7,20 @@ import { setTimeout as delay } from 'node:timers/promises'
 export type Direction = 'up' | 'down'
 
 export interface LinkOptions {
-  /** Port on this machine where the connections lead. */
+  /** The local port to forward to. */
   readonly port: number
-  /** Bytes of this direction after which the connection that brings them is reset, again and again. */
+  /** Resets the connection every `bytes` bytes in the given direction. */
   readonly cutEvery?: { readonly direction: Direction; readonly bytes: number }
-  /** Of each direction of a connection; without it, as fast as this machine. */
+  /** Per connection and direction. Unlimited by default. */
   readonly bytesPerSecond?: number
 }
 
-/** Bytes that are on their way at once. */
+/** Maximum number of bytes in flight. */
 const PIECE_BYTES = 16 * 1024
 
 export class Link {
   readonly crossed: Record<Direction, number> = { up: 0, down: 0 }
-  /** How often it was cut by `cutEvery`. */
+  /** Number of resets caused by `cutEvery`. */
   cuts = 0
   readonly #options: LinkOptions
   readonly #server: Server
@@ -44,7 +43,7 @@ export class Link {
     return (this.#server.address() as AddressInfo).port
   }
 
-  /** The connections of this moment; later ones are as good as new. */
+  /** Blackholes the current connections. New connections work normally. */
   silence(): void {
     for (const socket of this.#sockets()) this.#silent.add(socket)
   }
@@ -69,7 +68,7 @@ export class Link {
     for (const socket of pair) {
       socket.on('error', () => undefined)
       socket.on('close', () => {
-        // The other end of a silent connection learns of nothing.
+        // Do not propagate a close across a blackholed connection.
         if (!this.#silent.has(socket)) for (const each of pair) each.destroy()
         if (pair.every(({ destroyed }) => destroyed)) this.#pairs.delete(pair)
       })
@@ -100,7 +99,7 @@ export class Link {
     for (const socket of [from, to]) socket.resetAndDestroy()
   }
 
-  /** Bytes that may cross before the next cut. */
+  /** Number of bytes to forward next, without passing the next reset. */
   #room(direction: Direction): number {
     const { cutEvery } = this.#options
     if (cutEvery?.direction !== direction) return PIECE_BYTES
@@ -108,7 +107,7 @@ export class Link {
   }
 }
 
-/** Up to `most` bytes of what has arrived. */
+/** Reads up to `maxBytes` of the buffered bytes. */
 function takeFrom(socket: Socket, most: number): Buffer | undefined {
   const available = Math.min(most, socket.readableLength)
   return available > 0 ? ((socket.read(available) as Buffer | null) ?? undefined) : undefined

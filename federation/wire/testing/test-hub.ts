@@ -1,5 +1,5 @@
-// A hub for tests of its clients: the real port (TLS, ALPN, gRPC and HTTP/1.1) with blobs and uploads in memory, and
-// faults on demand: connections cut after any number of bytes, bytes changed, bodies too long, silence.
+// A fake hub for client tests. It serves real TLS, ALPN, gRPC and HTTP/1.1, stores blobs and uploads in memory, and
+// injects faults: disconnects at any byte, corrupt or oversized bodies, and stalls.
 import { createServer as createHttpServer, type IncomingMessage, type ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { type TLSSocket, createServer as createTlsServer } from 'node:tls'
@@ -20,25 +20,25 @@ import {
 import { TRANSFER_LIMIT_HEADER, UPLOAD_HEADERS, blobPath } from '../names.ts'
 import { type TestCertificate, testCertificate } from './certificate.ts'
 
-/** What is done to one request, in the order of arrival. */
+/** A fault to inject into one request. */
 export interface Fault {
   /** The connection is reset after this many bytes of the request's body. */
   readonly cutRequestAfter?: number
   /** The connection is reset after this many bytes of the response's body. */
   readonly cutResponseAfter?: number
-  /** No more than this many bytes of the response's body are sent, and the connection stays. */
+  /** The response stalls after this many body bytes, with the connection left open. */
   readonly silentAfter?: number
-  /** The byte at this place of the response's body is changed. */
+  /** The response body is corrupted at this offset. */
   readonly flipByte?: number
-  /** This many bytes follow the response's body. */
+  /** This many bytes are appended to the response body. */
   readonly extraBytes?: number
-  /** No content-length is given, so that only counting shows what arrives. */
+  /** The response omits content-length. */
   readonly hideLength?: boolean
-  /** Nothing is answered at all. */
+  /** No response is sent. */
   readonly silent?: boolean
   readonly status?: number
   readonly title?: string
-  /** The update is stored and the connection reset before the answer. */
+  /** The update is stored, but the connection is reset before the response. */
   readonly cutBeforeAnswer?: boolean
 }
 
@@ -67,23 +67,23 @@ export class TestHub {
   readonly blobs = new Map<string, Buffer>()
   readonly uploads = new Map<string, UploadState>()
   readonly requests: ReceivedRequest[] = []
-  /** Taken one a request; then none. */
+  /** A queue: each request consumes one fault. */
   faults: Fault[] = []
-  /** Answers every upload with this problem, when set. */
+  /** If set, every upload gets this error response. */
   verdict: { status: number; title: string; detail: string } | undefined
   endpoint: HubEndpoint = { host: '127.0.0.1', port: 0, authority: '', readToken: async () => 'a-token' }
   readonly #sockets = new Set<TLSSocket>()
   readonly #grpc = new GrpcServer()
   #close: () => void = () => {}
 
-  /** @param tls what it shows its clients; the hub's, with an authority of its own, unless given */
+  /** @param tls the server certificate. Defaults to a hub certificate from a fresh CA. */
   static async start(services: Services = {}, tls?: TestCertificate): Promise<TestHub> {
     const hub = new TestHub()
     await hub.#listen(tls ?? (await testCertificate()), services)
     return hub
   }
 
-  /** As an edge controller introduces itself. */
+  /** Describes this server as an edge controller. */
   parent(tier: string, epoch: number): Parent {
     const { authority: certificate } = this.endpoint
     return { tier, epoch, address: formatHubAddress(this.endpoint), certificate }
@@ -95,7 +95,7 @@ export class TestHub {
     return { digest, size: bytes.byteLength }
   }
 
-  /** As a link that fails. */
+  /** Simulates a link failure. */
   cutConnections(): void {
     for (const socket of this.#sockets) socket.destroy()
   }
@@ -226,7 +226,7 @@ function spoiled(bytes: Buffer, { flipByte, extraBytes }: Fault): Buffer {
   return copy
 }
 
-/** @throws Error when the connection is to be cut */
+/** @throws Error to make the caller reset the connection */
 async function receive(request: IncomingMessage, state: UploadState, cutAfter: number): Promise<void> {
   let taken = 0
   for await (const chunk of request as AsyncIterable<Buffer>) {

@@ -1,5 +1,4 @@
-// An HTTP proxy for tests: leads whoever asks it to connect to one port of this machine, whatever name was asked for, and keeps
-// what was asked.
+// An HTTP CONNECT proxy for tests. It forwards every tunnel to one local port and records the requested targets.
 import { once } from 'node:events'
 import { type IncomingMessage, createServer } from 'node:http'
 import { type AddressInfo, connect } from 'node:net'
@@ -8,12 +7,12 @@ import type { Duplex } from 'node:stream'
 export class TestProxy {
   readonly #server = createServer()
   readonly #sockets = new Set<Duplex>()
-  /** `host:port` of each connection that it was asked for. */
+  /** The `host:port` of each CONNECT request. */
   readonly asked: string[] = []
-  /** The credentials that each came with; empty for none. */
+  /** The credentials of each request; empty if it had none. */
   readonly credentials: string[] = []
 
-  /** @param port where everything is led to */
+  /** @param port the local port that all tunnels go to */
   static async start(port: number): Promise<TestProxy> {
     const proxy = new TestProxy()
     proxy.#server.on('connect', (request, socket) => proxy.#lead(request, socket, port))
