@@ -1,13 +1,13 @@
-// What an error of this machine's disk means.
+// Classifies errors from the local file system.
 
-/** The disk or a folder is full, read-only, broken, or not permitted: another attempt does not mend that. */
+/** Full, read-only, faulty or inaccessible storage. Retrying does not help. */
 const UNUSABLE = new Set(['ENOSPC', 'EDQUOT', 'EROFS', 'EACCES', 'EPERM', 'EIO', 'EISDIR', 'ENOTDIR'])
 
 export function isDiskUnusable(error: unknown): boolean {
   return UNUSABLE.has(codeOf(error))
 }
 
-/** Also where it is the cause of another error. */
+/** Also checks the `cause` chain. */
 export function isDiskFull(error: unknown): boolean {
   return error instanceof Error && (codeOf(error) === 'ENOSPC' || isDiskFull(error.cause))
 }
@@ -16,7 +16,7 @@ export function isMissing(error: unknown): boolean {
   return codeOf(error) === 'ENOENT'
 }
 
-/** To catch with: undefined for a file that is not there. */
+/** A `catch` handler that returns undefined for a missing file and rethrows any other error. */
 export function unlessMissing(error: unknown): undefined {
   if (!isMissing(error)) throw error
 }

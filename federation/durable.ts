@@ -1,16 +1,16 @@
-// Files that survive a crash: whole under their name, or not there at all.
+// Crash-safe file writes: a file is either complete or absent.
 import { open, rename, rm, type FileHandle } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
 
-/** Makes a file's bytes survive a power cut, or the names in a folder after a rename or an unlink. */
+/** Fsyncs a file, or a directory after a rename or unlink. */
 export async function sync(path: string): Promise<void> {
   await using handle = await open(path, 'r')
   await handle.sync()
 }
 
 /**
- * Makes durable what a file holds that is gone on with after a failure. When the disk fails, the file is empty afterwards: the kernel
- * tells only once that it could not write, and whoever asks next would take the bytes in its memory for bytes on the disk.
+ * Fsyncs a resumable file, and truncates it if that fails. The kernel reports a write error only once, so a later fsync
+ * would succeed although the bytes exist only in the page cache.
  */
 export async function syncOrEmpty(file: FileHandle): Promise<void> {
   try {
@@ -22,8 +22,8 @@ export async function syncOrEmpty(file: FileHandle): Promise<void> {
 }
 
 /**
- * Replaces a file in one step: readers, and whoever starts after a crash, see the old bytes or the new ones.
- * @param temporary in the same folder. A crash may leave it there. Writers that may be at work at the same time each need their own.
+ * Replaces a file atomically: readers see either the old or the new content, even after a crash.
+ * @param temporary a path in the same directory, unique per concurrent writer. A crash may leave it behind.
  */
 export async function writeDurably(
   path: string,

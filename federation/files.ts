@@ -1,6 +1,4 @@
-/*
- * Files that people name: bounded in size, and a message instead of a system error.
- */
+/* Reads user-supplied paths with a size limit, and turns system errors into readable messages. */
 import { createReadStream } from 'node:fs'
 import { stat } from 'node:fs/promises'
 import { buffer } from 'node:stream/consumers'
@@ -13,18 +11,18 @@ export class FileError extends Error {
 export async function readBounded(file: string, limit: number): Promise<Uint8Array> {
   const { size } = await attempt(file, 'read', () => stat(file))
   if (size > limit) throw new FileError(`${file} has ${size} bytes; the limit is ${limit}`)
-  // A device or a pipe has no size to tell: one byte more than may be is enough to know.
+  // Devices and pipes report no size, so read one byte past the limit to detect oversized input.
   const bytes = await attempt(file, 'read', () => buffer(createReadStream(file, { end: limit })))
-  if (bytes.length > limit) throw new FileError(`${file} has more than ${limit} bytes, the limit`)
+  if (bytes.length > limit) throw new FileError(`${file} exceeds the limit of ${limit} bytes`)
   return bytes
 }
 
 const REASONS: Record<string, string> = {
-  ENOENT: 'there is no such file or folder',
+  ENOENT: 'no such file or directory',
   EACCES: 'permission denied',
-  EISDIR: 'it is a folder, not a file',
-  ENOTDIR: 'a part of the path is a file, not a folder',
-  EEXIST: 'it is a file, not a folder',
+  EISDIR: 'it is a directory, not a file',
+  ENOTDIR: 'a path component is not a directory',
+  EEXIST: 'it is a file, not a directory',
   ENOSPC: 'the disk is full',
 }
 

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest'
 
 import { LOG_FORMAT } from './log.ts'
 
-it('a line says its level by name, and its time as people read it', () => {
+it('logs the level by name and the time in ISO 8601', () => {
   const lines: string[] = []
   const log = pino({ ...LOG_FORMAT, level: 'trace' }, { write: (line) => lines.push(line) })
   for (const level of ['trace', 'debug', 'info', 'warn', 'error', 'fatal'] as const)

@@ -1,4 +1,4 @@
-// How every program logs: a JSON object a line, with the level by name. Loki reads `level`, Google Cloud `severity`, and both the time.
+// The shared log format: JSON lines with named levels. Loki reads `level`; Google Cloud Logging reads `severity`.
 import { type LoggerOptions, stdTimeFunctions } from 'pino'
 
 const SEVERITIES: Readonly<Record<string, string>> = {

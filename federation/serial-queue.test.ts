@@ -4,7 +4,7 @@ import { expect, it } from 'vitest'
 
 import { SerialQueue } from './serial-queue.ts'
 
-it('does one thing after the other, also after one that failed', async () => {
+it('runs tasks in order and continues after a failed task', async () => {
   const queue = new SerialQueue()
   const seen: string[] = []
   const work = (name: string) => async () => {

@@ -1,21 +1,21 @@
-// Work that is done one after the other, in the order in which it was asked for.
+// Runs async tasks one at a time, in FIFO order.
 
 export class SerialQueue {
   #last: Promise<unknown> = Promise.resolve()
 
-  /** Settles as the work does. Work that fails does not hold up what comes after it. */
+  /** Returns the task's result. A failed task does not block later tasks. */
   run<Result>(work: () => Promise<Result>): Promise<Result> {
     const result = this.#last.then(work)
     this.#last = result.catch(() => undefined)
     return result
   }
 
-  /** @param work that nobody waits for: it handles its errors itself */
+  /** @param work a fire-and-forget task, which must handle its own errors */
   add(work: () => Promise<unknown>): void {
     this.#last = this.#last.then(work)
   }
 
-  /** Resolves when all that was asked for until now is done. */
+  /** Resolves when all tasks queued so far have finished. */
   async idle(): Promise<void> {
     await this.#last
   }

@@ -20,58 +20,59 @@ const options = {
 const perform = async (work: TestWork, changes = {}): Promise<unknown> =>
   inChild(work, { ...options, ...changes })
 
-describe('work in a process of its own', () => {
-  it('gives its result', async () => {
+describe('runInChild', () => {
+  it('returns the result of the task', async () => {
     const values = Float32Array.of(1, 2.5)
     expect(await perform({ kind: 'double', values })).toEqual(Float32Array.of(2, 5))
   })
 
-  it('rejects with the error that it threw', async () => {
+  it('rejects with the error that the task threw', async () => {
     await expect(perform({ kind: 'refuse' })).rejects.toMatchObject({
       name: 'RangeError',
       message: 'this cannot be done',
     })
   })
 
-  it('may take memory up to its limit', async () => {
+  it('allows allocations below the memory limit', async () => {
     expect(await perform({ kind: 'take', bytes: 100 * MIB })).toBe(100 * MIB)
   })
 
   it.each<TestWork>([{ kind: 'take', bytes: 250 * MIB }, { kind: 'grow heap' }])(
-    'is refused more memory than that: $kind',
+    'rejects a task that exceeds the memory limit: $kind',
     async (work) => {
       const refused = expect(perform(work)).rejects
-      await refused.toThrow('it needs more memory than the 200 MiB that it may have')
+      await refused.toThrow('it needs more memory than the 200 MiB limit')
     },
   )
 
-  it('has an end', async () => {
+  it('times out a task that hangs', async () => {
     const refused = perform({ kind: 'hang' }, { timeoutMs: 500 })
     await expect(refused).rejects.toEqual(new ChildEnded('time', 'it took longer than 0.5 s'))
   })
 
-  it('says how it died', async () => {
+  it('reports the signal of a crash', async () => {
     await expect(perform({ kind: 'crash' })).rejects.toMatchObject({
       why: 'crash',
       message: expect.stringContaining('SIGABRT') as string,
-    })
+    } satisfies Partial<ChildEnded>)
   })
 
-  it('says that it was killed', async () => {
+  it('reports SIGKILL as a probable OOM kill', async () => {
     await expect(perform({ kind: 'be killed' })).rejects.toMatchObject({
-      ...{ why: 'memory', wasKilled: true },
-      message: 'it was killed, as happens when memory runs out, though it may have 200 MiB',
-    })
+      why: 'memory',
+      wasKilled: true,
+      message: 'it was killed, probably by the OOM killer; its memory limit is 200 MiB',
+    } satisfies Partial<ChildEnded>)
   })
 
-  it('does not end its parent when it cannot start', async () => {
+  it('does not crash the parent when the child cannot be spawned', async () => {
     const parent = fileURLToPath(new URL('./testing/without-descriptors.ts', import.meta.url))
     const limited = ['-c', 'ulimit -n 80 && exec "$0" "$1"', process.execPath, parent]
     const { stdout } = await promisify(execFile)('sh', limited)
     expect(stdout).toMatch(/^Error: spawn .* EMFILE\n$/)
   })
 
-  it('ends with its parent, also while it lets no event in', async () => {
+  it('exits when the parent dies, even if the event loop is blocked', async () => {
     const folder = mkdtempSync(join(tmpdir(), 'child-'))
     const file = join(folder, 'number')
     const program = fileURLToPath(new URL('./testing/parent-of-work.ts', import.meta.url))
@@ -89,7 +90,7 @@ describe('work in a process of its own', () => {
     }
   })
 
-  it('ends when nobody wants it any more', async () => {
+  it('rejects with the abort reason when the signal is aborted', async () => {
     const unwanted = new AbortController()
     const work = perform({ kind: 'hang' }, { signal: unwanted.signal })
     unwanted.abort(new Error('deleted'))
@@ -105,7 +106,7 @@ function textOf(file: string): string {
   }
 }
 
-/** Of a process: a letter of proc(5). A zombie has ended, and waits for its parent to notice. */
+/** The process state letter from proc(5). Z (zombie) means exited but not yet reaped. */
 function stateOf(process: string): string {
   return /\) (\w) /.exec(textOf(`/proc/${process}/stat`))?.[1] ?? 'gone'
 }

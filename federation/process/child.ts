@@ -1,5 +1,5 @@
-// Does one piece of work in a process of its own, with a limit on memory and on time. The limit acts before the container's own: there the
-// kernel would end every process, not only the greedy one. What the work held is free again once its promise is settled.
+// Runs one task in a child process with a memory limit and a timeout. The limit triggers before the container's, where
+// the OOM killer would kill every process. The task's memory is freed by the time its promise settles.
 import { fork, type ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
 import { fileURLToPath } from 'node:url'
@@ -7,23 +7,23 @@ import { CHILD_ARGUMENT } from './role.ts'
 import type { Reply } from './serve-parent.ts'
 
 export interface ChildOptions {
-  /** Module that calls serveParent() when that is its role: a bundle's one file, say. */
+  /** The module that calls serveParent() when started with this role, such as the program's bundle. */
   readonly entry: URL
   readonly role: string
-  /** Of memory that is not merely read from files. */
+  /** Limit on private memory; file-backed pages do not count. */
   readonly memoryBytes: number
   readonly timeoutMs: number
-  /** Ends the work. */
+  /** Aborts the task. */
   readonly signal?: AbortSignal
 }
 
-/** The process did not end the work: it wanted more than it may have, or it died. */
+/** The child exceeded its memory limit, timed out or crashed before finishing the task. */
 export class ChildEnded extends Error {
-  override name = 'ChildEnded'
+  override name = 'ChildProcessError'
   readonly why: 'memory' | 'time' | 'crash'
-  /** By the kernel, as the container or the machine was short of memory: others may have taken it. */
+  /** Killed by SIGKILL, usually from the OOM killer. Other processes may have caused the memory shortage. */
   readonly wasKilled: boolean
-  /** By a signal that asks a process to stop, as when the machine shuts down. */
+  /** Stopped by SIGTERM, SIGINT or SIGHUP, for example at shutdown. */
   readonly wasStopped: boolean
 
   constructor(why: ChildEnded['why'], message: string, wasKilled = false, wasStopped = false) {
@@ -34,15 +34,15 @@ export class ChildEnded extends Error {
   }
 }
 
-/** Enough for the first lines of a fatal error, which say what it is. */
+/** Enough to capture the first lines of a fatal error, which name its cause. */
 const SAID_CHARACTERS = 16_384
 const MIB = 1024 * 1024
 const OUT_OF_MEMORY =
   /out of memory|bad_alloc|bad allocation|failed to allocate memory|allocation failed|cannot allocate memory/i
 
 /**
- * Rejects with ChildEnded, with the signal's reason, or with an error that has the name, message and code of the one that the work threw.
- * @param work is copied to the process, as its result is back: what is large goes through files
+ * Rejects with ChildProcessError, the signal's reason, or a copy (name, message, code) of the task's error.
+ * @param work copied over IPC, as is the result. Pass large data through files.
  */
 export async function inChild(work: unknown, options: ChildOptions): Promise<unknown> {
   const { entry, role, memoryBytes, timeoutMs, signal } = options
@@ -51,7 +51,7 @@ export async function inChild(work: unknown, options: ChildOptions): Promise<unk
   const child = fork(fileURLToPath(entry), [CHILD_ARGUMENT, role, ...numbers], {
     serialization: 'advanced',
     stdio: ['ignore', 'ignore', 'pipe', 'ipc'],
-    // What native code takes is no reason for V8 to collect garbage: the work may ask for it by gc().
+    // V8 ignores native allocations when scheduling garbage collection, so let the task call gc().
     execArgv: [`--max-old-space-size=${Math.ceil(memoryBytes / MIB)}`, '--expose-gc'],
   })
   const gone = new Promise((resolve) => child.once('close', resolve))
@@ -76,14 +76,14 @@ async function replyOf(child: ChildProcess, work: unknown, signal: AbortSignal):
   child.stderr?.setEncoding('utf8').on('data', (text: string) => {
     said += text.slice(0, SAID_CHARACTERS - said.length)
   })
-  // A process that could not start has nothing to send with; it says why by an error, which is heard below.
+  // A child that failed to spawn has no IPC channel. It emits an 'error' event, which `once` turns into a rejection.
   if (child.connected) child.send({ work }, () => undefined)
   const settled = new AbortController()
   const until = { signal: AbortSignal.any([signal, settled.signal]) }
   try {
     return await Promise.race([
       once(child, 'message', until).then(([reply]) => reply as Reply),
-      // After everything that it said. A process that has answered waits to be ended.
+      // 'close' fires after stderr is drained. A child that has replied does not exit on its own.
       once(child, 'close', until).then(([code, name]) => {
         throw new Died(String(name ?? `status ${code}`), said)
       }),
@@ -110,26 +110,23 @@ class Died extends Error {
 
   ended(memoryBytes: number): ChildEnded {
     if (OUT_OF_MEMORY.test(this.#said)) return tooLarge(memoryBytes, this.#said)
-    // The kernel kills a process for want of memory without a word of its own.
+    // The OOM killer sends SIGKILL and leaves no message.
     if (this.#how === 'SIGKILL') {
-      const message = `it was killed, as happens when memory runs out, though it may have ${inMebibytes(memoryBytes)}`
+      const message = `it was killed, probably by the OOM killer; its memory limit is ${inMebibytes(memoryBytes)}`
       return new ChildEnded('memory', message, true)
     }
-    const message = `its process ended with ${this.#how}: ${this.#said.trim().slice(0, 500)}`
+    const message = `its process exited with ${this.#how}: ${this.#said.trim().slice(0, 500)}`
     return new ChildEnded('crash', message, false, ['SIGTERM', 'SIGINT', 'SIGHUP'].includes(this.#how))
   }
 }
 
-/** ONNX Runtime says how much it asked for when that could not be had; the work may have named the node of the model. */
+/** Includes the size of the failed allocation and the ONNX node, if the output reports them. */
 function tooLarge(memoryBytes: number, said: string): ChildEnded {
   const wanted = /requested buffer of size (\d+)/.exec(said)?.[1]
   const node = /node "[^"]*" \(\w+\)/.exec(said)?.[0]
   const size = inMebibytes(Number(wanted))
   const atOnce = wanted === undefined ? '' : `: ${node === undefined ? '' : `${node} takes `}${size} at once`
-  return new ChildEnded(
-    'memory',
-    `it needs more memory than the ${inMebibytes(memoryBytes)} that it may have${atOnce}`,
-  )
+  return new ChildEnded('memory', `it needs more memory than the ${inMebibytes(memoryBytes)} limit${atOnce}`)
 }
 
 function inMebibytes(bytes: number): string {

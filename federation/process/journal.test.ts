@@ -11,14 +11,14 @@ const open = async (): Promise<Journal> => Journal.open(folder, () => nowMs)
 const never = async (): Promise<never> => new Promise(() => undefined)
 const done = async (): Promise<string> => Promise.resolve('done')
 
-/** Fulfilled when the work has begun; it does not end. */
+/** Starts a task that never finishes, and resolves once it is running. */
 async function begin(journal: Journal, key: string): Promise<void> {
   return new Promise((resolve, reject) => {
     journal.run(key, async () => (resolve(), never())).catch(reject)
   })
 }
 
-/** A process that dies while it does the work. */
+/** Simulates a process that crashes during the given tasks. */
 async function dieAt(...keys: string[]): Promise<void> {
   const journal = await open()
   await Promise.all(keys.map(async (key) => begin(journal, key)))
@@ -30,8 +30,8 @@ beforeEach(async () => {
 })
 afterEach(async () => rm(folder, { recursive: true }))
 
-describe('work that ends the process', () => {
-  it('is tried once more, and then refused while other work goes on', async () => {
+describe('CrashJournal', () => {
+  it('quarantines a task after two crashes and still runs other tasks', async () => {
     await dieAt('greedy')
     await dieAt('greedy')
     const journal = await open()
@@ -40,7 +40,7 @@ describe('work that ends the process', () => {
     expect(await (await open()).run('greedy with more memory', done)).toBe('done')
   })
 
-  it('is forgotten when it ends, well or with an error', async () => {
+  it('removes the entry when a task succeeds or throws', async () => {
     await dieAt('slow')
     const journal = await open()
     expect(await journal.run('slow', done)).toBe('done')
@@ -49,7 +49,7 @@ describe('work that ends the process', () => {
     expect(await readdir(folder)).toEqual([])
   })
 
-  it('is found among several that ran at the time', async () => {
+  it('isolates the culprit among tasks that ran concurrently', async () => {
     await dieAt('innocent', 'greedy')
     const journal = await open()
     const order: string[] = []
@@ -66,7 +66,7 @@ describe('work that ends the process', () => {
     await expect(next.run('greedy', done)).rejects.toThrow(SetAside)
   })
 
-  it('is not blamed for a kill from outside, where it can only take too much memory', async () => {
+  it('counts only crashes with an OOM kill when given an OOM counter', async () => {
     let memoryKills = 7
     const countKills = async (): Promise<number> => Promise.resolve(memoryKills)
     const openCounting = async (): Promise<Journal> => Journal.open(folder, () => nowMs, countKills)
@@ -77,7 +77,7 @@ describe('work that ends the process', () => {
     await expect((await openCounting()).run('greedy', done)).rejects.toEqual(new SetAside(2))
   })
 
-  it('is not blamed for a stop in order', async () => {
+  it('does not count a clean shutdown as a crash', async () => {
     for (const journal of [await open(), await open(), await open()]) {
       await begin(journal, 'long')
       await journal.close()
@@ -88,8 +88,8 @@ describe('work that ends the process', () => {
   it.each([
     { when: 'an hour later', laterMs: DAY_MS / 24 },
     { when: 'a month later', laterMs: 30 * DAY_MS },
-    { when: 'by a clock that was set back', laterMs: -DAY_MS },
-  ])('is still refused $when, and done under another key', async ({ laterMs }) => {
+    { when: 'after the clock moves back', laterMs: -DAY_MS },
+  ])('keeps the quarantine $when but runs the task under a new key', async ({ laterMs }) => {
     await dieAt('greedy')
     nowMs += DAY_MS / 2
     await dieAt('greedy')
@@ -100,7 +100,7 @@ describe('work that ends the process', () => {
     expect(await journal.run('greedy in another pod', done)).toBe('done')
   })
 
-  it('is not refused for two deaths that lie more than a day apart', async () => {
+  it('does not quarantine a task whose two crashes are a day apart', async () => {
     await dieAt('greedy')
     await open()
     nowMs += DAY_MS
@@ -109,14 +109,14 @@ describe('work that ends the process', () => {
   })
 })
 
-it('work is done also when the disk takes no notes', async () => {
+it('runs tasks even when the journal cannot be written', async () => {
   await writeFile(join(folder, 'file'), '')
   const journal = await Journal.open(join(folder, 'file', 'journal'), () => nowMs)
   expect(await journal.run('any', done)).toBe('done')
   await journal.close()
 })
 
-it('a note that a full disk cut short does not keep the process from starting', async () => {
+it('discards a truncated journal entry at startup', async () => {
   await writeFile(join(folder, 'half.json'), '{"key":')
   expect(await (await open()).run('half', done)).toBe('done')
   expect(await readdir(folder)).toEqual([])

@@ -1,6 +1,6 @@
-// Remembers, over the death of a process, at which work it died. Work that may end the process is noted on disk before it begins; the
-// note goes when the work ends, well or with an error, or when the process is stopped in order. A start that finds a note counts a death.
-// What has ended the process twice within a day is refused from then on, so that the rest of the process's work can go on.
+// A crash journal that protects a process from crash loops. It persists an entry before each risky task and removes it
+// when the task settles or the process shuts down cleanly. An entry found at startup counts as a crash. A task that
+// crashes the process twice within a day is quarantined so that other work can continue.
 import { readFile, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { z } from 'zod'
@@ -10,33 +10,33 @@ import { listDirectory, readRecord, writeRecord } from '../coordinator/store/fil
 import { digestHex, digestOf } from '../wire/digest.ts'
 
 const DEATHS_ALLOWED = 2
-/** A single death may have any cause, such as a machine that runs short of memory because of others: after so long it counts no more. */
+/** A single crash expires after this time, because it may have an unrelated cause such as node memory pressure. */
 const COUNTED_MS = 86_400_000
-/** Notes of work that was set aside go, as its key will hardly come again. */
+/** Quarantine entries expire eventually, because their keys are unlikely to recur. */
 const KEPT_MS = 365 * COUNTED_MS
 
 const Note = z.object({
   formatVersion,
   key: z.string(),
   deaths: z.int().min(0),
-  /** Of the last death. */
+  /** Time of the last crash. */
   diedMs: z.number(),
   isRunning: z.boolean(),
-  /** Of the machine, when the work began: a power cut is not the work's doing. */
+  /** The boot ID when the task started. A reboot or power cut is not blamed on the task. */
   boot: z.string(),
-  /** Of the machine, when the work began, if the journal counts them. */
+  /** The node's OOM kill count when the task started, if tracked. */
   memoryKills: z.number().optional(),
 })
 type Note = z.infer<typeof Note>
 type MemoryKills = () => Promise<number | undefined>
 
-/** The work has ended the process too often and was not begun. */
+/** The task was not started because it has crashed the process too often. */
 export class SetAside extends Error {
-  override name = 'SetAside'
+  override name = 'QuarantinedError'
   readonly deaths: number
 
   constructor(deaths: number) {
-    super(`this has ended the process ${deaths} times and is not tried again`)
+    super(`the task crashed the process ${deaths} times and will not be retried`)
     this.deaths = deaths
   }
 }
@@ -60,9 +60,9 @@ export class Journal {
   }
 
   /**
-   * @param folder of this journal alone, which one process at a time has open
-   * @param memoryKills how often the kernel has ended something for want of memory. Given where work can end the process in no other way:
-   * a death without such a kill is not the work's doing.
+   * @param folder a dedicated directory, used by one process at a time
+   * @param memoryKills returns the OOM kill count. Pass it if tasks can crash the process only by exhausting memory:
+   * crashes without an OOM kill are then not blamed on the task.
    */
   static async open(
     folder: string,
@@ -75,10 +75,10 @@ export class Journal {
   }
 
   /**
-   * Does the work, or rejects with SetAside. Work that has ended the process once is done alone, one after the other: of several that ran at
-   * the time, the one to blame is found. So such work must not wait for other work of the journal.
-   * @param key names the work and all that makes another try sensible: the input's digest, the memory limit, the software's version, and
-   * the pod, so that people can have it tried again by deleting that
+   * Runs the task, or rejects with QuarantinedError. Tasks with one crash on record run serially to isolate the
+   * culprit, so a task must never wait for another task in the same journal.
+   * @param key identifies the task and everything that would justify a retry: input digest, memory limit, software
+   * version, and the pod, so that users can force a retry by deleting it
    */
   async run<T>(key: string, work: () => Promise<T>): Promise<T> {
     const deaths = this.#deathsOf(this.#notes.get(key))
@@ -87,18 +87,18 @@ export class Journal {
     return this.#suspects.run(async () => this.#noted(key, work))
   }
 
-  /** Whether the process before this one ended during this work, whatever the cause, and the work has not succeeded since. */
+  /** True if the previous process exited during this task, for any reason, and the task has not succeeded since. */
   wasInterrupted(key: string): boolean {
     return this.#interrupted.has(key)
   }
 
-  /** Lets work that was set aside be tried again. */
+  /** Lifts the task's quarantine. */
   async forget(key: string): Promise<void> {
     const note = this.#notes.get(key)
     if (note && !note.isRunning) await this.#end({ ...note, deaths: 0 })
   }
 
-  /** Before the process ends in order: work that is still under way is not to blame. */
+  /** Call on clean shutdown, so that running tasks are not counted as crashes. */
   async close(): Promise<void> {
     this.#isClosed = true
     for (const note of [...this.#notes.values()]) if (note.isRunning) await this.#end(note)
@@ -120,7 +120,7 @@ export class Journal {
     return memoryKills === undefined || memoryKills !== (await this.#memoryKills())
   }
 
-  /** Those that count. A clock that was set back does not tell how long ago they were. */
+  /** The number of unexpired crashes. A single crash is ignored if the clock has moved back before it. */
   #deathsOf(note: Note | undefined): number {
     if (!note) return 0
     const age = this.#now() - note.diedMs
@@ -156,7 +156,7 @@ export class Journal {
     await this.#change(async () => writeRecord(this.#path(note.key), note))
   }
 
-  /** One after the other, as the last one counts. A disk that takes no note is no reason to stop working. */
+  /** Serializes writes so that the last one wins. Disk errors are ignored and never block a task. */
   async #change(change: () => Promise<void>): Promise<void> {
     await this.#changes.run(change).catch(() => undefined)
   }
@@ -166,7 +166,7 @@ export class Journal {
   }
 }
 
-/** Differs after each start of the machine. */
+/** Returns the kernel's boot ID, which changes on every reboot. */
 export async function bootOfMachine(): Promise<string> {
   return readFile('/proc/sys/kernel/random/boot_id', 'utf8').catch(() => '')
 }

@@ -1,4 +1,4 @@
-// How much memory a process of ours may use, and whether processes end for want of it.
+// Process memory: limit, usage, garbage collection and OOM kill count.
 import { readFileSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { totalmem } from 'node:os'
@@ -6,13 +6,13 @@ import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 import { trimMemory } from '#kernels/native-kernels.ts'
 
-/** The container's limit, or the machine's memory where there is none. */
+/** The container's memory limit, or total system memory if there is no limit. */
 export function memoryLimit(): number {
   const constrained = process.constrainedMemory()
   return constrained > 0 ? Math.min(constrained, totalmem()) : totalmem()
 }
 
-/** What this process uses and the kernel cannot reclaim. Where the kernel does not report that, its whole resident size. */
+/** This process's anonymous (unreclaimable) memory. Falls back to RSS if the kernel does not report it. */
 export function privateMemory(): number {
   try {
     const kibibytes = /^RssAnon:\s*(\d+) kB/m.exec(readFileSync('/proc/self/status', 'latin1'))?.[1]
@@ -24,7 +24,9 @@ export function privateMemory(): number {
 
 let collect: (() => void) | undefined
 
-/** Frees this thread's garbage now. V8 does not know how close buffers and native code have brought the process to its limit. */
+/**
+ * Forces garbage collection on this thread. V8 does not see how close buffers and native allocations are to the limit.
+ */
 export function collectGarbage(): void {
   if (!collect) {
     setFlagsFromString('--expose-gc')
@@ -36,10 +38,7 @@ export function collectGarbage(): void {
   trimMemory()
 }
 
-/**
- * How many processes of this machine, in any container, the kernel has ended for want of memory since it started. Undefined where it
- * does not say.
- */
+/** Returns the number of OOM kills since boot, across all containers, or undefined if the kernel does not report it. */
 export async function memoryKills(): Promise<number | undefined> {
   const counters = await readFile('/proc/vmstat', 'utf8').catch(() => '')
   const kills = /^oom_kill (\d+)$/m.exec(counters)?.[1]

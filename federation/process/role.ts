@@ -1,24 +1,24 @@
-// What a thread or a child process of ours is there for. All of them start from the entry file of the program that wants them, so that a
-// program can be one file: the entry asks here what to do.
+// Role dispatch for worker threads and child processes. They all start from the program's own entry file, which
+// dispatches on the role, so that the program can ship as a single bundle.
 import { isMainThread, workerData } from 'node:worker_threads'
 
-/** Before the role in the arguments of a child process. */
+/** The marker argument that precedes the role on a child's command line. */
 export const CHILD_ARGUMENT = 'work-of-a-parent'
 
-/** Loads, by role, the module that does the work. */
+/** Maps each role to a loader for its module. */
 export type Roles = Readonly<Record<string, () => Promise<unknown>>>
 
-/** Undefined in a program that somebody else has started. */
+/** Returns undefined in the top-level process. */
 export function ownRole(): string | undefined {
   if (!isMainThread) return (workerData as { role?: string } | null)?.role
   const [, , argument, role] = process.argv
   return argument === CHILD_ARGUMENT && process.send !== undefined ? role : undefined
 }
 
-/** For entry files: does what this thread or process was started for, or else runs the program. */
+/** Called by entry files. Runs this thread's or process's role, or the main program if it has none. */
 export async function runOwnRole(roles: Roles, program: () => Promise<unknown>): Promise<void> {
   const role = ownRole()
   const load = role === undefined ? program : roles[role]
-  if (load === undefined) throw new Error(`this program has no part that is a ${role}`)
+  if (load === undefined) throw new Error(`unknown worker role: ${role}`)
   await load()
 }

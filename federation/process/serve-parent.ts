@@ -1,4 +1,4 @@
-// The side of inChild() that does the work: takes it from the parent, answers, and waits to be ended.
+// The child side of runInChild(): receives the task, replies, and waits to be killed.
 import { readFileSync, writeFileSync } from 'node:fs'
 import { Worker } from 'node:worker_threads'
 import { limitData } from '#kernels/native-kernels.ts'
@@ -7,12 +7,12 @@ export type Reply =
   | { readonly ok: true; readonly result: unknown }
   | { readonly ok: false; readonly name: string; readonly message: string; readonly code: string | undefined }
 
-/** To be called before anything else is loaded that takes much memory. */
+/** Call this before loading any memory-intensive module. */
 export async function serveParent(perform: (work: unknown) => Promise<unknown>): Promise<void> {
   const [bytes, parent] = process.argv.slice(4).map(Number)
   limitMemory(Number(bytes) + WATCH_BYTES)
   endWithParent(Number(parent))
-  // Work that nobody waits for any more.
+  // Exit if the parent is no longer waiting for the result.
   process.once('disconnect', () => process.exit(0))
   const { work } = await new Promise<{ work: unknown }>((resolve) => process.once('message', resolve))
   process.send?.(await answer(perform, work))
@@ -28,25 +28,25 @@ async function answer(perform: (work: unknown) => Promise<unknown>, work: unknow
   }
 }
 
-/** Private memory of the thread that watches the parent. */
+/** Memory allowance for the watchdog thread. */
 const WATCH_BYTES = 20 * 1024 * 1024
 
 /**
- * Within a second, also in the middle of work that lets no event in. An orphan's next parent may be any process. The thread takes 40 ms
- * of the processor and 10 MB.
+ * Kills this process within a second of the parent's exit, even if the event loop is blocked. Compares the parent PID,
+ * because an orphan may be adopted by any process. The watchdog thread costs 40 ms of CPU and 10 MB.
  */
 function endWithParent(parent: number): void {
   const watch = `setInterval(() => {
     if (process.ppid !== ${parent}) process.kill(process.pid, 'SIGKILL')
   }, 1000)`
-  // By default a thread reserves half a gigabyte for compiled code, which the limit on memory would count.
+  // By default a worker reserves 512 MB for compiled code, which would count against the memory limit.
   const resourceLimits = { maxOldGenerationSizeMb: 8, maxYoungGenerationSizeMb: 1, codeRangeSizeMb: 1 }
   new Worker(watch, { eval: true, resourceLimits }).unref()
 }
 
 /**
- * Where the add-on is missing, only the limit of JavaScript's heap holds; the images have it. Should the container run out of memory
- * nevertheless, this process goes first.
+ * Needs the native add-on, which the images include; without it only the JavaScript heap is limited. Also makes this
+ * process the OOM killer's first choice.
  */
 function limitMemory(bytes: number): void {
   try {
@@ -54,7 +54,7 @@ function limitMemory(bytes: number): void {
     const status = readFileSync('/proc/self/status', 'utf8')
     const field = (name: string): number =>
       1024 * Number(new RegExp(`^${name}:\\s*(\\d+) kB`, 'm').exec(status)?.[1])
-    // The limit counts what is reserved; V8 reserves much more at its start than it uses.
+    // The limit applies to reserved memory, and V8 reserves much more at startup than it uses.
     limitData(field('VmData') - field('RssAnon') + bytes)
   } catch {
     // Not on Linux.

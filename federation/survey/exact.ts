@@ -1,6 +1,6 @@
-// Doubles as whole numbers of the smallest double. Sums of them lose nothing, so that their order does not matter.
+// Represents doubles as bigint multiples of 2^-1074, so that sums are exact and independent of order.
 
-/** Bits behind the point of what `exact` gives. */
+/** Number of fractional bits in the result of `toFixedPoint`. */
 export const SCALE_BITS = 1074n
 
 const FRACTION = (1n << 52n) - 1n
@@ -16,7 +16,7 @@ export function exact(value: number): bigint {
   return value < 0 ? -size : size
 }
 
-/** The double next to numerator / denominator, but for the last bit. */
+/** Returns numerator / denominator as a double, accurate to one ulp. */
 export function ratio(numerator: bigint, denominator: bigint): number {
   if (numerator === 0n) return 0
   const shift = BigInt(64 - bitsOf(numerator) + bitsOf(denominator))

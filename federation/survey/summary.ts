@@ -1,11 +1,11 @@
-// What a node says of its training samples: how many values each column has, their mean and spread, and how many samples each class
-// has. No value of a single sample is in it, as long as the samples are as many as the survey asks for.
+// Summarizes a node's training samples: count, mean and spread per column, and the count per class. The survey's
+// minimum sample count keeps the summary from revealing an individual sample's values.
 
 export interface ColumnSummary {
-  /** Values that are not missing. */
+  /** Number of non-missing values. */
   readonly count: number
   readonly mean: number
-  /** Sum of the squared distances from the mean. */
+  /** Sum of squared deviations from the mean. */
   readonly squares: number
   readonly missing: number
 }
@@ -14,31 +14,31 @@ export interface Summary {
   readonly samples: number
   /** In the order of the model's input. */
   readonly columns: ColumnSummary[]
-  /** Samples of each declared class. */
+  /** Number of samples per declared class. */
   readonly classes: number[]
 }
 
 export interface Surveyed {
-  /** Samples × values, NaN where one is missing. */
+  /** Row-major, samples × values. NaN marks a missing value. */
   readonly x: Float32Array
   readonly y: Float32Array | Int32Array
   readonly count: number
 }
 
 export interface SurveyOptions {
-  /** Of fewer samples nothing is said, of a column with fewer values neither. */
+  /** Data sets with fewer samples, and columns with fewer values, are not reported. */
   readonly minimum: number
   readonly columns: number
-  /** The column that a value of a sample belongs to. */
+  /** Maps a value's index within a sample to its column. */
   readonly columnOf: (value: number) => number
-  /** Declared classes; 0 where there are none. */
+  /** Number of declared classes, or 0. */
   readonly classes: number
 }
 
 const NOTHING: ColumnSummary = { count: 0, mean: 0, squares: 0, missing: 0 }
 
 interface Sums {
-  /** Values, whether they are missing or not. */
+  /** Number of values, including missing ones. */
   all: number
   count: number
   sum: number
@@ -55,7 +55,7 @@ export function summarise({ x, y, count }: Surveyed, options: SurveyOptions): Su
     column.count += 1
     column.sum += value
   })
-  // In a second pass, as squares of large values would lose what their distances are made of.
+  // Use two passes, because the one-pass variance formula loses precision for large values.
   eachValue(x, places, (column, value) => {
     column.squares += (value - column.sum / column.count) ** 2
   })

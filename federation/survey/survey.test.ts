@@ -16,8 +16,8 @@ function surveyed(rows: readonly (readonly [number, number, number])[]) {
   }
 }
 
-describe('a survey', () => {
-  it('counts, means and spreads each column, without what is missing', () => {
+describe('data survey', () => {
+  it('computes count, mean and spread per column, ignoring missing values', () => {
     const rows = [
       [1, 10, 0],
       [3, NaN, 1],
@@ -33,7 +33,7 @@ describe('a survey', () => {
     })
   })
 
-  it('says nothing of too few samples, nor of a column with too few values', () => {
+  it('withholds data sets and columns below the minimum count', () => {
     const rows = [
       [1, 10, 0],
       [3, NaN, 1],
@@ -46,7 +46,7 @@ describe('a survey', () => {
     expect(summarise(surveyed(rows), PLAIN).columns[1]).toEqual({ count: 0, mean: 0, squares: 0, missing: 0 })
   })
 
-  it('takes the values of a column together, wherever they stand in a sample', () => {
+  it('pools all values that map to the same column', () => {
     const both = { ...PLAIN, columns: 1, columnOf: () => 0 }
     const rows = [
       [1, 2, 0],
@@ -55,10 +55,10 @@ describe('a survey', () => {
     expect(summarise(surveyed(rows), both).columns).toEqual([{ count: 4, mean: 2.5, squares: 5, missing: 0 }])
   })
 
-  it('gives the same as all samples in one place, to the same bits in any order of the nodes', () => {
+  it('matches centralized statistics and is bit-identical for any node order', () => {
     const random = new Random(7, 1)
     const rows = Array.from({ length: 300 }, () => {
-      // Far from 0 and close together: what a sum of squares alone would lose.
+      // A large mean with a small spread, which a naive sum of squares would lose.
       return [
         1e6 + random.below(1e6) / 1e6,
         (random.below(1e6) / 1e6) * 1e-3,
@@ -79,7 +79,7 @@ describe('a survey', () => {
     }
   })
 
-  it('refuses numbers that cannot be', () => {
+  it('rejects impossible summaries', () => {
     const total = new Total(1, 0)
     const told = (column: Partial<Summary['columns'][number]>): Summary => ({
       samples: 5,
@@ -89,14 +89,14 @@ describe('a survey', () => {
     expect(total.problemOf(told({}))).toBeUndefined()
     expect(total.problemOf({ samples: 0, columns: [], classes: [] })).toBeUndefined()
     for (const column of [{ mean: NaN }, { mean: 1e39 }, { squares: -1 }, { squares: Infinity }])
-      expect(total.problemOf(told(column))).toBe('its numbers of column 1 cannot be')
+      expect(total.problemOf(told(column))).toBe('it reports invalid statistics for column 1')
     expect(total.problemOf({ ...told({}), columns: [] })).toContain('0 columns')
     expect(total.problemOf({ ...told({}), classes: [5] })).toContain('1 classes')
   })
 })
 
-describe('exact', () => {
-  it.each([1, -2.5, 0.1, 1e-200, 3.4e38, -7e-45])('gives %d back', (value) => {
+describe('toFixedPoint', () => {
+  it.each([1, -2.5, 0.1, 1e-200, 3.4e38, -7e-45])('round-trips %d', (value) => {
     expect(ratio(exact(value), 1n << SCALE_BITS)).toBe(value)
   })
 })

@@ -1,18 +1,18 @@
-// Adds up what nodes say of their data. The same nodes give the same bits in any order, and memory does not grow with them.
+// Aggregates the nodes' data summaries in constant memory. The result is bit-identical for any order of nodes.
 import type { ColumnStatistics } from '#training/data/learnt-scales.ts'
 
 import { exact, ratio, SCALE_BITS } from './exact.ts'
 import type { Summary } from './summary.ts'
 
 export interface Statistics {
-  /** That said anything. */
+  /** Number of nodes that reported any samples. */
   readonly nodes: number
   readonly samples: number
   readonly columns: ColumnStatistics[]
   readonly classes: number[]
 }
 
-/** Exact numbers: of values, of values squared. */
+/** Exact fixed-point sums of the values and of their squares. */
 interface Sums {
   count: bigint
   values: bigint
@@ -20,7 +20,7 @@ interface Sums {
   missing: number
 }
 
-/** Float32 holds none that is larger. */
+/** An upper bound on float32 magnitudes. */
 const LARGEST = 3.5e38
 
 export class Total {
@@ -39,13 +39,13 @@ export class Total {
     this.#classes = new Array<number>(classes).fill(0)
   }
 
-  /** What is wrong with a summary; undefined when it can be added. */
+  /** Returns an error message if the summary is invalid. */
   problemOf({ samples, columns, classes }: Summary): string | undefined {
     if (samples === 0) return undefined
     if (columns.length !== this.#columns.length)
-      return `it tells of ${columns.length} columns; the model has ${this.#columns.length}`
+      return `it reports ${columns.length} columns; the model has ${this.#columns.length}`
     if (classes.length !== this.#classes.length)
-      return `it tells of ${classes.length} classes; the model has ${this.#classes.length}`
+      return `it reports ${classes.length} classes; the model has ${this.#classes.length}`
     const isSound = ({ count, mean, squares, missing }: Summary['columns'][number]) =>
       count >= 0 &&
       missing >= 0 &&
@@ -53,7 +53,7 @@ export class Total {
       squares >= 0 &&
       squares <= LARGEST ** 2 * count
     const wrong = columns.findIndex((column) => !isSound(column))
-    return wrong < 0 ? undefined : `its numbers of column ${wrong + 1} cannot be`
+    return wrong < 0 ? undefined : `it reports invalid statistics for column ${wrong + 1}`
   }
 
   add({ samples, columns, classes }: Summary): void {

@@ -1,4 +1,4 @@
-// Has work done that lets no event in, and is to be killed by a test.
+// A parent process for tests to kill. Its child runs a task that blocks the event loop.
 import { inChild } from '../child.ts'
 import type { TestWork } from './work.ts'
 

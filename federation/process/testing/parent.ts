@@ -1,4 +1,4 @@
-// Starts the program that its arguments name, with a channel to it. To be killed by a test.
+// A parent process for tests to kill. Spawns the program given in its arguments, with an IPC channel.
 import { spawn } from 'node:child_process'
 
 const child = spawn(process.execPath, process.argv.slice(2), {

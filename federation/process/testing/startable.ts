@@ -1,28 +1,28 @@
-// Loading a program of ours from a thousand source files takes longer than most of what tests have it do. So a test run may bundle those that
-// it starts often, as the images do (e2e/suites/bundles.ts).
+// Resolves entry files to prebuilt bundles. Loading a thousand source files takes longer than most tests, so the test
+// runner may bundle frequently started programs, as the images do.
 import { existsSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, relative } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
 
-/** Where the bundles of this run lie, if it has made any. */
+/** Environment variable with the directory of this run's bundles, if any. */
 export const BUNDLES = 'TRIBUTARY_TEST_BUNDLES'
 
-/** For the environment of test processes. To compile what a program loads takes longer than most of what tests have it do. */
+/** Environment that enables Node's compile cache for test processes. Compilation would dominate most tests. */
 export const COMPILED_ONCE = { NODE_COMPILE_CACHE: join(tmpdir(), 'tributary-compile-cache') }
 
 const ROOT = fileURLToPath(new URL('../../..', import.meta.url))
 
-/** A bundle's name. All lie in one folder, where they find the add-on. */
+/** The bundle's file name. All bundles share one directory, from which they load the add-on. */
 export function bundleName(source: string): string {
   return source.replaceAll('/', '-').replace(/\.ts$/, '.mjs')
 }
 
-/** Of a module that, loaded before a program, changes lines of our sources: a bundle does not have them. */
+/** Query parameter that marks a preload module as patching source files, which rules out using a bundle. */
 export const CHANGES_SOURCES = 'mutant'
 
 /**
- * What a process or thread of this entry file is to be started from: its bundle where there is one.
+ * Returns the entry file's bundle if there is one, otherwise the source file.
  * @param preloads modules that the process loads first
  */
 export function startable(source: URL, preloads: readonly URL[] = []): URL {

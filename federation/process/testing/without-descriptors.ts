@@ -1,4 +1,4 @@
-// A process that has as many files open as it may, and then wants work done in another.
+// Exhausts its file descriptors and then tries to spawn a child.
 import { closeSync, openSync } from 'node:fs'
 import { inChild } from '../child.ts'
 

@@ -1,11 +1,11 @@
-// What child.test.ts and journal.test.ts have processes do: work that ends well, and every way not to.
+// Child process tasks for tests: one that succeeds and one for each failure mode.
 import { writeFileSync } from 'node:fs'
 import { ownRole } from '../role.ts'
 import { serveParent } from '../serve-parent.ts'
 
 export type TestWork =
   | { readonly kind: 'double'; readonly values: Float32Array }
-  /** Writes the number of its process into the file. */
+  /** Writes its PID to `file` before hanging. */
   | { readonly kind: 'hang'; readonly file?: string }
   | { readonly kind: 'refuse' | 'crash' | 'be killed' | 'grow heap' }
   | { readonly kind: 'take'; readonly bytes: number }
