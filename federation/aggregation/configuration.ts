@@ -66,10 +66,7 @@ const onTheMean = { meaning: 'a server optimizer applied to the weighted mean', 
 const forUnlikeData = { meaning: 'for heterogeneous (non-IID) data' } as const
 const againstLiars = { meaning: 'robust to malicious or faulty participants' } as const
 
-/**
- * Minimum counts are from Yin et al. 2018 (trimmed mean), Blanchard et al. 2017 (Krum), El Mhamdi et al. 2018 (Bulyan),
- * Allouah et al. 2023.
- */
+/** Minimum counts: Yin 2018 (trimmed mean), Blanchard 2017 (Krum), El Mhamdi 2018 (Bulyan), Allouah 2023. */
 export const STRATEGIES = {
   FedAvg: row({
     meaning: 'mean of the updates weighted by training samples (McMahan et al. 2017)',

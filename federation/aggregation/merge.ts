@@ -224,9 +224,7 @@ class Merge {
   }
 }
 
-/**
- * Sums of squares of finite float32 values cannot overflow float64, so a finite sum means that all values are finite.
- */
+/** Float32 squares cannot overflow a float64 sum, so a finite sum means that all values are finite. */
 export function areFinite(kernels: Kernels, bytes: Uint8Array): boolean {
   const lanes = new Float64Array(GRAM_LANES)
   kernels.addSquares(lanes, bytes, 0)

@@ -53,9 +53,7 @@ export type Combination =
 /** How each part of the updates is combined. */
 export interface Combinations {
   readonly trainable: Combination
-  /**
-   * Running state, such as BatchNormalization statistics. Added to the base directly, bypassing the server optimizer.
-   */
+  /** Running state, such as BatchNormalization statistics. It bypasses the server optimizer. */
   readonly running: Combination
   /** In the order of the strategy's `sections`. */
   readonly sections: readonly Combination[]

@@ -25,9 +25,7 @@ export class SumDiverged extends RangeError {}
 
 const DEFAULT_MEMORY_BYTES = 8 * 1024 * 1024
 
-/**
- * @returns Σ samples. Rejects on a duplicate participant, a reader of the wrong length, or overflow (SumOverflowError).
- */
+/** @returns Σ samples. Rejects on a duplicate participant, a wrong length, or overflow (SumOverflowError). */
 export async function sumUpdates(options: SumOptions): Promise<number> {
   const { length, write, kernels = referenceKernels, signal } = options
   const updates = inParticipantOrder(options.updates)

@@ -22,9 +22,7 @@ import { Magnitudes, magnitudesSize } from './magnitudes.ts'
 import type { ByteSource } from './source.ts'
 import { unpack } from './unpack.ts'
 
-/**
- * Native decoders that run off the event loop. Input they reject is decoded again in TypeScript to get a precise error.
- */
+/** Native decoders that run off the event loop. TypeScript re-decodes rejected input for a precise error. */
 export type Decoders = Pick<Kernels, 'decodeIntegers' | 'decodeValues'>
 
 /** An open container with a validated header. Blocks are decoded on demand. */

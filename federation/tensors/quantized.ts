@@ -66,9 +66,7 @@ export function quantizedSizeBound(layout: Layout): number {
   return containerSizeBound(layout, fieldsSize(layout))
 }
 
-/**
- * The reader takes ownership of the source. It holds the factors, the tables and at most one decoded block in memory.
- */
+/** The reader owns the source. It holds the factors, the tables and at most one decoded block in memory. */
 export async function openQuantized(
   source: ByteSource,
   layout: Layout,

@@ -150,9 +150,7 @@ function decodeBlock(block: Block, count: number, bytes: Uint8Array): void {
   bits.end()
 }
 
-/**
- * One scale per group. TopK: the power of two that maps the largest value to [1, 2). SparseTernary: the mean magnitude.
- */
+/** Per group. TopK: the power of two that maps the largest value to [1, 2). SparseTernary: the mean magnitude. */
 function scalesOf(values: Float32Array, layout: Layout, kept: Uint32Array, { type }: Sparsity): Float32Array {
   const groups = groupsOf(layout)
   const sums = new Float64Array(layout.groups)

@@ -107,10 +107,7 @@ export class HubHttp {
   }
 }
 
-/**
- * Sends the request and settles on the response or the first error. The server may respond before reading the whole
- * body.
- */
+/** Settles on the response or the first error. The server may respond before it has read the whole body. */
 export async function exchange(
   outgoing: ClientRequest,
   body: (() => Promise<void>) | undefined,

@@ -8,9 +8,7 @@ export const TOKEN_AUDIENCE = 'tributary-hub'
  */
 export const EDGE_TOKEN_SECONDS = 7 * 86_400
 
-/**
- * The name in the hub's certificate. Clients verify it instead of the address, so NAT and address changes are harmless.
- */
+/** The name in the hub's certificate. Clients verify it instead of the address, which NAT may change. */
 export const HUB_SERVER_NAME = 'tributary-hub'
 
 /** The name in an edge controller's certificate. Clients pin the certificate that the controller's parent supplies. */

@@ -12,9 +12,7 @@ import { TestHub } from './testing/test-hub.ts'
 let controller: TestHub | undefined
 afterEach(() => controller?.close())
 
-/**
- * Makes one gRPC call and one HTTP request to a server that presents `shown`, with the client pinned to another PEM.
- */
+/** Connects by gRPC and HTTP to a server that presents `shown`, with the client pinned to `introduced`. */
 async function reach(shown: TestCertificate, introduced: string): Promise<{ call: string; bytes: string }> {
   const participation = {
     participate: (call: { write: (assignment: Assignment) => unknown; end: () => unknown }) => {

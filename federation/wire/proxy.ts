@@ -31,10 +31,7 @@ function first(environment: Environment, ...names: readonly [string, string]): [
   return [name, environment[name]?.trim() ?? '']
 }
 
-/**
- * Matches a NO_PROXY entry: `*`, an IP address, a CIDR range, or a domain and its subdomains. All but ranges may have a
- * port.
- */
+/** Matches a NO_PROXY entry: `*`, an IP, a CIDR range, or a domain and subdomains. All but ranges allow a port. */
 function isMeant({ host, port }: Target, exception: string): boolean {
   if (exception === '') return false
   const [, name = exception, onlyPort] = isIP(exception) ? [] : (/^(.*):(\d+)$/.exec(exception) ?? [])
