@@ -1,4 +1,4 @@
-// Messages of the readers leave the node, so they give files, lines and columns by number. Here they are looked up for the person at the node.
+// Reader errors leave the node, so they identify files, lines and columns by number. This resolves the numbers locally.
 import { readRows } from '#edge-agent/train/formats/format.ts'
 import type { DatasetConfiguration } from '#edge-agent/train/dataset-configuration.ts'
 import { contentOf } from '#edge-agent/train/table/content.ts'
@@ -8,7 +8,7 @@ const FILE = /(?=file \d+ of \d+ by name)/
 const MAX_PLACES = 5
 const MAX_LINE_LENGTH = 200
 
-/** What the numbers in a rejection stand for, such as `line 7: 21.5,I/O Timeout`. Omits what cannot be read. */
+/** Resolves the numbers in an error to their content, such as `line 7: 21.5,I/O Timeout`. Omits unreadable ones. */
 export async function lookUpPlaces(message: string, dataset: DatasetConfiguration): Promise<string[]> {
   const listed = await listFiles(dataset.path).catch(() => undefined)
   if (!listed) return await lookUpInFile(message, dataset.path, dataset)
@@ -36,7 +36,7 @@ function findNumbers(message: string, unit: string): number[] {
   return [...new Set(numbers)].slice(0, MAX_PLACES)
 }
 
-/** None for CSV, whose lines show the columns. */
+/** Returns no names for CSV, where the printed lines already show the columns. */
 async function readColumnNames(path: string, dataset: DatasetConfiguration): Promise<readonly string[]> {
   let found: readonly string[] = []
   const onColumns = (names: readonly string[]): never => {
@@ -53,7 +53,7 @@ async function readLines(path: string, numbers: number[], dataset: DatasetConfig
   let [line, endsWithReturn] = [1, false]
   for await (const { chunk } of contentOf(path, dataset.maximumBytes, dataset.csv?.encoding)) {
     const text = decoder.decode(chunk, { stream: true })
-    // A CRLF may lie across two chunks.
+    // A CRLF may span two chunks.
     const parts = text.slice(Number(endsWithReturn && text.startsWith('\n'))).split(/\r\n?|\n/)
     endsWithReturn = text.endsWith('\r')
     for (const [number, start] of texts)

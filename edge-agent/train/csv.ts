@@ -1,26 +1,24 @@
-// Reads a table of numbers from CSV files into one matrix of features and one of labels, and finds out by itself how they are
-// written: table/ has a file for each question. Features are the columns that the model names, in its order, or every column but the
-// labels, in file order. What nobody names may hold anything. Memory is bounded by the limits.
-// Its errors leave the node: they name the file, lines, and columns by their numbers, and quote nothing that the file holds.
-// Of names only those are said that manifests have.
+// Entry point: reads a data set in any supported format into float32 feature and label matrices, within the size
+// limits. Features are the columns that the model names, in its order, or else every non-label column in file order.
+// Unused columns may contain anything.
+// Errors leave the node, so they identify files, lines and columns by number. They never quote file contents, only
+// names that appear in the manifests.
 import { causeOf } from './causes.ts'
 import { TrainingFailure } from './failures.ts'
-import { Mismatch } from './table/header.ts'
 import type { Rows } from './table/rows.ts'
-import type { TableSettings } from './table/settings.ts'
-import type { Limits } from './table/together.ts'
+import type { Limits, TableSettings } from './table/settings.ts'
 import { type LabelsFrom, readLater } from './later.ts'
-import { Unreadable } from './table/unreadable.ts'
+import { Mismatch, Unreadable } from './table/unreadable.ts'
 import { withReport } from './windows/report.ts'
 import { GroupNumbers } from './windows/row-keys.ts'
 import { type SampleRows, type SampleSettings, samplesOf } from './windows/samples.ts'
 import { readSeries } from './windows/series.ts'
 import { Source, type SourceSettings } from './windows/source.ts'
 
-/** Numbers of the last rows that were there. */
+/** The last row numbers that a read saw. */
 export interface Ends {
   readonly rows: number
-  /** Of labels that come later. */
+  /** Last row of the delayed-labels file. */
   readonly labels?: number | undefined
 }
 
@@ -29,9 +27,9 @@ export interface TableOptions
     Omit<SourceSettings, 'labelColumns' | 'lastRow'>,
     Omit<SampleSettings, 'maximumBytes' | 'mayLackValues'>,
     Limits {
-  /** Where the label columns are, if not in the same file. */
+  /** The file with the label columns, if it is a separate one. */
   readonly labelsFrom?: LabelsFrom | undefined
-  /** Those of an earlier reading give its rows again, whatever came since. */
+  /** The `ends` of an earlier read. Reproduces its rows and ignores rows appended since. */
   readonly ends?: Ends | undefined
   /** Called with the rows before they become samples. */
   readonly onRows?: ((rows: Rows) => void) | undefined
@@ -39,22 +37,22 @@ export interface TableOptions
 
 export interface Table extends SampleRows {
   readonly ends?: Ends
-  /** Rows before they became samples. */
+  /** Number of rows before they became samples. */
   readonly rowsRead: number
   readonly path: string
   readonly labelColumns: readonly string[]
-  /** How many classes are declared; 0 where labels are numbers. */
+  /** Number of declared classes; 0 for numeric labels. */
   readonly classes: number
 }
 
-/** @param path one file, or a folder and a pattern for the names of files in it, such as /data/counts-*.csv */
+/** @param path a file, or a directory with a glob pattern, such as /data/counts-*.csv */
 export async function readTable(
   path: string,
   labelColumns: readonly string[],
   { maximumBytes, maximumRows, labelsFrom, ends, onRows, ...model }: TableOptions,
 ): Promise<Table> {
   const sourceOf = (file: string): Source => new Source(file, { maximumBytes, maximumRows }, reasonOf)
-  // Both files name the same devices.
+  // Both files must map a device to the same group number.
   const settings = { ...model, labelColumns, maximumBytes, groupNumbers: labelsFrom && new GroupNumbers() }
   let file = path
   try {

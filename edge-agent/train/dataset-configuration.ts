@@ -1,5 +1,5 @@
-// What a training pod is told of its data: TRIBUTARY_DATASET. Where they lie comes from the DeviceProfile, what the model takes of them
-// from the EdgeModel.
+// Schema of TRIBUTARY_DATASET, a training pod's data set configuration. The location comes from the DeviceProfile, the
+// column selection from the EdgeModel.
 import { isAbsolute, normalize, relative } from 'node:path'
 
 import { z } from 'zod'
@@ -19,28 +19,25 @@ const CsvConfiguration = z.strictObject({
 })
 
 export const DatasetConfiguration = z.strictObject({
-  /** The file in the pod; its name may be a pattern for several, such as counts-*.csv. */
+  /** Path inside the pod. The file name may be a glob pattern, such as counts-*.csv. */
   path: z.string().regex(/^\/.*[^/]$/, 'expected the absolute path of a file'),
   labelColumns: z
     .array(ColumnName)
-    .min(
-      1,
-      'no column is the label: name it in outputs of the EdgeModel or labelColumns of the DeviceProfile',
-    )
+    .min(1, 'no label column is set; name it in the EdgeModel outputs or the DeviceProfile labelColumns')
     .max(1024),
-  /** In the order of the model's input; absent: every column but the labels, in the order of the file. */
+  /** In model input order. Default: every non-label column, in file order. */
   featureColumns: z.array(ColumnName).min(1).max(4096).optional(),
-  /** Those of them whose values may be missing: the model fills them in. */
+  /** Feature columns whose missing values the model imputes. */
   optionalColumns: z.array(ColumnName).max(4096).optional(),
-  /** Texts of those that hold such, which are the numbers from 0 to the model. */
+  /** Category names of each categorical feature. The model receives the index. */
   featureCategories: z.record(ColumnName, z.array(z.string().max(256)).min(2).max(1024)).optional(),
-  /** What stands in the label columns, class 0 first; absent: the numbers themselves. */
+  /** Class names in the label columns, class 0 first. Default: labels are numeric. */
   labelClasses: z.array(ColumnName).min(2).max(1024).optional(),
-  /** Make classes of numbers: 0 from the first limit on, 1 below it, and so on. */
+  /** Thresholds that bin numeric labels: class 0 at or above the first, class 1 below it, and so on. */
   labelLimits: z.array(z.number()).min(1).max(64).optional(),
-  /** The label is that of so many rows after the last of the input. */
+  /** Forecast horizon: the label is taken this many rows after the last input row. */
   ahead: z.int().min(1).max(100_000).optional(),
-  /** Several rows make a sample; absent: one does. */
+  /** Builds each sample from several rows. Default: one row per sample. */
   window: z
     .strictObject({
       rows: z.int().min(1).max(10_000),
@@ -49,7 +46,7 @@ export const DatasetConfiguration = z.strictObject({
       maximumGapSeconds: z.number().gt(0).optional(),
     })
     .optional(),
-  /** When the rows were measured. */
+  /** The timestamp column. */
   time: z
     .strictObject({
       column: ColumnName,
@@ -58,9 +55,9 @@ export const DatasetConfiguration = z.strictObject({
       timeZone: z.string().min(1).max(64).default('UTC'),
     })
     .optional(),
-  /** Columns that say whose a row is. */
+  /** Columns that identify a row's group, such as a device id. */
   groupBy: z.array(ColumnName).min(1).max(8).optional(),
-  /** A row holds one value of one tag, and the names of features and labels are tags. */
+  /** Long form: each row holds one value of one tag, and feature and label names refer to tags. */
   longForm: z
     .strictObject({
       tagColumn: ColumnName,
@@ -70,29 +67,29 @@ export const DatasetConfiguration = z.strictObject({
     .optional(),
   csv: CsvConfiguration.optional(),
   sqlite: z.strictObject({ table: z.string().min(1).max(256) }).optional(),
-  /** Further words and numbers that mean a missing value. */
+  /** Additional strings and numbers that mark a missing value. */
   missing: z
     .array(z.union([z.string().max(64), z.number()]))
     .max(64)
     .optional(),
-  /** From names in the file to those of the manifests. */
+  /** Maps column names in the file to names in the manifests. */
   rename: z.record(z.string().max(256), ColumnName).optional(),
-  /** Whether they are rows that a collector keeps of a sensor. */
+  /** Whether the rows are sensor readings stored by a collector. */
   collected: z.literal(true).optional(),
-  /** Of such rows: each stands for so long from its time on. */
+  /** For collected rows: the interval that each row covers, starting at its timestamp. */
   stepSeconds: z.int().min(1).optional(),
-  /** The labels come later, in a file beside this one: the first row counts that has the same groupBy and comes in time. */
+  /** Delayed labels in a sibling file. A sample takes the first row of its group within `withinSeconds`. */
   labelsFrom: z
     .strictObject({
       file: z.string().regex(/^[^/]+$/, 'expected the name of a file'),
       withinSeconds: z.number().gt(0),
-      /** The label when none came; absent: there is none. */
+      /** The label to use if none arrives in time. Default: the sample is unlabeled. */
       otherwise: z.string().min(1).max(256).optional(),
     })
     .optional(),
-  /** Whether the data grow, and each round trains on what is there then. */
+  /** With `EachRound`, the data may grow and is read again before every round. */
   reread: z.enum(['Never', 'EachRound']).optional(),
-  /** Of the file once decompressed. */
+  /** Limit on the decompressed file size. */
   maximumBytes: z
     .int()
     .min(1)
@@ -101,7 +98,7 @@ export const DatasetConfiguration = z.strictObject({
 })
 export type DatasetConfiguration = z.infer<typeof DatasetConfiguration>
 
-/** @param json the value of TRIBUTARY_DATASET  @param dataFolder the only folder that data may lie in */
+/** @param json the value of TRIBUTARY_DATASET  @param dataFolder the directory that must contain the data */
 export function readDatasetConfiguration(json: string, dataFolder: string): DatasetConfiguration {
   let value: unknown
   try {

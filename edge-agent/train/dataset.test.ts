@@ -44,11 +44,11 @@ function refusal(run: () => unknown): TrainingFailure {
   } catch (error) {
     return error as TrainingFailure
   }
-  throw new Error('nothing was refused')
+  throw new Error('expected an error')
 }
 
 describe('readDatasetConfiguration', () => {
-  it('fills in the limits', () => {
+  it('applies the default limits', () => {
     const read = readDatasetConfiguration('{"path":"/data/a/rows.csv.gz","labelColumns":["y"]}', '/data')
     expect(read).toEqual({
       path: '/data/a/rows.csv.gz',
@@ -59,11 +59,15 @@ describe('readDatasetConfiguration', () => {
   })
 
   it.each([
-    { name: 'text that is not JSON', json: 'path=/data/x.csv', want: 'expected a JSON object' },
-    { name: 'no path', json: '{"labelColumns":["y"]}', want: 'path' },
-    { name: 'no labels', json: '{"path":"/data/x.csv","labelColumns":[]}', want: 'labelColumns' },
+    { name: 'invalid JSON', json: 'path=/data/x.csv', want: 'expected a JSON object' },
+    { name: 'a missing path', json: '{"labelColumns":["y"]}', want: 'path' },
     {
-      name: 'a folder',
+      name: 'an empty list of labels',
+      json: '{"path":"/data/x.csv","labelColumns":[]}',
+      want: 'labelColumns',
+    },
+    {
+      name: 'a directory path',
       json: '{"path":"/data/x/","labelColumns":["y"]}',
       want: 'the absolute path of a file',
     },
@@ -72,18 +76,22 @@ describe('readDatasetConfiguration', () => {
       json: '{"path":"/data/x.csv","labelColumns":["y"],"lables":1}',
       want: 'lables',
     },
-    { name: 'a path elsewhere', json: '{"path":"/etc/x.csv","labelColumns":["y"]}', want: 'is not in /data' },
     {
-      name: 'a path that leaves',
+      name: 'a path outside the data directory',
+      json: '{"path":"/etc/x.csv","labelColumns":["y"]}',
+      want: 'is not in /data',
+    },
+    {
+      name: 'a path that escapes with ..',
       json: '{"path":"/data/../etc/x.csv","labelColumns":["y"]}',
       want: 'is not in /data',
     },
     {
-      name: 'a path that only begins alike',
+      name: 'a path that only shares a prefix with the data directory',
       json: '{"path":"/database/x.csv","labelColumns":["y"]}',
       want: 'is not in /data',
     },
-  ])('refuses $name', ({ json, want }) => {
+  ])('rejects $name', ({ json, want }) => {
     const error = refusal(() => readDatasetConfiguration(json, '/data'))
     expect(error.reason).toBe('DatasetUnreadable')
     expect(error.message).toContain(want)
@@ -91,7 +99,7 @@ describe('readDatasetConfiguration', () => {
 })
 
 describe('toSamples', () => {
-  it('makes integers of classes', () => {
+  it('converts class labels to integers', () => {
     expect(toSamples(table(), manifest())).toEqual({
       x: Float32Array.of(1, 2, 3, 4),
       y: Int32Array.of(0, 2),
@@ -99,7 +107,7 @@ describe('toSamples', () => {
     })
   })
 
-  it('leaves values as they are', () => {
+  it('leaves regression labels unchanged', () => {
     const labels = Float32Array.of(-0.5, 7)
     const samples = toSamples(
       table({ labels }),
@@ -108,7 +116,7 @@ describe('toSamples', () => {
     expect(samples.y).toEqual(labels)
   })
 
-  it('leaves out the row numbers of pandas where the model has no place for them', () => {
+  it('drops a pandas index column that the model does not expect', () => {
     const numbered = table({
       featureColumns: ['', 'a', 'b'],
       features: Float32Array.of(7, 1.5, 2, 8, 3.5, 4),
@@ -122,19 +130,19 @@ describe('toSamples', () => {
 
   it.each([
     {
-      name: 'features for another shape',
+      name: 'a wrong number of features',
       given: table(),
       model: manifest({ input: { name: 'x', shape: [8, 3], type: 'float32' } }),
       want: "it has 2 feature columns; the model's feature shape [batch, 3] needs 3",
     },
     {
-      name: 'labels for another shape',
+      name: 'a wrong number of labels',
       given: table(),
       model: manifest({ label: { ...VALUES, shape: [8, 2] } }),
       want: "it has 1 label columns; the model's label shape [batch, 2] needs 2",
     },
     {
-      name: 'no rows',
+      name: 'an empty table',
       given: table({ rows: 0, features: new Float32Array(), labels: new Float32Array() }),
       model: manifest(),
       want: 'it has no rows',
@@ -158,7 +166,7 @@ describe('toSamples', () => {
       want: 'row 2, label column "y" is not a number from 0 to 1',
     },
     {
-      name: 'a token that the model does not know',
+      name: 'a token out of range',
       given: table({ features: Float32Array.of(0.5, 9, 0.5, 10) }),
       model: manifest({
         input: {
@@ -166,9 +174,9 @@ describe('toSamples', () => {
           integers: [{ first: 1, count: 1, minimum: 0, maximum: 9 }],
         },
       }),
-      want: 'row 2, feature 2 is not a whole number from 0 to 9',
+      want: 'row 2, feature 2 is not an integer from 0 to 9',
     },
-  ])('refuses $name', ({ given, model, want }) => {
+  ])('rejects $name', ({ given, model, want }) => {
     const error = refusal(() => toSamples(given, model))
     expect(error.reason).toBe('DatasetMismatch')
     expect(error.message).toContain(want)
@@ -201,14 +209,14 @@ describe('splitSamples', () => {
     expect([...split.heldOut.x]).toEqual([8, 8, 9, 9])
   })
 
-  it('holds out all rows where that is wanted', () => {
+  it('holds out all rows when the fraction is 1', () => {
     const split = { fraction: 1, kind: HoldoutSplit.TAIL, seed: 1 }
     const { training, heldOut } = splitSamples(samplesOf(3), split, 'rows.csv')
     expect([...heldOut.y]).toEqual([0, 1, 2])
     expect(training.count).toBe(0)
   })
 
-  it('draws other rows with another seed, and the same with the same', () => {
+  it('draws a random split that depends only on the seed', () => {
     const drawn = (seed: number) => {
       const split = { fraction: 0.2, kind: HoldoutSplit.RANDOM, seed }
       return [...splitSamples(samplesOf(100), split, 'rows.csv').heldOut.y]
@@ -234,41 +242,39 @@ describe('splitSamples', () => {
     )
   })
 
-  describe('of windows', () => {
-    /** Each sample has four rows; one begins at every row. */
+  describe('with windows', () => {
+    /** Each sample spans four rows; one starts at every row. */
     const spans = Float64Array.from({ length: 20 }, (_, at) => Math.floor(at / 2) + (at % 2) * 3)
     const tail = { fraction: 0.2, kind: HoldoutSplit.TAIL, seed: 1, spans }
 
-    it('holds out the newest, and leaves out those across the border', () => {
+    it('holds out the newest windows and drops those that span the border', () => {
       const { training, heldOut, border } = splitSamples(samplesOf(10), tail, 'rows.csv')
       expect([...training.y]).toEqual([0, 1, 2, 3, 4])
       expect([...heldOut.y]).toEqual([8, 9])
       expect(border).toBe(8)
     })
 
-    it('keeps a border where it was when older rows would move it back', () => {
+    it('never moves an earlier border back in time', () => {
       const { training, heldOut } = splitSamples(samplesOf(10), { ...tail, border: 9 }, 'rows.csv')
       expect([training.count, [...heldOut.y]]).toEqual([6, [9]])
     })
 
-    it('draws none, as they share rows', () => {
+    it('rejects a random split because windows share rows', () => {
       const split = { ...tail, kind: HoldoutSplit.RANDOM }
       expect(refusal(() => splitSamples(samplesOf(10), split, 'rows.csv')).message).toContain('to Tail')
     })
 
-    it('says so when none is left to train on', () => {
+    it('rejects a split that leaves no training window', () => {
       const split = { ...tail, fraction: 0.7 }
       const { message } = refusal(() => splitSamples(samplesOf(10), split, 'rows.csv'))
-      expect(message).toContain(
-        'the newest 7 of its 10 samples are held out, and none ends before they begin',
-      )
+      expect(message).toContain('the newest 7 of its 10 samples are held out, and all others overlap them')
     })
   })
 
-  it('refuses a data set of which nothing would be left to train on', () => {
+  it('rejects a split that leaves no training row', () => {
     const split = { fraction: 0.2, kind: HoldoutSplit.TAIL, seed: 1 }
     const error = refusal(() => splitSamples(samplesOf(1), split, '/data/rows.csv'))
     expect(error).toMatchObject({ reason: 'DatasetMismatch' })
-    expect(error.message).toContain('of its 1 rows 1 would be held out')
+    expect(error.message).toContain('holding out 1 of its 1 rows')
   })
 })

@@ -1,24 +1,28 @@
-// The node's data set as the trainer wants it: read, and checked against the compiled model.
+// Reads the node's data set and validates it against the compiled model.
 import type { DataReport } from '#federation/wire/data-report.ts'
 import { sumSkipped } from '#federation/wire/skipped.ts'
 import type { Samples, TrainingManifest } from '#training/index.ts'
 
-import { type Table, type TableOptions, readTable } from './csv.ts'
+import { type Ends, type Table, type TableOptions, readTable } from './csv.ts'
 import type { DatasetConfiguration } from './dataset-configuration.ts'
 import { TrainingFailure } from './failures.ts'
-import type { Extent } from './sample-record.ts'
 import { withoutRowNumbers } from './table/row-numbers.ts'
 
-/** A data set of the node. */
+/** Identifies a data set and how far it was read, so that the same rows can be read again. */
+export interface Extent {
+  readonly source: string
+  readonly ends?: Ends | undefined
+}
+
 export interface Dataset extends Table {
-  /** Whether more rows may be there in the next round. */
+  /** Whether rows may be appended before the next round. */
   readonly grows?: boolean
   readonly extent?: Extent
-  /** Whether they are rows of a sensor. */
+  /** Whether the rows are sensor readings stored by a collector. */
   readonly collected?: boolean | undefined
 }
 
-/** @param again gives the same rows as the reading that had this extent, whatever came since */
+/** @param again the extent of an earlier read; reproduces its rows and ignores rows appended since */
 export async function readDataset(
   configuration: DatasetConfiguration & Pick<TableOptions, 'onRows'>,
   again?: Extent,
@@ -31,7 +35,7 @@ export async function readDataset(
   return { ...table, grows, collected: options.collected, extent: { source, ends: grows ? ends : undefined } }
 }
 
-/** The samples and columns that the model takes. */
+/** Drops a pandas index column that the model does not expect, and collected samples with invalid labels. */
 export function fitToModel(data: Dataset, manifest: TrainingManifest): Dataset {
   return withKnownLabels({ ...data, ...withoutRowNumbers(data, sizeOf(manifest.input.shape)) }, manifest)
 }
@@ -40,7 +44,7 @@ export function reportOf({ rowsRead, rows, skipped = {}, notes = [] }: Table): D
   return { rows: rowsRead, samples: rows, skipped, notes: [...notes] }
 }
 
-/** Nobody can mend what a device has sent: a sample with a label that the model cannot have is left out, unless all are. */
+/** Sensor readings cannot be corrected, so samples with an invalid label are dropped, unless all samples have one. */
 export function withKnownLabels(data: Dataset, manifest: TrainingManifest): Dataset {
   const { collected, rows, labels, features, spans } = data
   if (!collected) return data
@@ -62,7 +66,7 @@ export function withKnownLabels(data: Dataset, manifest: TrainingManifest): Data
   }
 }
 
-/** Refuses a table whose shape or labels the model cannot learn from. */
+/** Throws if the table's shape or labels do not match the model. */
 export function toSamples(read: Table, manifest: TrainingManifest): Samples {
   const table = withoutRowNumbers(read, sizeOf(manifest.input.shape))
   checkOrder(table, manifest.input.shape)
@@ -92,7 +96,7 @@ function checkWidth(table: Table, kind: string, columns: readonly string[], shap
   )
 }
 
-/** Windows that lie the other way round would have the right number of values. */
+/** Detects transposed windows, which pass the width check because they have the right number of values. */
 function checkOrder(table: Table, shape: readonly number[]): void {
   const { window, featureColumns } = table
   if (!window) return
@@ -108,7 +112,7 @@ function checkOrder(table: Table, shape: readonly number[]): void {
   )
 }
 
-/** Of one sample. */
+/** Number of values per sample. */
 function sizeOf(shape: readonly number[]): number {
   return shape.slice(1).reduce((product, size) => product * size, 1)
 }
@@ -122,7 +126,7 @@ function expectedLabel({ label: { type, classes } }: TrainingManifest): string {
   return type === 'int32' ? `an integer class from 0 to ${(classes ?? 2 ** 24) - 1}` : 'a number from 0 to 1'
 }
 
-/** Some features are whole numbers to the model, such as tokens. */
+/** Validates features that the model treats as integers, such as tokens. */
 function checkIntegers(table: Table, { input }: TrainingManifest): void {
   const { features, rows } = table
   const width = features.length / rows
@@ -133,12 +137,12 @@ function checkIntegers(table: Table, { input }: TrainingManifest): void {
       const wrong = features.subarray(start, start + count).findIndex(isWrong)
       if (wrong < 0) continue
       const where = `${unitOf(table)} ${row + 1}, feature ${first + wrong + 1}`
-      throw mismatch(table, `${where} is not a whole number from ${minimum} to ${maximum}`)
+      throw mismatch(table, `${where} is not an integer from ${minimum} to ${maximum}`)
     }
   }
 }
 
-/** Samples in the order of time have other numbers than the rows of the file. */
+/** Time-ordered samples are numbered differently from the file's rows. */
 function unitOf({ spans }: Table): string {
   return spans ? 'sample' : 'row'
 }

@@ -1,5 +1,5 @@
-// What privacy.loopback.test.ts shows of a whole pod, for many more files: whatever is wrong with one, the message holds none of its
-// cells and names.
+// Fuzzes the reader with malformed files and checks that no error quotes a cell or column name.
+// privacy.loopback.test.ts checks the same for a whole pod.
 import { writeFileSync } from 'node:fs'
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -13,7 +13,7 @@ import { readTable } from './csv.ts'
 import { FORMATS } from './formats/testing/files.ts'
 import type { TableSettings } from './table/settings.ts'
 
-/** In every cell and name. */
+/** Appears in every cell and column name. */
 const MARKER = '7319'
 const LIMITS = { maximumBytes: 1e6, maximumRows: 50 }
 
@@ -67,7 +67,7 @@ const file = fc
     return encode(text.join(lineEnd))
   })
 
-/** Fit some files, and are wrong for others. */
+/** Settings that match some generated files and not others. */
 const settings = fc.record(
   {
     csv: fc.record(
@@ -102,7 +102,7 @@ const settings = fc.record(
   >,
   { requiredKeys: [] },
 )
-/** Typed cells, in files that may be damaged. */
+/** Generates the three cells of a column in a typed file. */
 const three = <Value>(value: fc.Arbitrary<Value>) => fc.tuple(value, value, value)
 const column = fc.oneof(
   three(cell.map((text) => text.replaceAll('#', MARKER))),
@@ -115,8 +115,8 @@ const typedFile = fc.record({
 })
 const labelColumns = fc.subarray(['y', 'z'], { minLength: 1 })
 
-// In parts, because each case waits for the disk several times, which is slow on a busy machine.
-it.each([1, 2, 3, 4])('quotes nothing of a file, whatever is wrong with it: seed %i', async (seed) => {
+// Split by seed because each case does several disk operations, which are slow on a busy machine.
+it.each([1, 2, 3, 4])('never quotes the contents of a malformed text file (seed %i)', async (seed) => {
   const path = join(folder, 'rows.csv')
   let refused = 0
   await fc.assert(
@@ -134,7 +134,7 @@ it.each([1, 2, 3, 4])('quotes nothing of a file, whatever is wrong with it: seed
   expect(refused).toBeGreaterThan(250)
 })
 
-it('says nothing of what is in a file with types either', async () => {
+it('never quotes the contents of a malformed typed file', async () => {
   const path = join(folder, 'typed')
   let refused = 0
   await fc.assert(
@@ -150,12 +150,12 @@ it('says nothing of what is in a file with types either', async () => {
   expect(refused).toBeGreaterThan(150)
 })
 
-/** The keys of `rename` have the marker too, but they are names from a manifest. */
+/** The keys of `rename` also contain the marker, but they come from a manifest. */
 function isAboutFile(note: string): boolean {
   return !note.includes(`is read as "Zoë ${MARKER}"`) && !note.includes(`is read as "${MARKER}"`)
 }
 
-/** Without a text, the file ends there. */
+/** Overwrites the bytes at `at` with `text`, or truncates the file there if `text` is empty. */
 function damaged(content: Buffer, { at, text }: { readonly at: number; readonly text: string }): Buffer {
   const place = at % content.length
   const rest = text === '' ? [] : [Buffer.from(text), content.subarray(place + text.length)]

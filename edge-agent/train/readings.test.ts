@@ -1,4 +1,4 @@
-// Samples of what a collector keeps: of one sensor, and with labels that another one brings later.
+// Builds samples from a collector's stored readings, including delayed labels from a second sensor.
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -8,9 +8,8 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import type { TrainingManifest } from '#training/index.ts'
 
 import { type Reading, Readings } from '../testing/readings.ts'
-import { readDataset, withKnownLabels } from './dataset.ts'
+import { type Extent, readDataset, withKnownLabels } from './dataset.ts'
 import { DatasetConfiguration } from './dataset-configuration.ts'
-import type { Extent } from './sample-record.ts'
 
 const HOUR = 3_600_000
 
@@ -24,7 +23,7 @@ afterEach(async () => {
 
 type Changes = Partial<Record<keyof DatasetConfiguration, unknown>>
 
-/** As the operator describes a sensor. */
+/** Reads with the configuration that the operator generates for a sensor. */
 async function read(changes: Changes = {}, again?: Extent) {
   const table = await readDataset(
     DatasetConfiguration.parse({
@@ -50,7 +49,6 @@ const refusal = async (changes?: Changes): Promise<string> =>
     (error: unknown) => String(error).replaceAll(`${folder}/`, ''),
   )
 
-/** Their hours, devices and values. */
 type Row = readonly [hour: number, device: string, ...values: (number | null)[]]
 
 function keep(sensor: string, columns: readonly string[], ...rows: readonly Row[]): void {
@@ -58,8 +56,8 @@ function keep(sensor: string, columns: readonly string[], ...rows: readonly Row[
   readings.add(...rows.map(([hour, device, ...values]): Reading => ({ time: hour * HOUR, device, values })))
 }
 
-describe('the rows of a sensor', () => {
-  it('count when they have all that the model takes; samples need a label, too', async () => {
+describe('sensor readings', () => {
+  it('skips rows that lack a required input or the label', async () => {
     keep(
       'presses',
       ['heat', 'fault', 'other'],
@@ -77,7 +75,7 @@ describe('the rows of a sensor', () => {
     expect((await read({ optionalColumns: ['heat'] })).features).toEqual([10, NaN, 40])
   })
 
-  it('that lack a value are in no window', async () => {
+  it('excludes rows with a missing value from windows', async () => {
     keep(
       'presses',
       ['heat', 'fault'],
@@ -91,12 +89,12 @@ describe('the rows of a sensor', () => {
     expect((await read({ window })).features).toEqual([10, 20, 40, 50])
   })
 
-  it('take no label from beyond a missing step', async () => {
+  it('does not take a label from across a missing step', async () => {
     keep('presses', ['heat', 'fault'], [1, 'a', 10, 0], [2, 'a', 20, 1], [9, 'a', 30, 2])
     expect(await read({ ahead: 1, stepSeconds: 3600 })).toMatchObject({ features: [10], labels: [1] })
   })
 
-  it('are left out when their label is a class that the model has not', async () => {
+  it("drops samples whose label is outside the model's class range", async () => {
     keep('presses', ['heat', 'fault'], [1, 'a', 10, 0], [2, 'a', 20, -1], [3, 'a', 30, 1])
     const manifest = { loss: {}, label: { type: 'int32', classes: 2 } } as TrainingManifest
     const { rows, features, labels, spans = [] } = withKnownLabels((await read()).table, manifest)
@@ -104,16 +102,20 @@ describe('the rows of a sensor', () => {
     expect([...spans]).toEqual([HOUR, HOUR, 3 * HOUR, 3 * HOUR])
   })
 
-  it('are left out one by one when their label is none of the classes', async () => {
+  it('drops rows with an undeclared class and fails only if no label is valid', async () => {
     keep('presses', ['heat', 'fault'], [1, 'a', 10, 0], [2, 'a', 20, 7], [3, 'a', 30, 1])
     expect((await read({ labelClasses: ['0', '1'] })).labels).toEqual([0, 1])
     expect(await refusal({ labelClasses: ['good', 'bad'] })).toContain(
-      "data set presses.sqlite: none of its 3 labels is a class that the EdgeModel's outputs name",
+      "data set presses.sqlite: none of its 3 labels is a class declared in the EdgeModel's outputs",
     )
   })
 
   it.each<{ name: string; given: () => unknown; want: string }>([
-    { name: 'there is no file', given: () => undefined, want: 'this node has no readings of the sensor yet' },
+    {
+      name: 'the file is missing',
+      given: () => undefined,
+      want: 'this node has no readings of the sensor yet',
+    },
     {
       name: 'the file is still empty',
       given: async () => {
@@ -122,7 +124,7 @@ describe('the rows of a sensor', () => {
       want: 'this node has no readings of the sensor yet',
     },
     {
-      name: 'there is no row',
+      name: 'the table is empty',
       given: () => {
         keep('presses', ['heat', 'fault'])
       },
@@ -136,19 +138,19 @@ describe('the rows of a sensor', () => {
       want: 'none of its 2 samples has all values: 2 rows lack column "heat"; let the EdgeModel',
     },
     {
-      name: 'a column is not there',
+      name: 'a column is missing',
       given: () => {
         keep('presses', ['warmth', 'fault'], [1, 'a', 1, 0])
       },
       want: 'column "heat" is not in the file',
     },
-  ])('give a reason when there are none: $name', async ({ given, want }) => {
+  ])('explains why there are no samples when $name', async ({ given, want }) => {
     await given()
     expect(await refusal()).toContain(`data set presses.sqlite: ${want}`)
   })
 })
 
-describe('labels that come later', () => {
+describe('delayed labels', () => {
   const later = { labelsFrom: { file: 'findings.sqlite', withinSeconds: 7200 } }
   const otherwise = { labelsFrom: { ...later.labelsFrom, otherwise: '0' } }
   const heat = (device: string, ...hours: number[]): Row[] => hours.map((hour) => [hour, device, hour])
@@ -157,7 +159,7 @@ describe('labels that come later', () => {
     keep('presses', ['heat'], ...heat('a', 1, 2, 3, 4, 5, 6), ...heat('b', 3, 4))
   })
 
-  it('are those of the first row about the same device that comes in time', async () => {
+  it("uses the device's first label within the deadline", async () => {
     keep('findings', ['fault'], [4, 'a', 1], [4.5, 'a', 2], [4, 'b', null], [6, 'b', 3], [5, 'c', 4])
     const { features, labels, skipped } = await read(later)
     expect(features).toEqual([2, 3, 4, 4])
@@ -165,31 +167,31 @@ describe('labels that come later', () => {
     expect(skipped).toEqual({ noLabel: 4 })
   })
 
-  it('are what holds otherwise once their time is over, and none before', async () => {
+  it('applies the default label only after the deadline has passed', async () => {
     keep('findings', ['fault'], [4, 'a', 1])
     expect(await read(otherwise)).toMatchObject({ features: [1, 2, 3, 3, 4], labels: [0, 1, 1, 0, 1] })
     keep('findings', ['fault'], [6.5, 'b', 1])
     expect(await read(otherwise)).toMatchObject({ features: [1, 2, 3, 3, 4, 4], labels: [0, 1, 1, 0, 1, 0] })
   })
 
-  it('may not have come at all so far', async () => {
+  it('handles a label file that does not exist yet', async () => {
     expect(await read(otherwise)).toMatchObject({ features: [1, 2, 3, 3], labels: [0, 0, 0, 0] })
     expect(await refusal(later)).toContain('presses.sqlite: none of its 8 samples has a label yet')
   })
 
-  it('have classes as others do', async () => {
+  it('maps delayed labels to classes', async () => {
     keep('findings', ['fault'], [4, 'a', 12])
     expect((await read({ ...otherwise, labelLimits: [20, 10] })).labels).toEqual([2, 1, 1, 2, 1])
     const labelClasses = ['12', '0']
     expect((await read({ ...otherwise, labelClasses })).labels).toEqual([1, 0, 0, 1, 0])
   })
 
-  it('come after the last step of a sample, not in it', async () => {
+  it("ignores a label that arrives before the sample's last step ends", async () => {
     keep('findings', ['fault'], [4.5, 'a', 1])
     expect((await read({ ...later, stepSeconds: 3600 })).features).toEqual([2, 3])
   })
 
-  it('that are six hours late count at the next reading', async () => {
+  it('picks up a label that is six hours late on the next read', async () => {
     const shift = { labelsFrom: { ...later.labelsFrom, withinSeconds: 8 * 3600 } }
     keep('findings', ['fault'], [1, 'a', 0])
     expect(await read(shift)).toMatchObject({ features: [1], labels: [0] })
@@ -197,7 +199,7 @@ describe('labels that come later', () => {
     expect(await read(shift)).toMatchObject({ features: [1, 3, 4], labels: [0, 1, 1] })
   })
 
-  it('follow the last row of a window', async () => {
+  it("measures the deadline from a window's last row", async () => {
     keep('findings', ['fault'], [4, 'a', 1])
     const window = { rows: 2, order: 'RowsFirst' }
     expect(await read({ ...later, window })).toMatchObject({
@@ -206,7 +208,7 @@ describe('labels that come later', () => {
     })
   })
 
-  it('are refused by the name of their file, or of the field', async () => {
+  it('names the label file or the invalid field in errors', async () => {
     keep('findings', ['finding'], [4, 'a', 1])
     expect(await refusal(later)).toContain('findings.sqlite: label column "fault" is not in the file')
     const labelsFrom = { ...later.labelsFrom, file: 'none.sqlite', otherwise: 'fine' }
@@ -215,7 +217,7 @@ describe('labels that come later', () => {
     )
   })
 
-  it('and rows are the same again, whatever came since', async () => {
+  it('reproduces an earlier read after rows and labels are appended', async () => {
     keep('findings', ['fault'], [4, 'a', 1])
     const first = await read(otherwise)
     keep('presses', ['heat'], ...heat('b', 2, 9))

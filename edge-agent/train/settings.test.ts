@@ -1,4 +1,4 @@
-// What a DeviceProfile says of its files, where a node cannot find it out.
+// DeviceProfile settings for file properties that cannot be auto-detected.
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -29,10 +29,10 @@ async function read(content: string | Buffer, settings: Given): Promise<Table> {
 const refusal = async (content: string, settings: Given): Promise<string> =>
   await read(content, settings).then(() => '', String)
 
-describe('a data set', () => {
+describe('data set settings', () => {
   it.each<{ name: string; content: string | Buffer; settings: Given; rows: number[][] }>([
     {
-      name: 'points between thousands',
+      name: 'points as thousands separators',
       content: 'a,b,y\n1.234,950,0\n987,1.250,1\n',
       settings: { csv: { decimal: ',' } },
       rows: [
@@ -41,7 +41,7 @@ describe('a data set', () => {
       ],
     },
     {
-      name: 'decimal commas in quotes, and points between thousands',
+      name: 'quoted decimal commas and points as thousands separators',
       content: 'a,b,y\n"1,5","1.234",0\n2,"1.234,5",1\n',
       settings: { csv: { decimal: ',' } },
       rows: [
@@ -50,13 +50,13 @@ describe('a data set', () => {
       ],
     },
     {
-      name: 'decimal points, and commas between thousands',
+      name: 'decimal points and commas as thousands separators',
       content: 'a;b;y\n1.234;1,234;0\n',
       settings: { csv: { decimal: '.' } },
       rows: [[Math.fround(1.234), 1234, 0]],
     },
     {
-      name: 'spaces between cells',
+      name: 'space-separated cells',
       content: '  a  b y\n 1.5   2 0\n"2" 3  1\n',
       settings: { csv: { delimiter: ' ' } },
       rows: [
@@ -65,13 +65,13 @@ describe('a data set', () => {
       ],
     },
     {
-      name: 'a delimiter other than the first that fits',
+      name: 'a delimiter that auto-detection would not pick',
       content: 'a,x;y\n1,5;0\n',
       settings: { csv: { delimiter: ';' } },
       rows: [[1.5, 0]],
     },
     {
-      name: 'lines to leave out',
+      name: 'lines listed in skipLines',
       content: 'a,b,y\ndegC,mm/s,\n1,2,0\n3,4,1\n5,6,0\n',
       settings: { csv: { skipLines: [2, 4] } },
       rows: [
@@ -89,7 +89,7 @@ describe('a data set', () => {
       ],
     },
     {
-      name: 'no line with names',
+      name: 'no header line',
       content: '1;2;0\n3;4;1\n',
       settings: { csv: { header: ['a', 'b', 'y'] } },
       rows: [
@@ -98,24 +98,24 @@ describe('a data set', () => {
       ],
     },
     {
-      name: 'a line with names in some files only',
+      name: 'a header line although csv.header is set',
       content: 'a,b,y\n1,2,0\n',
       settings: { csv: { header: ['a', 'b', 'y'] } },
       rows: [[1, 2, 0]],
     },
     {
-      name: 'names in letters of another code page',
+      name: 'column names in another code page',
       content: Buffer.from([0xf1, 0x2c, 0x79, 0x0a, 0x31, 0x2c, 0x30, 0x0a]),
       settings: { csv: { encoding: 'Windows-1251' }, featureColumns: ['с'] },
       rows: [[1, 0]],
     },
     {
-      name: 'names of its own',
+      name: 'renamed columns',
       content: 'Temp °C,Störung,b\n1,0,2\n',
       settings: { rename: { 'temp °c': 'a', Störung: 'y', other: 'b' }, featureColumns: ['b', 'a'] },
       rows: [[2, 1, 0]],
     },
-  ])('may have $name', async ({ content, settings, rows }) => {
+  ])('reads a file with $name', async ({ content, settings, rows }) => {
     const { features, labels, rows: count } = await read(content, settings)
     const width = features.length / count
     expect(
@@ -128,14 +128,14 @@ describe('a data set', () => {
 
   const optional = { featureColumns: ['a', 'b'], optionalColumns: ['a'] }
 
-  it('may have words and numbers of its own for what is missing', async () => {
+  it('treats declared strings and numbers as missing values', async () => {
     const settings = { ...optional, missing: ['?', 'Bad', -200, '1e9'] }
     const cells = ['1', '?', 'BAD', '-200', '-200.0', '1000000000', '']
     const { features } = await read(['a,b,y', ...cells.map((cell) => `${cell},2,0`), ''].join('\n'), settings)
     expect([...features].filter((_, at) => at % 2 === 0)).toEqual([1, ...Array<number>(6).fill(NaN)])
   })
 
-  it('tells categories and classes from numbers that mean a missing value', async () => {
+  it('does not confuse category and class indices with a missing-value number', async () => {
     const settings = {
       ...{ featureColumns: ['a', 'b'], optionalColumns: ['a', 'b'], labelClasses: ['low', 'high'] },
       ...{ featureCategories: { b: ['N', 'S'] }, missing: [0] },
@@ -145,44 +145,44 @@ describe('a data set', () => {
     expect([...labels]).toEqual([0, 0, 1, 0])
   })
 
-  it('says which line has a number that stands for a missing value where none may be missing', async () => {
+  it('reports the line of a missing-value number in a required column', async () => {
     const rows = Array.from({ length: 200 }, (_, row) => (row === 150 ? '1,-200,0' : '-200,2,0'))
     const message = await refusal(['a,b,y', ...rows, ''].join('\n'), { ...optional, missing: [-200] })
-    expect(message).toContain(`line 152, column "b" holds what the data set's missing declares; fill in`)
+    expect(message).toContain(`line 152, column "b" holds a value listed in the data set's missing; fill in`)
   })
 
   it.each<{ name: string; content: string; settings: Given; says: string }>([
     {
-      name: 'thousands that may be decimals',
+      name: 'an ambiguous thousands separator',
       content: 'a|b|y\n987|2|0\n1.234|2|0\n',
       settings: {},
       says: "line 3 has a number like 1.234, which may mean 1234 or 1.234; name the decimal mark in the data set's csv.decimal",
     },
     {
-      name: 'another decimal mark than declared',
+      name: 'a decimal mark other than the declared one',
       content: 'a;b;y\n1.5;2;0\n',
       settings: { csv: { decimal: ',' } },
       says: 'line 2, column 1 is not a number',
     },
     {
-      name: 'another number of cells than names',
+      name: 'rows whose width differs from csv.header',
       content: '1,2,0\n',
       settings: { csv: { header: ['a', 'y'] } },
       says: "line 1 has 3 cells, expected 2 as in the data set's csv.header",
     },
     {
-      name: 'names that lack one of the manifests',
+      name: 'a csv.header without the label',
       content: '1,2\n',
       settings: { csv: { header: ['a', 'b'] } },
       says: 'label column "y" is not in the data set\'s csv.header',
     },
     {
-      name: 'two columns that are to have one name',
+      name: 'a rename that duplicates a column name',
       content: 'a,b,y\n1,2,0\n',
       settings: { rename: { b: 'a' } },
       says: 'the header gives columns 1 and 2 the same name',
     },
-  ])('refuses $name', async ({ content, settings, says }) => {
+  ])('rejects $name', async ({ content, settings, says }) => {
     expect(await refusal(content, settings)).toContain(says)
   })
 })

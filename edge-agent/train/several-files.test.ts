@@ -1,4 +1,4 @@
-// A data set of several files is the table that one file with all their rows would be.
+// A multi-file data set must yield the same table as one file with all the rows.
 import { rmSync } from 'node:fs'
 import { mkdir, mkdtemp, rm, symlink, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -33,8 +33,8 @@ const refusal = async (...given: Parameters<typeof read>): Promise<string> =>
     (error: unknown) => String(error).replace(folder, ''),
   )
 
-describe('files of a folder', () => {
-  it('come in the order of their names, each written in its own way', async () => {
+describe('multi-file data sets', () => {
+  it("reads files in name order and detects each file's dialect", async () => {
     const table = await read({
       'day-10.csv': 'a;b;y\n7,5;8;9\n',
       'day-2.csv.gz': gzipSync('y,b,a\n6,5,4\n'),
@@ -50,7 +50,7 @@ describe('files of a folder', () => {
     expect(table.detected?.map(({ file }) => file)).toEqual(['day-1.csv', 'day-2.csv.gz', 'day-10.csv'])
   })
 
-  it('are read once, whatever leads to them, and no folder is a file', async () => {
+  it('reads a symlinked file once and ignores directories', async () => {
     await symlink('day-1.csv', join(folder, 'day-latest.csv'))
     await mkdir(join(folder, 'day-old.csv'))
     expect(await read({ 'day-1.csv': 'a,y\n1,2\n' })).toMatchObject({
@@ -59,7 +59,7 @@ describe('files of a folder', () => {
     })
   })
 
-  it('have one note for what many have in common, and the sum of their skipped rows', async () => {
+  it('merges identical notes and sums skipped rows across files', async () => {
     const days = Array.from({ length: 12 }, (_, day) => [
       `day-${day}.csv`,
       `a,y\n${'987,0\n'.repeat(day + 1)}7.125,1\n5,\n`,
@@ -69,12 +69,12 @@ describe('files of a folder', () => {
     expect(skipped).toEqual({ missingLabel: 12 })
   })
 
-  it('may each end in a line that is still written', async () => {
+  it('skips a partially written last line in each file', async () => {
     const table = await read({ 'day-1.csv': 'a,y\n1,0\n2,1', 'day-2.csv': 'a,y\n3,0\n4,1' }, { grows: true })
     expect(table).toMatchObject({ features: Float32Array.of(1, 3), skipped: { unterminatedLine: 2 } })
   })
 
-  it('share their groups and times, so that windows go on from one file to the next', async () => {
+  it('builds windows across file boundaries', async () => {
     const time = { column: 't', format: 'Seconds', timeZone: 'UTC' } as const
     const { features, spans } = await read(
       {
@@ -91,21 +91,21 @@ describe('files of a folder', () => {
     {
       name: 'none',
       files: { 'a.csv': 'a,y\n1,2\n' },
-      says: 'no file with content has such a name; other files in the folder: 1',
+      says: 'no non-empty file matches the pattern; other entries in the directory: 1',
     },
     {
-      name: 'other columns',
+      name: 'files with different columns',
       files: { 'day-1.csv': 'a,b,y\n1,2,3\n', 'day-2.csv': 'a,c,y\n1,2,3\n' },
-      says: 'file 2 of 2 by name: it has other columns than the first',
+      says: 'file 2 of 2 by name: its columns differ from those of the first file',
     },
     {
-      name: 'more rows than allowed in all',
+      name: 'too many rows in total',
       files: { 'day-1.csv': 'a,y\n1,2\n3,4\n', 'day-2.csv': 'a,y\n1,2\n3,4\n' },
       options: { maximumRows: 3 },
       says: 'file 2 of 2 by name: it has more than 1 rows',
     },
     {
-      name: 'something wrong in some of them',
+      name: 'invalid cells in some files',
       files: Object.fromEntries(
         ['x', '1', '2 C', '', 'x', 'x'].map((cell, day) => [`day-${day}.csv`, `a,b,y\n${cell},0,0\n`]),
       ),
@@ -113,16 +113,16 @@ describe('files of a folder', () => {
         'file 1 of 6 by name: line 2, column 1 is not a number; expected a finite decimal number within float32, such as 12.5 or -3e-4; ' +
         "list words that mean a missing value in the data set's missing; name the model's columns in the EdgeModel's inputs, so that others are not read; file 3 of 6",
     },
-  ])('are refused when there are $name', async ({ files, options, says }) => {
+  ])('rejects a pattern that matches $name', async ({ files, options, says }) => {
     const message = await refusal(files, options)
     expect(message).toContain(`data set /day-*.csv*: ${says}`)
-    // Names that no manifest has stay on the node.
+    // File names must not leave the node.
     expect(message).not.toMatch(/day-\d/)
   })
 
-  it('cannot be links that lead out of it', async () => {
+  it('rejects a symlink that points outside the directory', async () => {
     await symlink('/etc/hostname', join(folder, 'day-1.csv'))
-    expect(await refusal({})).toContain('file 1 of 1 by name is a link that leads out of the folder')
+    expect(await refusal({})).toContain('file 1 of 1 by name is a symlink that points outside the directory')
   })
 })
 
@@ -131,26 +131,26 @@ describe.each([
   { name: 'half a JSON line', content: '{"a":1,"y', skipped: { brokenLine: 1 } },
   { name: 'one row without a label', content: 'a,y\n2,\n', skipped: { missingLabel: 1 } },
 ])('a file with only $name', ({ content, skipped }) => {
-  it('is skipped among others', async () => {
+  it('is skipped if other files have rows', async () => {
     const table = await read({ 'day-1.csv': 'a,y\n1,0\n', 'day-2.csv': content })
     expect([table.rows, table.skipped]).toEqual([1, { emptyFile: 1, ...skipped }])
     expect(table.notes).toEqual([expect.stringContaining('file 2 of 2 by name: skipped')])
   })
 
-  it('is rejected if there are too many', async () => {
+  it('is rejected if there are too many such files', async () => {
     const files = { 'day-1.csv': 'a,y\n1,0\n', 'day-2.csv': content, 'day-3.csv': content }
     expect(await refusal(files)).toContain('file 2 of 3 by name')
   })
 })
 
-it('explains a link that leads nowhere', async () => {
+it('reports a dangling symlink', async () => {
   await symlink('gone.csv', join(folder, 'day-2.csv'))
-  expect(await refusal({ 'day-1.csv': 'a,y\n1,0\n' })).toContain('a link that leads nowhere')
+  expect(await refusal({ 'day-1.csv': 'a,y\n1,0\n' })).toContain('a dangling symlink')
 })
 
-it('explains a file that is deleted while another is read', async () => {
+it('reports a file that is deleted while another is being read', async () => {
   const onColumns = (): void => rmSync(join(folder, 'day-2.csv'))
   expect(
     await refusal({ 'day-1.csv': '{"a":1,"y":0}\n', 'day-2.csv': 'a,y\n1,0\n' }, { onColumns }),
-  ).toContain('file 2 of 2 by name: it was deleted while the data set was read')
+  ).toContain('file 2 of 2 by name: it was deleted while the data set was being read')
 })

@@ -1,4 +1,4 @@
-// Every line of a CSV file is a row or is counted, and every guess has a note.
+// Every CSV line either becomes a row or is counted as skipped, and every guess produces a note.
 import { mkdtemp, rm, truncate, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -39,7 +39,7 @@ interface Case {
   readonly settings?: Partial<TableSettings>
   readonly features: number[]
   readonly skipped?: Skipped
-  /** A part of each. */
+  /** A substring of each expected note. */
   readonly notes?: string[]
 }
 
@@ -47,13 +47,13 @@ const NAMED = { featureColumns: ['a'] }
 
 const DAMAGE: Case[] = [
   {
-    name: 'a last number without a line end',
+    name: 'a last number without a newline',
     content: 'y,a\n0,1250\n0,12',
     features: [1250, 12],
-    notes: ['line 3 has no line end'],
+    notes: ['line 3 has no trailing newline'],
   },
   {
-    name: 'the same in a growing file',
+    name: 'a last number without a newline in a growing file',
     content: 'y,a\n0,1250\n0,12',
     settings: { grows: true },
     features: [1250],
@@ -72,13 +72,13 @@ const DAMAGE: Case[] = [
     skipped: { brokenLine: 1 },
   },
   {
-    name: 'half a number behind zero bytes',
+    name: 'half a number after zero bytes',
     content: `a,y\n1,0\n2,${ZEROS}.7,0\n4,1\n`,
     features: [1, 4],
     skipped: { zeroBytes: 2 },
   },
   {
-    name: 'a whole row behind zero bytes',
+    name: 'a complete row after zero bytes',
     content: `a,y\n1,0\n2,${ZEROS}3,0\n`,
     features: [1, 3],
     skipped: { zeroBytes: 1 },
@@ -92,14 +92,14 @@ const DAMAGE: Case[] = [
   },
   { name: 'too many cells', content: 'a,y\n1,0\n2,3,0\n', features: [1], skipped: { brokenLine: 1 } },
   {
-    name: 'a stray quote above a cell of two lines',
+    name: 'a stray quote above a two-line cell',
     content: 'a,y,b\n"1,0,x\n2,0,x\n3,0,"x\nx"\n',
     settings: NAMED,
     features: [2, 3],
     skipped: { brokenLine: 1 },
   },
   {
-    name: 'a line that broke off after its sign',
+    name: 'a line truncated after its sign',
     content: 'a,y\n1,0\n-\n---\n',
     features: [1],
     skipped: { brokenLine: 1, comment: 1 },
@@ -125,7 +125,7 @@ const DAMAGE: Case[] = [
     skipped: { missingGroup: 1 },
   },
   {
-    name: 'labels that are declared missing, however many',
+    name: 'many labels that are declared missing',
     content: `id,y,time\n${['unavailable', 1, 'unavailable', -200, 2, -200].map((y, n) => `t,${y},2026-03-01T00:0${n}:00Z\n`).join('')}`,
     settings: { featureColumns: ['y'], optionalColumns: ['y'], missing: ['unavailable', -200], time: TIME },
     features: [1, 2],
@@ -146,7 +146,7 @@ const DAMAGE: Case[] = [
     notes: ['2 lines have fewer cells'],
   },
   {
-    name: 'one such row, which may be cut off',
+    name: 'a single short row that may be truncated',
     content: 'y,a,b\n0,125,x\n0,12\n0,127,x\n',
     settings: NAMED,
     features: [125, 127],
@@ -192,7 +192,7 @@ const NO_ROWS: Case[] = [
     notes: ['line 5 is skipped as totals'],
   },
   {
-    name: 'totals that add up each part',
+    name: 'totals that sum each section',
     content: 'day,a,y\nMon,1,0\nTue,2,1\nTotal,3,1\nWed,4,0\nTotal,4,0\nThu,5,0\n',
     settings: NAMED,
     features: [1, 2, 4, 5],
@@ -205,14 +205,14 @@ const NO_ROWS: Case[] = [
     settings: NAMED,
     features: [12],
     skipped: { preamble: 1, units: 2 },
-    notes: ['line 2 is taken for the header'],
+    notes: ['line 2 is used as the header'],
   },
   {
     name: 'a title of numbers',
     content: '4711,"NORTH GATE",XX,1.0,50.100,8.500,7\na,y\n1,0\n',
     features: [1],
     skipped: { preamble: 1 },
-    notes: ['line 2 is taken for the header'],
+    notes: ['line 2 is used as the header'],
   },
   {
     name: 'a title that names the label',
@@ -228,14 +228,14 @@ const NO_ROWS: Case[] = [
     notes: ['begins like a comment'],
   },
   {
-    name: 'lines that settings name',
+    name: 'lines excluded by skipLines and comment',
     content: 'a,y\n9,9\n!8,8\n1,0\n',
     settings: { csv: { skipLines: [2], comment: '!' } },
     features: [1],
     skipped: { listedLine: 1, comment: 1 },
   },
   {
-    name: 'a header again, and delimiters alone',
+    name: 'a repeated header and a line of only delimiters',
     content: 'a;y;;\n1;0;;\na;y;;\n;;;\n',
     features: [1],
     skipped: { repeatedHeader: 1, comment: 1 },
@@ -254,7 +254,7 @@ const NO_ROWS: Case[] = [
     skipped: { units: 2, repeatedHeader: 1 },
   },
   {
-    name: 'the rest of a header behind zero bytes',
+    name: 'the tail of a header after zero bytes',
     content: `id,a,y,note\nx,1,0,x\n${ZEROS}a,y,note\nx,3,0,x\n`,
     settings: NAMED,
     features: [1, 3],
@@ -267,14 +267,14 @@ const NO_ROWS: Case[] = [
     skipped: { brokenLine: 1 },
   },
   {
-    name: 'a header in a comment, in another order',
+    name: 'a commented header with reordered columns',
     content: '# a,y\n1,0\n# y,a\n0,2\n',
     features: [1, 0],
     skipped: { comment: 1 },
-    notes: ['begins like a comment', 'line 3 is a comment that names the columns in another order'],
+    notes: ['begins like a comment', 'line 3 is a comment that lists the columns in a different order'],
   },
   {
-    name: 'a line like an earlier total that is not a sum',
+    name: 'a second totals line that does not add up',
     content: 'k,a,y\nx,1,0\nx,2,0\nsum,3,0\nx,5,0\nx,6,0\nsum,70,0\nx,7,0\n',
     settings: NAMED,
     features: [1, 2, 5, 6, 7],
@@ -287,7 +287,7 @@ const NO_ROWS: Case[] = [
     settings: { labelClasses: ['good', 'faulty'] },
     features: [1],
     skipped: { missingLabel: 1 },
-    notes: ['line 3, column "y" is a word that is taken for a missing label'],
+    notes: ['line 3, column "y" is a word that is treated as a missing label'],
   },
   {
     name: 'a row with two quoted cells that span lines',
@@ -296,7 +296,7 @@ const NO_ROWS: Case[] = [
     features: [1],
   },
   {
-    name: 'a name in another case',
+    name: 'a column name in a different case',
     content: 'a,Y\n1,0\n',
     features: [1],
     notes: ['column 2 is read as "y"'],
@@ -315,12 +315,15 @@ const NO_ROWS: Case[] = [
   },
 ]
 
-it.each([...DAMAGE, ...NO_ROWS])('counts and notes $name', async ({ content, settings, ...want }) => {
-  const { features, skipped, notes = [] } = await read(content, settings)
-  expect([...features]).toEqual(want.features)
-  expect(skipped).toEqual(want.skipped ?? {})
-  expect(notes).toEqual((want.notes ?? []).map((part): unknown => expect.stringContaining(part)))
-})
+it.each([...DAMAGE, ...NO_ROWS])(
+  'reports skipped lines and notes for $name',
+  async ({ content, settings, ...want }) => {
+    const { features, skipped, notes = [] } = await read(content, settings)
+    expect([...features]).toEqual(want.features)
+    expect(skipped).toEqual(want.skipped ?? {})
+    expect(notes).toEqual((want.notes ?? []).map((part): unknown => expect.stringContaining(part)))
+  },
+)
 
 it.each([
   { content: 'a,y\n1.5,0\n', want: { encoding: 'UTF-8', delimiter: ',', decimal: '.', headerLine: 1 } },
@@ -328,58 +331,58 @@ it.each([
     content: gzipSync(Buffer.from('\uFEFFTitle\n\na;y\n1,5;0\n', 'utf16le')),
     want: { compression: 'gzip', encoding: 'UTF-16LE', delimiter: ';', decimal: ',', headerLine: 3 },
   },
-])('reports how a file is written: $want', async ({ content, want }) => {
+])('reports the detected dialect $want', async ({ content, want }) => {
   expect((await read(content)).detected).toEqual([{ format: 'CSV', ...want }])
 })
 
-describe('a file is rejected', () => {
+describe('CSV rejection', () => {
   const withBad = (bad: number, all: number): string =>
     `a,y\n${'1,\n'.repeat(bad)}${'1,0\n'.repeat(all - bad)}`
 
-  it('above a tenth of bad rows, rounded up', async () => {
+  it('rejects a file with more than 10 % bad rows, rounded up', async () => {
     expect((await read(withBad(11, 101))).skipped).toEqual({ missingLabel: 11 })
     await expect(read(withBad(11, 100))).rejects.toThrow(
       /^line 2, column "y" is empty \(and 10 more lines like it\); .*; 11 of 100 rows cannot be used, and at most 10 % may be skipped$/,
     )
   })
 
-  it('not for the number of bad rows alone', async () => {
+  it('accepts many bad rows if their share is within the limit', async () => {
     expect((await read(withBad(100_001, 1_000_001))).skipped).toEqual({ missingLabel: 100_001 })
   })
 
   it.each([
-    { name: 'if no row is left', content: withBad(1, 1), want: 'no usable row is left' },
-    { name: 'for one missing input', content: `${withBad(0, 50)},0\n`, want: 'line 52, column 1 is empty' },
+    { name: 'if no usable row remains', content: withBad(1, 1), want: 'no usable row is left' },
+    { name: 'with one missing input', content: `${withBad(0, 50)},0\n`, want: 'line 52, column 1 is empty' },
     {
-      name: 'if the columns change places',
+      name: 'if a later header reorders the columns',
       content: `${withBad(0, 50)}y,a\n0,1\n`,
-      want: 'line 52 names the columns in another order',
+      want: 'line 52 lists the columns in a different order',
     },
     {
-      name: 'if the columns change places and case',
+      name: 'if a later header reorders the columns and changes their case',
       content: `${withBad(0, 50)}Y,A\n0,1\n`,
-      want: 'line 52 names the columns in another order',
+      want: 'line 52 lists the columns in a different order',
     },
     {
-      name: 'if another column takes the place of an input',
+      name: 'if a later header replaces an input column',
       content: `${withBad(0, 50)}max_a,y\n900,1\n`,
-      want: 'line 52 names other columns than the header',
+      want: 'line 52 is a header with different columns',
     },
     {
-      name: 'without the label, below a title of numbers',
+      name: 'without a label column below a numeric title',
       content: '1,2,3\na,b\n1,0\n',
       want: 'label column "y" is not in the header: line 2 has 2 other names',
     },
     {
-      name: 'for a cell of 100,000 digits',
+      name: 'with a cell of 100,000 digits',
       content: `a,y\n${'1'.repeat(1e5)}x,0\n`,
       want: 'line 2, column 1 is not a number',
     },
-  ])('$name', async ({ content, want }) => {
+  ])('rejects a file $name', async ({ content, want }) => {
     await expect(read(content)).rejects.toThrow(want)
   })
 
-  it('by its size, before its lines are read', async () => {
+  it('rejects an oversized file before parsing its lines', async () => {
     const path = join(folder, 'huge.csv')
     await writeFile(path, 'no,label\n1,2\n'.repeat(200))
     await truncate(path, 5 * 1024 ** 3)
@@ -406,7 +409,7 @@ const cellsOf = (row: number): string[] => [
 const changed = (column: number, cell: string) => (row: number) =>
   cellsOf(row).with(3, 'x').with(column, cell).join()
 
-/** What may take the place of a row. */
+/** Faulty lines that may replace a row. */
 const FAULTS: readonly (readonly [reason: SkipReason, write: (row: number) => string])[] = [
   ['brokenLine', (row) => cellsOf(row).slice(0, 2).join().slice(0, -3)],
   ['brokenLine', changed(4, '1,7')],
@@ -420,7 +423,7 @@ const FAULTS: readonly (readonly [reason: SkipReason, write: (row: number) => st
   ['repeatedHeader', () => 'a,time,id,note,y'],
 ]
 
-it('rows read and rows skipped are the rows written, wherever chunks end', async () => {
+it('reads or counts every row regardless of chunk boundaries', async () => {
   const file = fc.record({
     faults: fc.array(fc.tuple(fc.nat(59), fc.constantFrom(...FAULTS)), { maxLength: 6 }),
     lineEnd: fc.constantFrom('\n', '\r\n', '\r'),
@@ -460,5 +463,5 @@ it('rejects a file that is truncated while it is read', async () => {
   const chunks = contentOf(path, LIMITS.maximumBytes)
   await chunks.next()
   await truncate(path, 0)
-  await expect(chunks.next()).rejects.toThrow('it became shorter while it was read')
+  await expect(chunks.next()).rejects.toThrow('it was truncated while being read')
 })

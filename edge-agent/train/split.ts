@@ -1,4 +1,4 @@
-// Which samples are trained on and which are held out. It depends on nothing but the samples and the campaign's seed.
+// Splits samples into training and held-out sets. The result depends only on the samples and the campaign's seed.
 import type { Samples } from '#training/index.ts'
 import { Random } from '#training/runtime/random.ts'
 import { HoldoutSplit } from '#federation/wire/generated/tributary.ts'
@@ -10,33 +10,33 @@ export interface Split {
   readonly fraction: number
   readonly kind: HoldoutSplit
   readonly seed: number
-  /** When each sample begins and ends; absent where they are the rows of a file as it has them. */
+  /** Start and end time of each sample. Absent if samples are plain rows in file order. */
   readonly spans?: Float64Array | undefined
-  /** The border was here before: what was trained on is not held out later. */
+  /** The previous split time. It never moves back, so samples that were trained on are not held out later. */
   readonly border?: number | undefined
 }
 
 export interface SplitSamples {
   readonly training: Samples
-  /** May be empty: count 0. */
+  /** May be empty. */
   readonly heldOut: Samples
-  /** Between the two, where samples have times. */
+  /** The split time, if samples have timestamps. */
   readonly border?: number
 }
 
 const HOLDOUT_STREAM = 0x686f6c64
 
-/** At least one when the fraction is above 0. */
+/** At least 1 if the fraction is above 0. */
 export function heldOutRows(count: number, fraction: number): number {
   return fraction > 0 ? Math.max(1, Math.floor(count * fraction)) : 0
 }
 
-/** At least one row is trained on, unless all are to be held out (fraction 1). */
+/** Throws if no training sample would remain, unless the fraction is 1. */
 export function splitSamples(samples: Samples, split: Split, path: string): SplitSamples {
   const { count } = samples
   const heldOut = heldOutRows(count, split.fraction)
   if (heldOut >= count && split.fraction < 1) {
-    throw mismatch(path, `of its ${count} rows ${heldOut} would be held out and none be left to train on`)
+    throw mismatch(path, `holding out ${heldOut} of its ${count} rows leaves none to train on`)
   }
   if (split.spans) return splitInTime(samples, { ...split, spans: split.spans }, path)
   if (split.kind === HoldoutSplit.RANDOM) return splitRandomly(samples, heldOut, split.seed)
@@ -55,12 +55,12 @@ function splitInTime(
   if (kind === HoldoutSplit.RANDOM) {
     if (!areWindows(spans)) return splitRandomly(samples, newest, seed)
     const remedy = 'set evaluation.split of the FederatedRound to Tail'
-    throw mismatch(path, `windows that are drawn for evaluation share rows with those that train; ${remedy}`)
+    throw mismatch(path, `randomly held-out windows would share rows with training windows; ${remedy}`)
   }
   const { border, training, heldOut } = divideInTime(spans, newest, earliest)
   if (training.length === 0 && fraction < 1) {
-    const most = `the newest ${newest} of its ${samples.count} samples are held out, and none ends before they begin`
-    throw mismatch(path, `${most}: a smaller evaluation.holdoutFraction or more rows leave some to train on`)
+    const most = `the newest ${newest} of its ${samples.count} samples are held out, and all others overlap them`
+    throw mismatch(path, `${most}; lower evaluation.holdoutFraction or add more rows`)
   }
   return { border, training: rowsAt(samples, training), heldOut: rowsAt(samples, heldOut) }
 }
@@ -87,7 +87,7 @@ function rowsBetween({ x, y, count }: Samples, from: number, to: number): Sample
   }
 }
 
-/** @param rows in order */
+/** @param rows sorted ascending */
 function rowsAt(samples: Samples, rows: Uint32Array): Samples {
   const { x, y, count } = samples
   const [first = 0, last = -1] = [rows[0], rows.at(-1)]

@@ -1,4 +1,4 @@
-// In every format, the rows that are read and the rows that are counted as skipped are together the rows that were written.
+// In every format, rows read plus rows skipped must equal rows written.
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -18,7 +18,7 @@ const OPTIONS: TableOptions = {
 }
 const START = Date.UTC(2026, 2, 4)
 
-/** What each fault writes into a row. Its feature may be missing as well. */
+/** The cells that each fault overwrites. Some faults also remove the feature. */
 const FAULTS = [
   { cells: { at: 'soon' }, reason: 'invalidTime' },
   { cells: { at: null, x: null }, reason: 'invalidTime' },
@@ -48,7 +48,7 @@ function columnsOf(faults: readonly Fault[]): Columns {
 
 const goodRows = (count: number): Fault[] => Array.from({ length: count }, () => undefined)
 
-/** At most a tenth of bad rows, and any number whose label is declared missing, in any order. */
+/** Up to 10 % bad rows plus any number of rows with a declared-missing label, shuffled. */
 const files = fc
   .tuple(fc.array(fc.constantFrom(...FAULTS), { maxLength: 6 }), fc.nat(20), fc.nat(30))
   .chain(([bad, good, declared]) => {
@@ -63,7 +63,7 @@ describe.each(Object.entries(FORMATS))('%s', (name, write) => {
     return await readTable(path, ['y'], OPTIONS)
   }
 
-  it('reads or counts every row, and keeps times and labels with their features', async () => {
+  it('reads or counts every row and keeps times and labels aligned with features', async () => {
     const property = fc.asyncProperty(files, async (faults) => {
       const { rows, skipped = {}, features, labels, spans = [] } = await read(columnsOf(faults))
       const kept = [...faults.keys()].filter((row) => !faults[row])
@@ -84,7 +84,7 @@ describe.each(Object.entries(FORMATS))('%s', (name, write) => {
     expect([rows, Object.values(skipped)]).toEqual([2, [1]])
   })
 
-  it('rejects more than a tenth of bad rows', async () => {
+  it('rejects more than 10 % bad rows', async () => {
     const faults = [...goodRows(17), FAULTS[0], FAULTS[2], FAULTS[3]]
     await expect(read(columnsOf(faults))).rejects.toThrow('3 of 20 rows cannot be used')
   })

@@ -1,5 +1,6 @@
-// Finds the messages of an Arrow file or stream from their headers alone, so that limits apply before any data are read and batches can be
-// decoded a few at a time. Field numbers are those of Message.fbs and File.fbs in the Arrow specification.
+// Indexes the messages of an Arrow file or stream from their headers alone, so that limits apply before any data is
+// read and batches can be decoded a few at a time. Field numbers follow Message.fbs and File.fbs in the Arrow
+// specification.
 import type { FileHandle } from 'node:fs/promises'
 
 import { readBytes } from './columnar.ts'
@@ -25,11 +26,11 @@ export interface Message {
 }
 
 export interface Contents {
-  /** The schema as a message of a stream. */
+  /** The schema, encoded as a stream message. */
   readonly schema: Uint8Array
   /** Dictionaries come before the batches that use them. */
   readonly messages: readonly Message[]
-  /** The message in which a stream breaks off, as far as it is known. */
+  /** Set if the stream is truncated: the row count of the incomplete message, or 0 if unknown. */
   readonly cutOff?: Pick<Message, 'rows'>
 }
 
@@ -39,7 +40,7 @@ export async function readContents(file: FileHandle): Promise<Contents> {
   return await (Buffer.from(start.buffer).toString('latin1') === MAGIC ? scanFile : scanStream)(file, size)
 }
 
-/** Reads a message, and computes its size once decompressed. */
+/** Reads a message and computes its decompressed size. */
 export async function loadMessage(
   file: FileHandle,
   { start, end }: Message,
@@ -52,13 +53,13 @@ export async function loadMessage(
   let size = 0
   for (const [index, length] of batch.longs(BATCH.buffers, PAIR_BYTES, 8).entries()) {
     const at = body + (offsets[index] ?? 0)
-    if (at + length > view.byteLength) throw new RangeError('a buffer lies outside its message')
+    if (at + length > view.byteLength) throw new RangeError('buffer is out of bounds')
     size += isCompressed && length > 0 ? Math.max(length, Number(view.getBigInt64(at, true))) : length
   }
   return { bytes: new Uint8Array(view.buffer), size }
 }
 
-/** The table that a message at the start of these bytes carries. */
+/** Returns the Schema table of the message that starts at these bytes. */
 export function headerOf(bytes: Uint8Array): FlatTable {
   const { head, body } = parsePrefix(new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength))
   const { buffer, byteOffset, byteLength } = bytes.subarray(head, body)
@@ -81,7 +82,7 @@ async function scanFile(file: FileHandle, size: number): Promise<Contents> {
     footer.longs(field, BLOCK_BYTES),
   )) {
     const message = describe(required(await readHeader(file, start, size)))
-    if (message.end > size) throw new RangeError('a message ends after the file')
+    if (message.end > size) throw new RangeError('message extends past the end of the file')
     messages.push(message)
   }
   return { schema: toSchemaMessage(view, footer), messages }
@@ -104,7 +105,7 @@ async function scanStream(file: FileHandle, size: number): Promise<Contents> {
 
 async function isEndMarker(file: FileHandle, at: number, size: number): Promise<boolean> {
   if (size - at < 8 || (await readView(file, at, at + 8)).getInt32(4, true) !== 0) return false
-  if (size - at > 8) throw new RangeError('data follow the end of the stream')
+  if (size - at > 8) throw new RangeError('unexpected data after the end of the stream')
   return true
 }
 
@@ -114,7 +115,7 @@ interface Header {
   readonly table: FlatTable
 }
 
-/** Undefined at the end marker, and where the file ends too early. */
+/** Returns undefined at the end-of-stream marker or if the file is truncated. */
 async function readHeader(file: FileHandle, start: number, size: number): Promise<Header | undefined> {
   if (start + 8 > size) return undefined
   const { head, body } = parsePrefix(await readView(file, start, start + 8))
@@ -125,7 +126,7 @@ async function readHeader(file: FileHandle, start: number, size: number): Promis
 
 function describe({ start, end, table }: Header): Message {
   const batch = batchOf(table)
-  // The library trusts these counts.
+  // Bounds-check these counts, because the library trusts them.
   batch.count(BATCH.nodes, PAIR_BYTES)
   batch.count(BATCH.variadic, 8)
   table.count(MESSAGE.metadata, 4)
@@ -143,7 +144,7 @@ function batchOf(message: FlatTable): FlatTable {
   return required(type === DICTIONARY ? header?.table(DICTIONARY_BATCH.data) : undefined)
 }
 
-/** Where the header and the body of a message begin. Arrow before 0.15 wrote no continuation marker. */
+/** Returns the offsets of a message's header and body. Arrow before 0.15 wrote no continuation marker. */
 function parsePrefix(view: DataView): { head: number; body: number } {
   const head = view.getInt32(0, true) === CONTINUATION ? 8 : 4
   const length = view.getUint32(head - 4, true)
@@ -151,14 +152,14 @@ function parsePrefix(view: DataView): { head: number; body: number } {
   return { head, body: head + length }
 }
 
-/** Puts a Message table before the footer that points to the schema in it. */
+/** Wraps the footer's schema as a stream message by prepending a Message table that points to it. */
 function toSchemaMessage(view: DataView, footer: FlatTable): Uint8Array {
   const head = Buffer.alloc(40)
   const table = head.subarray(8)
   head.writeInt32LE(CONTINUATION, 0)
   head.writeUInt32LE(table.length + view.byteLength, 4)
   table.writeUInt32LE(16, 0)
-  // The vtable: its size, the table's size, and where version, type and header are.
+  // The vtable: its size, the table's size, and the offsets of version, type and header.
   for (const [index, value] of [10, 12, 8, 10, 4].entries()) table.writeUInt16LE(value, 4 + index * 2)
   table.writeInt32LE(12, 16)
   table.writeUInt32LE(table.length + required(footer.table(FOOTER.schema)).position - 20, 20)
@@ -168,11 +169,11 @@ function toSchemaMessage(view: DataView, footer: FlatTable): Uint8Array {
 }
 
 async function readView(file: FileHandle, start: number, end: number): Promise<DataView<ArrayBuffer>> {
-  if (start < 0) throw new RangeError('before the start of the file')
+  if (start < 0) throw new RangeError('negative file offset')
   return new DataView(await readBytes(file, start, end))
 }
 
 function required<Value>(value: Value | undefined): Value {
-  if (value === undefined) throw new RangeError('a part of a message is missing')
+  if (value === undefined) throw new RangeError('message is incomplete')
   return value
 }

@@ -15,7 +15,7 @@ const LISTS = new Set<number>([
   Type.ListView,
   Type.LargeListView,
 ])
-/** By TimeUnit. */
+/** Indexed by Arrow's TimeUnit. */
 const UNITS = [NANOSECONDS.Seconds, NANOSECONDS.Milliseconds, NANOSECONDS.Microseconds, 1n] as const
 /** Field numbers in Schema.fbs. */
 const SCHEMA = { children: 1, metadata: 2 }
@@ -26,7 +26,7 @@ export class ArrowSchema {
   readonly columns: readonly Field[]
   readonly #byName = new Map<readonly Field[], ReadonlyMap<string, DataType>>()
 
-  /** @param message the first of a stream */
+  /** @param message the schema message that starts a stream */
   constructor(message: Uint8Array) {
     checkSize(headerOf(message))
     const { schema } = tableFromIPC([message])
@@ -35,7 +35,7 @@ export class ArrowSchema {
     this.fields = listFields(schema.fields, [])
   }
 
-  /** A path has names for records and numbers for lists. */
+  /** The path uses names for record fields and indices for list items. */
   timeTypeAt([column = '', ...path]: readonly string[]): TimeType | undefined {
     let type = this.#find(this.columns, column)
     for (const key of path) {
@@ -53,7 +53,7 @@ export class ArrowSchema {
   }
 }
 
-/** Without dictionary and run-end encoding. */
+/** Unwraps dictionary and run-end encoding. */
 export function valueTypeOf(type: DataType): DataType {
   if (type.typeId === Type.Dictionary) return valueTypeOf(type.dictionary)
   return type.typeId === Type.RunEndEncoded ? valueTypeOf(type.children[1].type) : type
@@ -73,11 +73,11 @@ function timeTypeOf(type: DataType): TimeType | undefined {
     return { kind: type.timezone ? 'instant' : 'local', nanoseconds: UNITS[type.unit] }
   if (type.typeId === Type.Time || type.typeId === Type.Duration)
     return { kind: 'elapsed', nanoseconds: UNITS[type.unit] }
-  // The library gives every date in milliseconds.
+  // The library returns every date in milliseconds.
   return type.typeId === Type.Date ? { kind: 'local', nanoseconds: NANOSECONDS.Milliseconds } : undefined
 }
 
-/** Before the library decodes the schema: it recurses, and trusts every count. */
+/** Must run before the library decodes the schema, because it recurses and trusts every count. */
 function checkSize(schema: FlatTable): void {
   let fields = 0
   const visit = (table: FlatTable, { children, metadata }: typeof FIELD, depth: number): void => {

@@ -15,8 +15,7 @@ import {
 import { countSkipped } from '#federation/wire/skipped.ts'
 
 import type { Rows } from '../table/rows.ts'
-import type { TableSettings } from '../table/settings.ts'
-import type { Limits } from '../table/together.ts'
+import type { Limits, TableSettings } from '../table/settings.ts'
 import { Unreadable } from '../table/unreadable.ts'
 import { type Contents, type Message, loadMessage, readContents } from './arrow-messages.ts'
 import { ArrowSchema, valueTypeOf } from './arrow-schema.ts'
@@ -25,9 +24,9 @@ import { decompressLz4Frame } from './lz4.ts'
 
 /** Small batches are decoded together, because each call decodes the schema and the dictionaries again. */
 const MIN_DECODED_BYTES = 4 * 2 ** 20
-/** The library copies a whole dictionary for each delta, so the cost is quadratic. */
+/** The library copies the whole dictionary for each delta, so the cost is quadratic. */
 const MAX_DELTAS = 1000
-/** Cells that become JavaScript values at a time. */
+/** Number of cells converted to JavaScript values at a time. */
 const PART_CELLS = 2 ** 16
 const BINARIES = new Set<number>([Type.Binary, Type.LargeBinary, Type.BinaryView, Type.FixedSizeBinary])
 
@@ -36,7 +35,7 @@ export async function readArrow(path: string, settings: TableSettings, limits: L
   const contents = await decoding('Arrow', async () => await readContents(file))
   if (contents.cutOff && !settings.grows)
     throw new Unreadable(
-      'it is not a whole Arrow stream; write it again, or set reread to EachRound if it still grows',
+      'it is a truncated Arrow stream; write it again, or set reread to EachRound if it is still growing',
     )
   const source = await decoding('Arrow', () => new ArrowFile(file, contents, limits.maximumBytes))
   const rows = await readColumnar(source, settings, limits)
@@ -53,7 +52,7 @@ class ArrowFile extends ArrowSchema implements ColumnarFile {
   readonly #maximumBytes: number
   readonly #places: ReadonlyMap<string, number>
   readonly #tables: AsyncGenerator<Table, undefined>
-  /** The next table, once a first cell was needed. */
+  /** The next table, if `firstCell` had to decode it early. */
   #peeked: Table | undefined
 
   constructor(file: FileHandle, contents: Contents, maximumBytes: number) {
@@ -148,13 +147,13 @@ function keepDictionary(all: Map<number, Uint8Array[]>, { dictionary }: Message,
 
 function decodeTable({ messages, rows }: { messages: Uint8Array[]; rows: number }): Table {
   const encode = (): never => {
-    throw new Error('only for reading')
+    throw new Error('compression is not supported')
   }
   setCompressionCodec(CompressionType.LZ4_FRAME, { encode, decode: decompressLz4Frame })
   setCompressionCodec(CompressionType.ZSTD, { encode, decode: decompressZstd })
   const table = tableFromIPC(messages, { useBigInt: true, useBigIntTimestamp: true })
   if (table.children.some(({ length }) => length !== rows))
-    throw new Error('a column has other rows than its batch')
+    throw new Error('column length differs from the batch length')
   return table
 }
 
@@ -172,21 +171,23 @@ function sliceCells(batch: Batch<unknown>, start: number, end: number): ArrayLik
   return 'children' in type && type.typeId !== Type.Map ? Array.from(cells, toPlain) : cells
 }
 
-/** Ids may be bytes, such as UUIDs. Hexadecimal digits get a prefix, so that they are never read as a number. */
+/** Ids may be binary, such as UUIDs. The 0x prefix keeps their hex digits from being parsed as a number. */
 function decodeBytes(cell: unknown): unknown {
   if (!(cell instanceof Uint8Array)) return cell
   const bytes = Buffer.from(cell)
   return isUtf8(bytes) ? bytes.toString() : `0x${bytes.toString('hex')}`
 }
 
-/** The library gives lists of numbers as typed arrays, which elsewhere are single values. */
+/**
+ * Converts numeric lists, which the library returns as typed arrays, to plain arrays. Typed arrays count as one value.
+ */
 function toPlain(cell: unknown): unknown {
   if (typeof cell !== 'object' || cell === null) return cell
   if (Array.isArray(cell) || ArrayBuffer.isView(cell)) return Array.from(cell as unknown[], toPlain)
   return Object.fromEntries(Object.entries(cell).map(([name, inside]) => [name, toPlain(inside)]))
 }
 
-/** The library's types call these required, but only some kinds of batches have them. */
+/** The library's types mark these fields as required, but only some batch types have them. */
 type AnyBatch = Pick<Batch<unknown>, 'length' | 'type'> & {
   readonly children?: readonly AnyBatch[]
   readonly values?: ArrayLike<unknown>
@@ -198,7 +199,7 @@ function countCells({ length, children = [] }: AnyBatch): number {
   return children.reduce((sum, child) => sum + countCells(child), length)
 }
 
-/** The library trusts lengths and offsets, and a damaged one would make it build a list of billions of values. */
+/** The library trusts lengths and offsets; a corrupt one could make it allocate billions of values. */
 function checkBatch(batch: AnyBatch): void {
   const { length, children = [], values, offsets, type } = batch
   const capacity =
@@ -208,7 +209,7 @@ function checkBatch(batch: AnyBatch): void {
   for (const inside of children) checkBatch(inside)
 }
 
-/** @param capacity how many values the lists have together */
+/** @param capacity total number of values in all lists */
 function checkLists({ length, offsets, sizes, type }: AnyBatch, capacity: number): void {
   if (type.typeId === Type.FixedSizeList && length * type.stride > capacity)
     throw new Error('lists are longer than their values')
@@ -216,6 +217,6 @@ function checkLists({ length, offsets, sizes, type }: AnyBatch, capacity: number
   for (let row = 0; row < offsets.length && row <= length; row++) {
     const start = Number(offsets[row])
     if (start < 0 || start + Number(sizes?.[row] ?? 0) > capacity)
-      throw new Error('a list lies outside its values')
+      throw new Error('list offsets are out of bounds')
   }
 }

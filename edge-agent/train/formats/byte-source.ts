@@ -1,13 +1,13 @@
-// Bytes in order, from a part of a file or from a stream, straight into the caller's buffer.
+// Sequential reads from a file range or a stream directly into the caller's buffer.
 import type { FileHandle } from 'node:fs/promises'
 
 export interface ByteSource extends AsyncDisposable {
   readonly size: number
-  /** Reads some bytes to the start of the buffer, and returns how many: 0 at the end. */
+  /** Reads into the start of the buffer and returns the byte count, or 0 at the end. */
   read(target: Buffer): Promise<number>
 }
 
-/** The file stays open. */
+/** Disposing the source does not close the file. */
 export function fromFile(file: FileHandle, start: number, size: number): ByteSource {
   let done = 0
   return {

@@ -1,10 +1,10 @@
-// Turns the counts in which Parquet and Arrow store times into cells, so that the result does not depend on the unit that a writer chose.
+// Converts Parquet and Arrow time ticks to cell values that do not depend on the unit the writer chose.
 import { formatTime } from './typed-times.ts'
 
 export interface TimeType {
-  /** `local` is what a clock showed in some time zone. `elapsed` is a duration, or a time of day. */
+  /** `local` is wall-clock time without a zone. `elapsed` is a duration or a time of day. */
   readonly kind: 'instant' | 'local' | 'elapsed'
-  /** Of one count. */
+  /** Length of one tick. */
   readonly nanoseconds: bigint
 }
 
@@ -21,8 +21,8 @@ export const NANOSECONDS = {
 const NOT_A_TIME = -(2n ** 63n)
 
 /**
- * Times become ISO 8601 text, and elapsed time becomes seconds.
- * @param form of elapsed time instead: a unit, or `Clock` for text such as 13:00:00
+ * Converts timestamps to ISO 8601 strings and durations to seconds.
+ * @param form another unit for durations, or `Clock` for a string such as 13:00:00
  */
 export function convertTime(
   count: unknown,

@@ -1,4 +1,4 @@
-// Parquet and Arrow files as pyarrow, polars, fastparquet and DuckDB write them; see testdata/make_columnar.py.
+// Parquet and Arrow files written by pyarrow, polars, fastparquet and DuckDB; see testdata/make_columnar.py.
 import { mkdtemp, open, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -50,7 +50,7 @@ describe.each([
   { file: 'zstd.arrows', format: 'Arrow', compression: 'zstd' },
   { file: 'polars.arrow', format: 'Arrow' },
 ])('$file', ({ file, ...detected }) => {
-  it('has numbers, dictionaries, lists and records, and durations in seconds', async () => {
+  it('reads numbers, dictionaries, lists, records, and durations as seconds', async () => {
     const table = await read(file, {
       featureColumns: ['x', 'price', 'kind', 'list.1', 'record.v.0', 'record.span', 'ns', 'ms', 'clock'],
       optionalColumns: ['x'],
@@ -74,13 +74,13 @@ describe.each([
       start: '1970-01-01T00:00:01.5Z',
       stepMs: 88_500,
     },
-  ])('has times in the column $time.column', async ({ time, start, stepMs }) => {
+  ])('reads timestamps from column $time.column', async ({ time, start, stepMs }) => {
     const { times = [], notes } = await read(file, { time, featureColumns: ['price'] })
     expect([times[0], times[1]]).toEqual([Date.parse(start), Date.parse(start) + stepMs])
     expect(notes).toBeUndefined()
   })
 
-  it('is rejected by its rows and its size', async () => {
+  it('enforces the row and byte limits', async () => {
     const settings = { featureColumns: ['ns', 'local'] }
     await expect(read(file, settings, { ...LIMITS, maximumRows: 39 })).rejects.toThrow('more than 39 rows')
     await expect(read(file, settings, { ...LIMITS, maximumBytes: 500 })).rejects.toThrow(
@@ -88,33 +88,35 @@ describe.each([
     )
   })
 
-  it('is rejected where it breaks off', async () => {
+  it('rejects a truncated file', async () => {
     const bytes = await readFile(fixture(file))
     for (const end of [16, 1000, bytes.length - 20])
-      await expect(read(bytes.subarray(0, end))).rejects.toThrow(/it is not a whole/)
+      await expect(read(bytes.subarray(0, end))).rejects.toThrow(
+        /it is (not a valid|a truncated Arrow stream)/,
+      )
   })
 })
 
-describe('a Parquet file', () => {
-  it('has unsigned numbers above 2^31 in delta encoding', async () => {
+describe('Parquet', () => {
+  it('reads delta-encoded unsigned integers above 2^31', async () => {
     expect((await read('uint32.parquet')).features).toEqual(Float32Array.of(3e9, 3e9 + 1000, 3e9 + 2000))
   })
 
-  it('is rejected if lists grow, unless the inputs name the values', async () => {
+  it('rejects lists longer than in the first row unless the inputs name the elements', async () => {
     await expect(read('longer-lists.parquet')).rejects.toThrow(
       'row 2, column 1 begins a list of 4 values, expected 2',
     )
     expect([...(await read('longer-lists.parquet', { featureColumns: ['v.1'] })).features]).toEqual([2, 4])
   })
 
-  it('has INT96 times in UTC, with a note, if nothing states their zone', async () => {
+  it('reads INT96 times without a time zone as UTC and adds a note', async () => {
     expect(await read('spark.parquet', { time: { ...BERLIN, column: 'local' } })).toMatchObject({
       times: Float64Array.of(Date.parse('2026-07-01T08:00Z')),
       notes: [expect.stringContaining('read as UTC')],
     })
   })
 
-  it("has fastparquet's row index only where a manifest names it", async () => {
+  it("reads fastparquet's row index only if a manifest names it", async () => {
     expect(await read('fastparquet.parquet')).toMatchObject({
       features: Float32Array.of(1, 2, 3),
       notes: [expect.stringContaining('row index')],
@@ -125,11 +127,11 @@ describe('a Parquet file', () => {
     expect([...(await read('fastparquet.parquet', { labelColumns: ['index'] })).labels]).toEqual([7, 3, 5])
   })
 
-  it('is rejected if its columns lie in other files', async () => {
-    await expect(read('summary.parquet')).rejects.toThrow('lie in other files')
+  it('rejects a file whose columns are stored in other files', async () => {
+    await expect(read('summary.parquet')).rejects.toThrow('stored in other files')
   })
 
-  it('is rejected if it is nested too deeply', async () => {
+  it('rejects a schema that is nested too deeply', async () => {
     const groups = Array.from({ length: 101 }, () => ({
       name: 'a',
       num_children: 1,
@@ -141,11 +143,11 @@ describe('a Parquet file', () => {
   })
 })
 
-describe('an Arrow file', () => {
+describe('Arrow', () => {
   const encode = (...given: Parameters<typeof tableFromArrays>): Uint8Array =>
     tableToIPC(tableFromArrays(...given), { format: 'stream' }) as Uint8Array
 
-  it('keeps its dictionaries from batch to batch', async () => {
+  it('keeps dictionaries across batches', async () => {
     const x = Float64Array.from({ length: 300_000 }, (_, row) => row)
     const kind = Array.from(x, (row) => (row % 2 === 0 ? 'sun' : 'rain'))
     const bytes = encode({ x, unused: x, y: kind }, { maxBatchRows: 50_000 })
@@ -154,25 +156,25 @@ describe('an Arrow file', () => {
     expect(x.findIndex((row) => features[row] !== row || labels[row] !== row % 2)).toBe(-1)
   })
 
-  it('that still grows is read up to its last whole batch', async () => {
+  it('reads a growing stream up to its last complete batch', async () => {
     const bytes = (await readFile(fixture('zstd.arrows'))).subarray(0, -20)
     const table = await read(bytes, { featureColumns: ['price'], grows: true })
     expect(table).toMatchObject({ rows: 30, skipped: { unterminatedLine: 10 } })
   })
 
-  it('is rejected if a second stream follows', async () => {
+  it('rejects two concatenated streams', async () => {
     const bytes = await readFile(fixture('zstd.arrows'))
-    await expect(read(Buffer.concat([bytes, bytes]))).rejects.toThrow('it is not a whole Arrow file')
+    await expect(read(Buffer.concat([bytes, bytes]))).rejects.toThrow('it is not a valid Arrow file')
   })
 
-  it('is rejected if it is nested too deeply', async () => {
+  it('rejects a schema that is nested too deeply', async () => {
     const nest = (depth: number): DataType => (depth === 0 ? float64() : list(nest(depth - 1)))
     await expect(read(encode({ y: [null] }, { types: { y: nest(101) } }))).rejects.toThrow(
       'nested more than 100 levels',
     )
   })
 
-  it('is read, or rejected without a quote, wherever it is damaged', async () => {
+  it('never leaks a library error for a corrupt file', async () => {
     const bytes = await readFile(fixture('polars.arrow'))
     const failures: unknown[] = []
     for (let at = 11; at < bytes.length; at += 124)
@@ -187,29 +189,32 @@ describe('an Arrow file', () => {
     ).toEqual([])
   })
 
-  it('of Feather 1 is named', async () => {
+  it('rejects Feather 1 and names the format', async () => {
     await expect(read(Buffer.from('FEA1\0\0\0\0abcd'))).rejects.toThrow('write it as Feather 2')
   })
 
-  it('is no CSV file whose header begins with ARROW1', async () => {
+  it('does not mistake a CSV header that starts with ARROW1 for Arrow', async () => {
     expect((await read(Buffer.from('ARROW1,y\n5,0\n'))).featureColumns).toEqual(['ARROW1'])
   })
 })
 
-it('rejects a folder and a device without opening them', async () => {
-  await expect(read('.')).rejects.toThrow("it is a folder, not a file; set the data set's files")
+it('rejects a directory and a device file without opening them', async () => {
+  await expect(read('.')).rejects.toThrow("it is a directory, not a file; set the data set's files")
   await expect(readRows('/dev/null', { labelColumns: ['y'] }, LIMITS)).rejects.toThrow(
     'it is not a regular file',
   )
 })
 
-it.each([binary(), fixedSizeBinary(2)])('groups Arrow rows by bytes of type $typeId', async (id) => {
-  const columns = { id: [254, 255, 254].map((byte) => Uint8Array.of(97, byte)), x: [1, 2, 3], y: [0, 0, 0] }
-  const file = tableToIPC(tableFromArrays(columns, { types: { id } }), {}) as Uint8Array
-  expect((await read(file, { groupBy: ['id'] })).groups).toEqual(Uint32Array.of(0, 1, 0))
-})
+it.each([binary(), fixedSizeBinary(2)])(
+  'groups Arrow rows by a binary column of type $typeId',
+  async (id) => {
+    const columns = { id: [254, 255, 254].map((byte) => Uint8Array.of(97, byte)), x: [1, 2, 3], y: [0, 0, 0] }
+    const file = tableToIPC(tableFromArrays(columns, { types: { id } }), {}) as Uint8Array
+    expect((await read(file, { groupBy: ['id'] })).groups).toEqual(Uint32Array.of(0, 1, 0))
+  },
+)
 
-it('rejects an Arrow stream with many dictionary deltas at once', async () => {
+it('rejects an Arrow stream with too many dictionary deltas', async () => {
   const stream = await readFile(fixture('delta.arrows'))
   await using file = await open(fixture('delta.arrows'))
   const delta = (await readContents(file)).messages.find(({ dictionary }) => dictionary?.isDelta)

@@ -1,17 +1,16 @@
-// What Parquet and Arrow have in common: typed columns, which may hold records and lists, stored in batches of rows.
+// Shared reader for Parquet and Arrow: typed columns, possibly with records and lists, stored in row batches.
 import type { FileHandle } from 'node:fs/promises'
 
 import { placesOf, renamed } from '../table/places.ts'
 import type { Rows } from '../table/rows.ts'
-import type { TableSettings } from '../table/settings.ts'
-import type { Limits } from '../table/together.ts'
+import type { Limits, TableSettings } from '../table/settings.ts'
 import { Unreadable } from '../table/unreadable.ts'
 import { type TimeType, convertTime } from './columnar-times.ts'
 import { type Field, fieldsOf, isGroup, valueAt } from './fields.ts'
 import { TypedColumns } from './typed-columns.ts'
 import { checkColumnCount } from './typed-layout.ts'
 
-/** What pandas keeps beside the columns. */
+/** Index columns written by pandas. */
 const ROW_LABELS = /^__index_level_\d+__$/
 export const MAXIMUM_NESTING = 100
 
@@ -22,12 +21,12 @@ export interface SchemaField {
 }
 
 export interface Cells {
-  /** Row of the first one, from 0. */
+  /** Zero-based row index of the first cell. */
   readonly first: number
   readonly cells: ArrayLike<unknown>
 }
 
-/** Reads a top-level column of some rows. */
+/** Reads one top-level column of a row batch. */
 export type ReadBatch = (column: string) => AsyncIterable<Cells> | Iterable<Cells>
 
 export interface ColumnarFile {
@@ -35,12 +34,12 @@ export interface ColumnarFile {
   readonly fields: readonly SchemaField[]
   firstCell(column: string): Promise<unknown>
   timeTypeAt(path: readonly string[]): TimeType | undefined
-  /** @param columns the top-level ones that will be read */
+  /** @param columns the top-level columns that will be read */
   batches(columns: ReadonlySet<string>): AsyncIterable<ReadBatch> | Iterable<ReadBatch>
 }
 
 interface Column extends Field {
-  /** Only for the first value of a list: where the list is, and how many values it has in the first row. */
+  /** Set only on a list's first element: the list's path and its length in the first row. */
   readonly list?: { readonly path: readonly string[]; readonly values: number }
 }
 
@@ -60,7 +59,7 @@ export async function readColumnar(
     const { path, list } = columns[place] as Column
     const select = selector(path.slice(1), file.timeTypeAt(path), forms.get(place))
     return (part) => {
-      // Inputs that are named may well be the first values of longer lists.
+      // Longer lists are fine if the model names its inputs: it may use only the first elements.
       if (list && !settings.featureColumns) checkLengths(part, list, place)
       table.fill(place, part.first, select(part.cells))
     }
@@ -85,7 +84,7 @@ function inTurn<Part>(fills: readonly ((part: Part) => void)[]): (part: Part) =>
   }
 }
 
-/** The first row says how long lists are. */
+/** Expands lists into one column per element, using their length in the first row. */
 async function listColumns(file: ColumnarFile): Promise<Column[]> {
   checkColumnCount(file.fields.length)
   const columns: Column[] = []
@@ -119,7 +118,7 @@ function checkLengths({ first, cells }: Cells, list: NonNullable<Column['list']>
   }
 }
 
-/** Elapsed time that orders the rows arrives in the form that the data set's `time` expects. */
+/** Returns the unit for each time column, so that durations are converted as the data set's `time` expects. */
 function elapsedForms(
   names: readonly string[],
   { time, rename }: TableSettings,
@@ -143,13 +142,13 @@ export async function readBytes(file: FileHandle, start: number, end: number): P
     // Node.js reads less than 2 GiB at a time.
     const part = new Uint8Array(bytes, done, Math.min(bytes.byteLength - done, 2 ** 30))
     const { bytesRead } = await file.read(part, 0, part.length, start + done)
-    if (bytesRead === 0) throw new Unreadable('it became shorter while it was read')
+    if (bytesRead === 0) throw new Unreadable('it was truncated while being read')
     done += bytesRead
   }
   return bytes
 }
 
-/** Replaces the errors of a library, which may quote the file. */
+/** Runs `work` and replaces library errors, which may quote file contents, with a generic one. */
 export async function decoding<Result>(
   format: string,
   work: () => Result | Promise<Result>,
@@ -159,7 +158,7 @@ export async function decoding<Result>(
   } catch (error) {
     if (error instanceof Unreadable || (error as NodeJS.ErrnoException).syscall !== undefined) throw error
     throw new Unreadable(
-      `it is not a whole ${format} file, or has a form that is not known here; write it again`,
+      `it is not a valid ${format} file (truncated, corrupt or unsupported); write it again`,
     )
   }
 }

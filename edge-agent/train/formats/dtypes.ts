@@ -1,15 +1,15 @@
-// Reads the elements of NumPy's arrays by the names that files have for their types, such as <f8.
+// Decodes NumPy array elements by their dtype string, such as <f8.
 import { Unreadable } from '../table/unreadable.ts'
 import type { NumberArray } from './typed-part.ts'
 import { formatTime } from './typed-times.ts'
 
 export interface DType {
   readonly size: number
-  /** Reads the element that begins at a byte. */
+  /** Reads the element at a byte offset. */
   readonly read: (bytes: DataView, at: number) => unknown
   /** Whether float32 holds every value exactly. */
   readonly fitsFloat32?: boolean
-  /** Reads all elements at once, from the start of an ArrayBuffer. Absent if they are not plain numbers. */
+  /** Reads all elements at once; `bytes` must start at offset 0 of its buffer. Absent for non-numeric types. */
   readonly readAll?: (bytes: Buffer) => NumberArray
 }
 
@@ -74,8 +74,8 @@ export function dtypeOf(name: string): DType {
   if (step && /^[Mm]8$/.test(kind + digits)) return timeType(kind, step, isLittle)
   if (kind === 'S') return { size, read: (bytes, at) => textIn(bytes, { at, size }) }
   if (kind === 'U') return { size: size * 4, read: (bytes, at) => wideTextIn(bytes, { at, size, isLittle }) }
-  const what = kind === 'O' ? 'objects of Python' : 'a type that is not known here'
-  throw new Unreadable(`an array holds ${what}; save numbers, texts or datetime64`)
+  const what = kind === 'O' ? 'Python objects' : 'an unsupported dtype'
+  throw new Unreadable(`an array holds ${what}; save numbers, strings or datetime64`)
 }
 
 function numberType({ read, view }: NumberType, size: number, isLittle: boolean): DType {
@@ -110,7 +110,7 @@ function timeType(kind: string, step: bigint, isLittle: boolean): DType {
 
 interface Place {
   readonly at: number
-  /** In letters. */
+  /** In characters. */
   readonly size: number
 }
 

@@ -1,25 +1,25 @@
-// Fields inside of fields go by their path, such as payload.temperature, or values.0 in a list.
+// Addresses nested fields by dotted path, such as payload.temperature or values.0.
 
 export interface Field {
   readonly name: string
   readonly path: readonly string[]
 }
 
-/** The deepest field that a manifest can name in 256 characters. What lies deeper is one value, which no model can take. */
+/** The deepest path that fits a 256-character column name. Anything deeper is treated as one unusable value. */
 const MAXIMUM_DEPTH = 128
 
-/** Whether the fields of a value at this depth are columns of their own. */
+/** Whether a value at this depth is flattened into one column per field. */
 export function isOpened(value: unknown, depth: number): value is Record<string, unknown> {
   return depth < MAXIMUM_DEPTH && isGroup(value)
 }
 
-/** What holds a value, in order. A date is a value. */
+/** Lists the leaf fields in order. A Date is a leaf. */
 export function fieldsOf(value: unknown, path: readonly string[] = []): Field[] {
   if (!isOpened(value, path.length)) return [{ name: path.join('.'), path }]
   return Object.entries(value).flatMap(([key, inside]) => fieldsOf(inside, [...path, key]))
 }
 
-/** Undefined where it is missing. */
+/** Returns undefined if the path does not exist. */
 export function valueAt(value: unknown, path: readonly string[]): unknown {
   let inside = value
   for (const key of path) {

@@ -1,4 +1,4 @@
-// Reads single fields of a FlatBuffers table, in which Arrow describes its messages. Anything outside the bytes throws a RangeError.
+// Reads fields of a FlatBuffers table, the encoding of Arrow metadata. Out-of-bounds access throws a RangeError.
 
 export class FlatTable {
   readonly #view: DataView
@@ -9,7 +9,7 @@ export class FlatTable {
     this.position = position
   }
 
-  /** Fields are numbered from 0, in the order of their declaration. An absent number is 0. */
+  /** Fields are numbered from 0 in declaration order. An absent number reads as 0. */
   byte(field: number): number {
     const at = this.#find(field)
     return at === undefined ? 0 : this.#view.getUint8(at)
@@ -34,7 +34,7 @@ export class FlatTable {
     return this.#items(field, structBytes).map((at) => this.#size(at + offset))
   }
 
-  /** The number of items of a vector or a string, which is checked to lie within the bytes. */
+  /** Returns the length of a vector or string after checking that it is within bounds. */
   count(field: number, itemBytes: number): number {
     const at = this.#find(field)
     if (at === undefined) return 0
@@ -64,7 +64,7 @@ export class FlatTable {
 
   #size(at: number): number {
     const size = Number(this.#view.getBigInt64(at, true))
-    if (size < 0) throw new RangeError('a negative size')
+    if (size < 0) throw new RangeError('negative size')
     return size
   }
 }

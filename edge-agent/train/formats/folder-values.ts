@@ -1,5 +1,5 @@
-// Adds the columns that a file's key=value folders give, to a file of any format. They are read only where a manifest names them, and take
-// the place of a column of the same name in the file. Times and groups are filled in by RowKeyReader. No message quotes a value.
+// Adds a file's key=value partition values as columns, for any format. A value is used only if a manifest names it, and
+// overrides a file column of the same name. RowKeyReader fills in times and groups. Errors never quote a value.
 import { type SkipReason, sumSkipped } from '#federation/wire/skipped.ts'
 
 import { CellReader } from '../table/cell-reader.ts'
@@ -59,7 +59,7 @@ function parseValues(values: Values, settings: TableSettings) {
       featureColumns: inFolders(settings.featureColumns),
     },
   )
-  // Folder names have a decimal point, whatever the files have.
+  // Partition values always use a decimal point, regardless of the files.
   const cells = new CellReader({ ...settings, csv: { decimal: '.' } }, 'row')
   const numbers = { features: new Map<string, number>(), labels: new Map<string, number>() }
   for (const role of [...roles.keys, ...roles.labels, ...roles.features]) {
@@ -69,7 +69,9 @@ function parseValues(values: Values, settings: TableSettings) {
       const skipReason = isMissing(text) || role.isLabel ? cells.skipReason(text, role) : undefined
       if (skipReason) return { numbers, skipReason }
       const { what, remedies } = describeTrouble(text, role)
-      throw new Unreadable([`the folder value of ${role.title} ${what}`, ...remedies.slice(0, 1)].join('; '))
+      throw new Unreadable(
+        [`the partition value of ${role.title} ${what}`, ...remedies.slice(0, 1)].join('; '),
+      )
     }
     if (!role.key) numbers[role.isLabel ? 'labels' : 'features'].set(name, reading.value)
   }
@@ -81,7 +83,7 @@ function describeTrouble(text: string, { key, classes }: Role): Trouble {
   return classes && !isMissing(text) ? notAmong(classes) : troubleWith(text)
 }
 
-/** @param constants for each column; undefined where it is the next one of `own` */
+/** @param constants one per output column; undefined takes the next value from `own` */
 function interleave(
   own: Float32Array,
   constants: readonly (number | undefined)[],

@@ -1,4 +1,4 @@
-// Whatever format data have: the same rows, and the same words where they are wrong.
+// Every format must yield the same rows and the same error messages.
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -20,16 +20,20 @@ afterAll(async () => {
 })
 
 it.each([
-  { name: 'a Parquet file in gzip', content: gzipSync('PAR1'), want: 'only text may be compressed' },
+  {
+    name: 'a gzip-compressed Parquet file',
+    content: gzipSync('PAR1'),
+    want: 'only text files may be compressed',
+  },
   { name: 'bzip2', content: 'BZh91AY&SYabcd\0\0', want: 'it is compressed with bzip2' },
-])('refuses $name', async ({ content, want }) => {
+])('rejects $name', async ({ content, want }) => {
   const path = join(folder, 'wrong')
   await writeFile(path, content)
   await expect(readTable(path, ['y'], LIMITS)).rejects.toThrow(want)
 })
 
 it.each(['{a}', '{', '{}', ' {a', '[{a', 'PAR1', 'PAR1_mean', 'BZh', 'BZh91AY&SY'])(
-  'reads a CSV file whose first column is named %j, also compressed',
+  'reads a plain or compressed CSV file whose first column is named %j',
   async (name) => {
     const [path, text] = [join(folder, 'named'), `${name},b,y\n1,2,0\n`]
     for (const content of [text, gzipSync(text)]) {
@@ -40,7 +44,7 @@ it.each(['{a}', '{', '{}', ' {a', '[{a', 'PAR1', 'PAR1_mean', 'BZh', 'BZh91AY&SY
 )
 
 it.each(['a\0,b,y', 'a,b\0c,y', 'a\0\0,b\0\0,y', '\na,b\0,y', 'a,b\0\r,y', 'a,\0\0a,b,y'])(
-  'reads a CSV file with bytes of 0 in its header %j',
+  'reads a CSV file with NUL bytes in its header %j',
   async (header) => {
     const path = join(folder, 'zeroBytes')
     await writeFile(path, `${header}\n1,2,0\n3,4,1\n`)
@@ -51,7 +55,7 @@ it.each(['a\0,b,y', 'a,b\0c,y', 'a\0\0,b\0\0,y', '\na,b\0,y', 'a,b\0\r,y', 'a,\0
   },
 )
 
-it('reads CSV files from Windows that were pasted side by side', async () => {
+it('reads CRLF files that were joined with `paste`', async () => {
   const path = join(folder, 'pasted')
   await writeFile(path, 'a,b\r,y\r\n1,2\r,0\r\n3,4\r,1\r\n')
   expect(await readTable(path, ['y'], LIMITS)).toMatchObject({
@@ -60,7 +64,7 @@ it('reads CSV files from Windows that were pasted side by side', async () => {
   })
 })
 
-it('reads 1.234 between commas with a decimal point, and warns if it may mean 1234', async () => {
+it('reads 1.234 in a comma-separated file as a decimal and warns if it may mean 1234', async () => {
   await writeFile(join(folder, 'part-1'), 'a,y\n1.5,0\n')
   await writeFile(join(folder, 'part-2'), 'a,y\n987,0\n7.125,1\n')
   expect(await readTable(join(folder, 'part-*'), ['y'], LIMITS)).toMatchObject({
@@ -80,9 +84,9 @@ describe.each(Object.entries(FORMATS))('%s', (name, write) => {
     return table
   }
   const messageFor = async (...given: Parameters<typeof read>): Promise<string> =>
-    await read(...given).then(() => 'it was read', String)
+    await read(...given).then(() => 'no error', String)
 
-  it('gives every column but the label, in the order of the file', async () => {
+  it('returns every non-label column in file order', async () => {
     expect(await read({ b: [0.1, 2], y: [0, 1], a: [3, -4.5] })).toMatchObject({
       rows: 2,
       featureColumns: ['b', 'a'],
@@ -92,7 +96,7 @@ describe.each(Object.entries(FORMATS))('%s', (name, write) => {
     })
   })
 
-  it('gives named columns in the order of the model, classes by their texts, and NaN for what is missing', async () => {
+  it('returns named columns in model order, maps classes, and reads missing values as NaN', async () => {
     const columns = {
       a: [1, null, 3],
       note: ['x', 'y', 'z'],
@@ -105,7 +109,7 @@ describe.each(Object.entries(FORMATS))('%s', (name, write) => {
     expect([...labels]).toEqual([1, 0, 1])
   })
 
-  it('gives times and groups', async () => {
+  it('reads times and groups', async () => {
     const at = ['2026-03-04 13:00', '2026-03-04 13:01', '2026-03-04 13:02']
     const columns = { at, road: ['A', 'B', 'A'], x: [1, 2, 3], y: [0, 1, 0] }
     const time = { column: 'at', format: 'Auto', timeZone: 'Europe/Berlin' } as const
@@ -115,33 +119,33 @@ describe.each(Object.entries(FORMATS))('%s', (name, write) => {
     expect([...spans].map((when) => when - Date.UTC(2026, 2, 4, 12))).toEqual([0, 120_000])
   })
 
-  it('says all that is wrong, and nothing of what it holds', async () => {
+  it('reports all problems without quoting cells', async () => {
     const message = await messageFor({ a: ['hot', '2', 'mild'], y: ['1', '2026-01-01', '3'] })
     expect(message).toMatch(/(line|row) [12], column 1 is not a number \(and 1 more (line|row) like it\)/)
-    expect(message).toMatch(/(line|row) [23], column "y" is not a number but a date or time/)
+    expect(message).toMatch(/(line|row) [23], column "y" is a date or time, not a number/)
     expect(message).not.toMatch(/hot|mild/)
   })
 
-  it('reads times that float32 makes equal, with a warning that quotes no cell', async () => {
+  it('warns about timestamps that lose precision in float32 without quoting them', async () => {
     const columns = { at: [1772434800100, 1772434800200, 1772434800300], y: [0, 1, 0] }
     const { rows, notes } = await read(columns)
     expect(rows).toBe(3)
-    expect(notes).toEqual([expect.stringContaining('column 1 counts in steps that float32')])
+    expect(notes).toEqual([expect.stringContaining('column 1 changes in steps too small for float32')])
     expect(notes?.join()).not.toContain('177')
   })
 
-  it('takes declared numbers and words for missing values', async () => {
+  it('treats declared numbers and strings as missing values', async () => {
     const columns = { a: [-200, 2, 3], b: ['5', 'off', '7'], y: [0, 1, 0] }
     const options = { featureColumns: ['a', 'b'], missing: [-200, 'Off'] }
     expect((await read(columns, { ...options, optionalColumns: ['a', 'b'] })).features).toEqual(
       Float32Array.of(NaN, 5, 2, NaN, 3, 7),
     )
     expect(await messageFor(columns, options)).toContain(
-      'column "a" holds what the data set\'s missing declares',
+      'column "a" holds a value listed in the data set\'s missing',
     )
   })
 
-  it('gives categories their numbers', async () => {
+  it('maps categories to indices', async () => {
     const columns = { wind: ['S', null, 'n'], y: [0, 1, 0] }
     const options = {
       featureColumns: ['wind'],
@@ -151,7 +155,7 @@ describe.each(Object.entries(FORMATS))('%s', (name, write) => {
     expect([...(await read(columns, options)).features]).toEqual([1, NaN, 0])
   })
 
-  it('has other names where the data set says so', async () => {
+  it('applies column renames', async () => {
     const { features } = await read(
       { 'Temp °C': [1], b: [2], y: [0] },
       { featureColumns: ['t'], rename: { 'Temp °C': 't' } },
@@ -159,13 +163,13 @@ describe.each(Object.entries(FORMATS))('%s', (name, write) => {
     expect([...features]).toEqual([1])
   })
 
-  it('names columns that are not there', async () => {
+  it('names missing columns in the error', async () => {
     const message = await messageFor({ a: [1], secret: [2] }, { featureColumns: ['a', 'b'] })
     expect(message).toContain('columns "y", "b" are not in the')
     expect(message).not.toContain('secret')
   })
 
-  it('has a limit for rows', async () => {
+  it('enforces the row limit', async () => {
     const cells = Array.from({ length: 1001 }, (_, row) => row)
     expect(await messageFor({ a: cells, y: cells })).toContain('it has more than 1000 rows')
   })

@@ -1,9 +1,8 @@
 // Reads the rows of a file in any format, which is detected from its first bytes.
 import { open, stat } from 'node:fs/promises'
 
-import type { Rows } from '../table/rows.ts'
-import type { TableSettings } from '../table/settings.ts'
-import type { Limits, ReadFile } from '../table/together.ts'
+import type { ReadFile, Rows } from '../table/rows.ts'
+import type { Limits, TableSettings } from '../table/settings.ts'
 import { Unreadable } from '../table/unreadable.ts'
 import { readWithFolderValues } from './folder-values.ts'
 import { readNpy, readNpz } from './numpy.ts'
@@ -33,10 +32,10 @@ export async function readRows(path: string, settings: TableSettings, limits: Li
 }
 
 async function readStart(path: string): Promise<Buffer> {
-  // Opening a named pipe would block for ever.
+  // Opening a named pipe would block forever.
   const found = await stat(path)
   if (found.isDirectory())
-    throw new Unreadable("it is a folder, not a file; set the data set's files, such as *.csv")
+    throw new Unreadable("it is a directory, not a file; set the data set's files, such as *.csv")
   if (!found.isFile()) throw new Unreadable('it is not a regular file, but a pipe, a socket or a device')
   await using file = await open(path)
   const { buffer, bytesRead } = await file.read(Buffer.alloc(SIGNATURE_BYTES), 0, SIGNATURE_BYTES, 0)

@@ -1,4 +1,4 @@
-// The fields that some JSON objects have between them, in the order in which they first appear.
+// The union of the leaf fields of several JSON objects, in order of first appearance.
 import { type Field, isOpened } from './fields.ts'
 import { checkColumnCount, checkNameCharacters } from './typed-layout.ts'
 
@@ -22,7 +22,7 @@ export class JsonFields {
     return [...this.#byName.keys()]
   }
 
-  /** Whether every value of the object is one of the fields. */
+  /** Whether every leaf of the object is a known field. */
   covers(object: object): boolean {
     return covers(this.#root, object, 0)
   }

@@ -32,33 +32,36 @@ async function account(lines: readonly string[], options: Partial<TableOptions> 
 }
 
 async function messageFor(...given: Parameters<typeof read>): Promise<string> {
-  return await read(...given).then(() => 'it was read', String)
+  return await read(...given).then(() => 'no error', String)
 }
 
 describe('JSON lines', () => {
   it.each([
     { name: 'objects', content: '{"a":1.5,"y":2}\n' },
     { name: 'gzip', content: gzipSync('{"a":1.5,"y":2}\n') },
-    { name: 'UTF-16, as PowerShell writes it', content: Buffer.from('\uFEFF{"a":1.5,"y":2}\r\n', 'utf16le') },
-    { name: 'other orders of fields', content: '{"y":2,"a":1.5}' },
-    { name: 'numbers in texts', content: '{"a":"1.5","y":" 2 "}\n' },
+    { name: "PowerShell's UTF-16", content: Buffer.from('\uFEFF{"a":1.5,"y":2}\r\n', 'utf16le') },
+    { name: 'fields in any order', content: '{"y":2,"a":1.5}' },
+    { name: 'numbers in strings', content: '{"a":"1.5","y":" 2 "}\n' },
     { name: 'blank lines', content: '\n{"a":1.5,"y":2}\n\n' },
-    { name: 'a last line that is still written', content: '{"a":1.5,"y":2}\n{"a":1.' },
-    { name: 'what a power cut leaves', content: `{"a":1.5,"y":2}\n{"a":${'\0'.repeat(99)}\n` },
-  ])('are read: $name', async ({ content }) => {
+    { name: 'a partially written last line', content: '{"a":1.5,"y":2}\n{"a":1.' },
+    { name: 'NUL bytes left by a power failure', content: `{"a":1.5,"y":2}\n{"a":${'\0'.repeat(99)}\n` },
+  ])('reads $name', async ({ content }) => {
     expect(await read(content)).toEqual({ features: [1.5], labels: [2], rows: 1, featureColumns: ['a'] })
   })
 
-  it('go on after what a power cut leaves', async () => {
+  it('continues reading after NUL bytes left by a power failure', async () => {
     expect((await read('{"a":1,"y":2}\n{"a"\0\0\0{"a":3,"y":4}\n')).features).toEqual([1, 3])
   })
 
-  it.each(['1.5,"y":2}', 'y":2}', '# exported from line 3'])('skip the first line %j', async (first) => {
-    const { rows, skipped } = await account([`${first}\n`, '{"a":1.5,"y":2}\n'.repeat(20)])
-    expect({ rows, skipped }).toEqual({ rows: 20, skipped: { brokenLine: 1 } })
-  })
+  it.each(['1.5,"y":2}', 'y":2}', '# exported from line 3'])(
+    'skips the invalid first line %j',
+    async (first) => {
+      const { rows, skipped } = await account([`${first}\n`, '{"a":1.5,"y":2}\n'.repeat(20)])
+      expect({ rows, skipped }).toEqual({ rows: 20, skipped: { brokenLine: 1 } })
+    },
+  )
 
-  it('have fields inside of fields', async () => {
+  it('flattens nested fields', async () => {
     const content = '{"payload":{"t":1,"v":[2,3]},"y":true}\n{"payload":{"t":4,"v":[5,6]},"y":false}\n'
     const want = { features: [1, 2, 3, 4, 5, 6], labels: [1, 0] }
     expect(await read(content)).toMatchObject({
@@ -70,18 +73,18 @@ describe('JSON lines', () => {
     })
   })
 
-  it('may lack values that something stands for, in the first line, too', async () => {
+  it('reads missing optional values as NaN, including in the first line', async () => {
     const content = '{"y":1}\n{"a":null,"y":1}\n{"a":NaN,"y":1}\n{"a":"n/a","y":1}\n{"a":2,"y":1}\n'
     const options = { featureColumns: ['a'], optionalColumns: ['a'] }
     expect((await read(content, options)).features).toEqual([NaN, NaN, NaN, NaN, 2])
   })
 
-  it('have classes as texts, numbers, and yes or no', async () => {
+  it('matches classes against strings, numbers and booleans', async () => {
     const content = '{"a":1,"y":"sun"}\n{"a":1,"y":7}\n{"a":1,"y":true}\n'
     expect((await read(content, { labelClasses: ['7', 'sun', 'True'] })).labels).toEqual([1, 0, 2])
   })
 
-  it('are refused with all that is wrong, and nothing of what they hold', async () => {
+  it('reports all problems without quoting values', async () => {
     const lines = [
       '{"a":1,"b":2,"y":3}',
       '{"a":"hot","y":3}',
@@ -93,28 +96,28 @@ describe('JSON lines', () => {
     expect(message).toContain(
       'line 4 is not a JSON object; line 2, column "a" is not a number (and 1 more line like it); line 2, column "b" is empty; ' +
         'line 3, column "b" holds a list, an object or bytes; ' +
-        'line 5, column "a" is not a number but infinite; ',
+        'line 5, column "a" is infinite; ',
     )
     expect(message).not.toMatch(/hot|mild/)
   })
 
   it.each([
-    { name: 'a column that no line has', content: '{"a":1}\n', want: 'label column "y" is not in the file' },
-    { name: 'nothing but a label', content: '{"y":1}\n', want: 'every column is a label' },
-    { name: 'one object in many lines', content: '{\n"a": 1,\n"y": 2\n}\n', want: 'it has no JSON objects' },
-    { name: 'a list of objects', content: '[{"a":1,"y":2}]\n', want: 'it has no JSON objects' },
+    { name: 'a missing label column', content: '{"a":1}\n', want: 'label column "y" is not in the file' },
+    { name: 'a file with only a label', content: '{"y":1}\n', want: 'every column is a label' },
+    { name: 'a pretty-printed object', content: '{\n"a": 1,\n"y": 2\n}\n', want: 'it has no JSON objects' },
+    { name: 'an array of objects', content: '[{"a":1,"y":2}]\n', want: 'it has no JSON objects' },
     { name: 'too many rows', content: '{"a":1,"y":2}\n'.repeat(3001), want: 'it has more than 3000 rows' },
     {
-      name: 'a new field below many lines',
+      name: 'a new field after 1000 lines',
       content: `${'{"a":1,"y":2}\n'.repeat(1000)}{"a":1,"b":1,"y":2}\n`,
-      want: 'line 1001 has other fields than the first lines',
+      want: 'line 1001 has fields that the first lines lack',
     },
-  ])('are refused with the cause: $name', async ({ content, want }) => {
+  ])('rejects $name', async ({ content, want }) => {
     expect(await messageFor(content)).toContain(want)
   })
 })
 
-describe('JSON lines that are not rows', () => {
+describe('skipped JSON lines', () => {
   const ROW = '{"time":"2026-01-29 16:00","id":7,"a":1,"y":0}\n'
   const STATUS = '{"time":"2026-01-29 16:00","enabled":188,"frames":{"count":0}}\n'
   const TORN = '{"time":"2026-01-29 16:00","id":7,"a'
@@ -123,7 +126,7 @@ describe('JSON lines that are not rows', () => {
 
   it.each([
     {
-      name: 'one torn line of 500',
+      name: 'one truncated line in 500',
       lines: [rows(250), `${TORN}\n`, rows(249)],
       want: [499, { brokenLine: 1 }],
     },
@@ -138,86 +141,91 @@ describe('JSON lines that are not rows', () => {
       want: [1, { otherMessage: 9 }],
     },
     { name: 'a reading without its label', lines: [rows(3), '{"a":1}\n'], want: [3, { missingLabel: 1 }] },
-    { name: 'a last line that is cut off', lines: [ROW, TORN], want: [1, { brokenLine: 1 }] },
+    { name: 'a truncated last line', lines: [ROW, TORN], want: [1, { brokenLine: 1 }] },
     {
-      name: 'the same in a growing file',
+      name: 'a truncated last line in a growing file',
       lines: [ROW, TORN],
       grows: true,
       want: [1, { unterminatedLine: 1 }],
     },
-    { name: 'a whole last object in a growing file', lines: [ROW, ROW.trim()], grows: true, want: [2, {}] },
+    {
+      name: 'a complete last object in a growing file',
+      lines: [ROW, ROW.trim()],
+      grows: true,
+      want: [2, {}],
+    },
     { name: 'half a line before zeros', lines: [ROW, TORN, '\0\0\0', ROW], want: [2, { zeroBytes: 1 }] },
     {
       name: 'half a line after zeros',
       lines: [ROW, '\0\0\0', '.7,"y":1}\n', ROW],
       want: [2, { zeroBytes: 1 }],
     },
-    { name: 'many power cuts', lines: [ROW, `${TORN}\0\n`.repeat(5)], want: [1, { zeroBytes: 5 }] },
-  ])('are counted: $name', async ({ lines, grows, want }) => {
+    { name: 'many power failures', lines: [ROW, `${TORN}\0\n`.repeat(5)], want: [1, { zeroBytes: 5 }] },
+  ])('counts rows and skipped lines for $name', async ({ lines, grows, want }) => {
     const { rows, skipped, notes } = await account(lines, { ...named, grows })
     expect([rows, skipped]).toEqual(want)
     expect(notes).toBeUndefined()
   })
 
-  it('do not add columns where every field is a feature', async () => {
+  it('does not turn the fields of status messages into features', async () => {
     const lines = ['{"enabled":188}\n', '{"a":1,"y":0}\n']
     expect(await account(lines)).toEqual({ rows: 1, skipped: { otherMessage: 1 } })
   })
 
-  it('reject the file above a tenth of its rows', async () => {
+  it('rejects a file with more than 10 % broken lines', async () => {
     const torn = (count: number): string[] => [`${TORN}\n`.repeat(count), rows(100 - count)]
     expect(await account(torn(10), named)).toMatchObject({ rows: 90 })
     await expect(account(torn(11), named)).rejects.toThrow('line 1 is not a JSON object (and 10 more lines')
   })
 
-  it('are noted where zeros may have replaced whole lines', async () => {
+  it('adds a note if NUL bytes may have replaced whole lines', async () => {
     const { notes } = await account([ROW, '\0'.repeat(99), ROW], named)
     expect(notes).toEqual(['line 2 has zero bytes, which may have replaced whole lines'])
   })
 })
 
-describe('the fields of JSON lines', () => {
+describe('JSON lines fields', () => {
   const first = '{"v":[1,2],"y":0}\n'.repeat(1000)
 
   it.each(['{"v":[1,2,3],"y":0}\n', '{"v":[1,2],"secret":1,"y":0}\n'])(
-    'are noted when they come late: %s',
+    'notes or rejects a field that first appears late: %s',
     async (late) => {
       const { notes } = await account([first, late, late], { featureColumns: ['v.0', 'v.1'] })
       expect(notes).toEqual([
         'line 1001 has more fields or longer lists than the first 1000 lines; these values are not read',
       ])
-      await expect(account([first, late])).rejects.toThrow('line 1001 has other fields than the first lines')
+      await expect(account([first, late])).rejects.toThrow('line 1001 has fields that the first lines lack')
     },
   )
 
-  it('are read as deep as a manifest can name them', async () => {
+  it('reads fields nested as deep as a manifest can name', async () => {
     const line = `{"y":0,${'"a":{'.repeat(127)}"x":7${'}'.repeat(127)}}\n`
     expect(await read(line, { featureColumns: [`${'a.'.repeat(127)}x`] })).toMatchObject({ features: [7] })
     expect(await read(line)).toMatchObject({ features: [7] })
   })
 
-  it('may be nested to any depth where the model does not use them', async () => {
+  it('allows any nesting depth in unused fields', async () => {
     const line = `{"y":0,"x":1,"d":${'['.repeat(10_000)}${']'.repeat(10_000)}}\n`
     expect(await read(line, { featureColumns: ['x'] })).toMatchObject({ features: [1] })
     expect(await messageFor(line)).toContain('line 1, column 3 holds a list')
   })
 
-  it('are limited in the length of their names', async () => {
+  it('limits the total length of field names', async () => {
     const line = `{"y":0,"${'x'.repeat(2 ** 19)}":[${'0,'.repeat(2 ** 17)}0]}\n`
     expect(await messageFor(line)).toContain('its column names have more than')
   })
 
-  it('are limited in number', async () => {
+  it('limits the number of fields', async () => {
     const line = `{"y":0,"x":[${'0,'.repeat(2 ** 20)}0]}\n`
     expect(await messageFor(line, { maximumBytes: 2 ** 24 })).toContain('more than 1048576 columns')
   })
 })
 
-describe('lines without the fields of the first ones', () => {
+describe('JSON lines that lack the inferred fields', () => {
   const reading = '{"temp":1,"y":0}\n'
   const named = { featureColumns: ['temp'] }
 
-  it('are broken if they only spell them differently', async () => {
+  it('counts a line as broken if its fields are only spelled differently', async () => {
     const other = '{"Temp":1,"Y":0}\n'
     expect((await account([reading.repeat(20), other], named)).skipped).toEqual({ brokenLine: 1 })
     await expect(account([reading.repeat(20), other.repeat(20)], named)).rejects.toThrow(
@@ -225,13 +233,13 @@ describe('lines without the fields of the first ones', () => {
     )
   })
 
-  it('get a note if no reading follows them', async () => {
+  it('adds a note if no data row follows such lines', async () => {
     const lines = [reading.repeat(20), '{"t":1,"state":0}\n'.repeat(20)]
     expect((await account(lines, named)).notes).toEqual([expect.stringContaining('from line 21 on')])
     expect((await account([...lines, reading], named)).notes).toBeUndefined()
   })
 
-  it("are status messages even with a text under the label's name", async () => {
+  it('treats a line with only a string in the label field as a status message', async () => {
     expect(await account([reading, '{"y":"online"}\n'], named)).toEqual({
       rows: 1,
       skipped: { otherMessage: 1 },
@@ -239,7 +247,7 @@ describe('lines without the fields of the first ones', () => {
   })
 })
 
-it('tells ids of 20 digits apart', async () => {
+it('distinguishes 20-digit ids', async () => {
   const lines = [1, 1, 2, 2].map((id, x) => `{"id":8949020000123456789${id},"x":${x},"y":0}\n`)
   expect((await read(lines.join(''), { groupBy: ['id'], ahead: 1 })).features).toEqual([0, 2])
 })

@@ -1,13 +1,13 @@
-// Reads JSON lines: an object a line, whose fields are the columns. Which there are is seen in the first lines, as any of them may lack a
-// value. Where nobody names features, lines cannot bring others later. Every line that is not blank becomes a row or is counted.
+// Reads JSON lines: one object per line, with fields as columns. Columns are inferred from the first lines, since any
+// line may omit a value. Unless the model names its features, later lines must not add fields. Every non-blank line
+// becomes a row or is counted.
 import { type SkipReason, type Skipped, countSkipped, sumSkipped } from '#federation/wire/skipped.ts'
 
 import { notesOf } from '../table/notes.ts'
 import { placesOf, renamed } from '../table/places.ts'
 import { toleratedOf } from '../table/problems.ts'
 import type { Rows } from '../table/rows.ts'
-import type { TableSettings } from '../table/settings.ts'
-import type { Limits } from '../table/together.ts'
+import type { Limits, TableSettings } from '../table/settings.ts'
 import { NoRows, Unreadable } from '../table/unreadable.ts'
 import { COLUMNS, type Trouble } from '../table/wording.ts'
 import { isGroup, valueAt } from './fields.ts'
@@ -16,30 +16,33 @@ import { TypedRows } from './typed-rows.ts'
 
 const LINE_FEED = 0x0a
 const MAXIMUM_LINE_BYTES = 4 * 1024 * 1024
-/** In which all columns have a value once. */
+/** Lines sampled to infer the columns. */
 const FIRST_LINES = 1000
-/** Python writes these words, which JSON does not have. They may stand in texts, too. The closing quote is optional to keep the search linear. */
+/**
+ * Python's non-JSON NaN and Infinity. Also matches strings, to skip them; the optional closing quote keeps the search
+ * linear.
+ */
 const WORDS = /"[^"\\]*(?:\\.[^"\\]*)*"?|NaN|Infinity/g
 
-/** A JavaScript number holds 15 digits, and an id such as a SIM card's has 20. */
+/** A JavaScript number holds 15 digits, but an id such as a SIM card's has 20. */
 const LONG_INTEGER = /[:,[]\s*-?\d{16}/
-/** Status messages at the end of a file, below which no note is given. */
+/** Minimum number of trailing status messages that triggers a note. */
 const MIN_LAST_MESSAGES = 10
 
 const OTHER_SPELLING: Trouble = {
   what: 'spells the fields differently from the first lines',
-  remedies: ['put each part into a file of its own'],
+  remedies: ['split the file into one file per part'],
 }
-const NO_OBJECT: Trouble = { what: 'is not a JSON object', remedies: ['write one object in each line'] }
+const NO_OBJECT: Trouble = { what: 'is not a JSON object', remedies: ['write one object per line'] }
 const OTHER_FIELDS: Trouble = {
-  what: 'has other fields than the first lines',
+  what: 'has fields that the first lines lack',
   remedies: [COLUMNS],
 }
 
 interface Line {
   readonly object: object
   readonly number: number
-  /** How much of the file has been read, if that is known. */
+  /** Fraction of the file read so far, if known. */
   readonly share: number | undefined
 }
 
@@ -50,7 +53,7 @@ interface Table {
   readonly rows: TypedRows
 }
 
-/** A column name may begin with a brace, too. In JSON the brace is followed by a key, or by the end of the object or line. */
+/** A CSV column name may also start with a brace. In JSON, a key or the end of the object or line follows it. */
 export function looksLikeJson(start: Buffer): boolean {
   return /^\uFEFF?[\s\0]*(?:\[\s*)?\{[ \t]*(?:["\0]|\}?[ \t]*(?:[\r\n]|$))/.test(
     start.toString('utf8', 0, 1024),
@@ -62,19 +65,19 @@ export class JsonLinesReader {
   readonly #limits: Limits
   #characters = 0
   #total: number | undefined
-  /** The parts of a line whose end is not here yet. */
+  /** Chunks of the current incomplete line. */
   #rest: Buffer[] = []
   #lines = 0
-  /** Until the columns are known. */
+  /** Buffered until the columns are known. */
   #first: Line[] = []
-  /** Lines that are no objects, until the columns are known. */
+  /** Numbers of invalid lines, buffered until the columns are known. */
   readonly #broken: number[] = []
   #table: Table | undefined
-  /** Lines that never reject the file, however many they are. */
+  /** Skipped lines that do not count toward the bad-row limit. */
   readonly #skipped: Skipped = {}
-  /** The status messages since the last reading. */
+  /** The status messages since the last data row. */
   #lastMessages: { readonly line: number; count: number } | undefined
-  /** The first line of each kind. */
+  /** One note per kind, about its first line. */
   readonly #notes: { lateFields?: string; zeros?: string } = {}
 
   constructor(settings: TableSettings, limits: Limits) {
@@ -82,7 +85,7 @@ export class JsonLinesReader {
     this.#limits = limits
   }
 
-  /** @param total how long the whole text is, if that is known */
+  /** @param total length of the whole text, if known */
   read(chunk: Buffer, total?: number): void {
     this.#total = total
     const end = chunk.lastIndexOf(LINE_FEED) + 1
@@ -120,7 +123,7 @@ export class JsonLinesReader {
     }
   }
 
-  /** @param ifCut for a line without an end: how it is counted unless it is a whole object */
+  /** @param ifCut for an unterminated line: the skip reason to use unless it is a complete object */
   #take(line: string, ifCut?: SkipReason): void {
     if (line.includes('\0')) this.#takeDamaged(line)
     else if (this.#takeObject(line)) return
@@ -128,7 +131,7 @@ export class JsonLinesReader {
     else this.#skipBroken(this.#lines)
   }
 
-  /** A power cut leaves bytes of 0 behind, and what broke off before and after them. */
+  /** A power failure leaves NUL bytes, possibly with truncated lines before and after them. */
   #takeDamaged(line: string): void {
     let isWhole = true
     for (const part of line.split(/\0+/)) if (!this.#takeObject(part)) isWhole = false
@@ -171,7 +174,7 @@ export class JsonLinesReader {
   }
 
   #withoutObjects(): Unreadable {
-    const message = "it has no JSON objects; write each in a line of its own, as jq -c '.[]' does"
+    const message = "it has no JSON objects; write one per line, as jq -c '.[]' does"
     const isCutObject = this.#lines === 1 && Buffer.concat(this.#rest).toString().trim().startsWith('{')
     return isCutObject ? new NoRows(message, this.#skipped) : new Unreadable(message)
   }
@@ -204,7 +207,7 @@ export class JsonLinesReader {
     this.#lastMessages.count += 1
   }
 
-  /** After a firmware update, readings with other names look like status messages. */
+  /** If a firmware update renames the fields, all later readings look like status messages. */
   #noteLastMessages(rows: number): string[] {
     const { line, count = 0 } = this.#lastMessages ?? {}
     if (count < MIN_LAST_MESSAGES || count <= toleratedOf(rows + count, rows)) return []
@@ -217,7 +220,7 @@ export class JsonLinesReader {
   }
 }
 
-/** Where every field is a feature, the fields of status messages must not become columns: only lines with a label count. */
+/** If every field is a feature, only labeled lines define columns, so that status messages add none. */
 function findColumns(objects: readonly object[], settings: TableSettings): JsonFields {
   const all = new JsonFields(objects)
   if (settings.featureColumns || settings.labelColumns.length === 0) return all
@@ -228,7 +231,7 @@ function findColumns(objects: readonly object[], settings: TableSettings): JsonF
   return labelled.length === objects.length ? all : new JsonFields(labelled)
 }
 
-/** Undefined where it is no JSON. */
+/** Returns undefined for invalid JSON. */
 function parse(text: string, revive?: Reviver): unknown {
   return (
     parsed(text, revive) ??

@@ -16,9 +16,9 @@ it.each([
     hex: `00000009 00000007 ${BLOCK}`.repeat(2),
     want: TEXT + TEXT,
   },
-  { name: 'a bare block in place of those', decompress: decompressLz4Hadoop, hex: BLOCK, want: TEXT },
+  { name: 'a bare block in place of Hadoop blocks', decompress: decompressLz4Hadoop, hex: BLOCK, want: TEXT },
   {
-    name: 'a frame with checksums, whose second block refers to a stored one',
+    name: 'a frame with checksums whose second block refers to an uncompressed block',
     decompress: decompressLz4Frame,
     hex: '04224d18 5440 00 02000080 6162 00000000 05000000 02 0200 10 63 00000000 00000000 00000000',
     want: TEXT,
@@ -28,8 +28,8 @@ it.each([
 })
 
 it.each([
-  { name: 'more than expected', hex: BLOCK, size: 8 },
-  { name: 'less than expected', hex: BLOCK, size: 10 },
+  { name: 'output longer than expected', hex: BLOCK, size: 8 },
+  { name: 'output shorter than expected', hex: BLOCK, size: 10 },
   { name: 'an impossible size', hex: BLOCK, size: 2 ** 40 },
   { name: 'a match before the start', hex: '22 6162 0300 10 63', size: 9 },
   { name: 'a distance of 0', hex: '22 6162 0000 10 63', size: 9 },

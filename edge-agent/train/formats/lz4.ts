@@ -1,11 +1,11 @@
-// Decompresses LZ4, which Node.js lacks, in the three framings that Parquet and Arrow use. The caller knows the exact size of the result;
-// input that yields more or less throws. Checksums are not verified.
+// Decompresses LZ4, which Node.js lacks, in the three framings that Parquet and Arrow use. The caller passes the exact
+// output size, and any other size throws. Checksums are not verified.
 
 const FRAME_MAGIC = 0x184d2204
 const [HAS_DICTIONARY, HAS_CHECKSUM, HAS_SIZE, HAS_BLOCK_CHECKSUMS] = [0x01, 0x04, 0x08, 0x10]
 const STORED = 2 ** 31
 const MIN_MATCH = 4
-/** Below, a loop is faster than a call. */
+/** Below this length, a loop is faster than `set`. */
 const SHORT_COPY = 32
 /** One byte of input yields at most 255. */
 const MAX_RATIO = 255
@@ -60,7 +60,7 @@ class Output {
     this.#bytes = new Uint8Array(size)
   }
 
-  /** Returns the size of its content. A match may reach into earlier blocks. */
+  /** Returns the block's decompressed size. A match may refer to earlier blocks. */
   addBlock(block: Uint8Array): number {
     const start = this.#filled
     let at = 0

@@ -1,4 +1,4 @@
-// The header of a NumPy array: the names, types and order of its elements. Its limits apply before any element is read.
+// Parses a .npy header (field names, dtypes, memory order) and enforces limits before any element is read.
 // https://numpy.org/doc/stable/reference/generated/numpy.lib.format.html
 import { z } from 'zod'
 
@@ -10,11 +10,11 @@ import { checkColumnCount } from './typed-layout.ts'
 const MAXIMUM_DIMENSIONS = 64
 const MAXIMUM_ROW_BYTES = 2 ** 28
 
-/** Strings, and what Python writes otherwise than JSON. */
+/** Matches strings and the Python syntax that differs from JSON. */
 const PYTHON = /'([^']*)'|"([^"]*)"|True|False|[()]|,\s*(?=[)\]}])/g
 const AS_JSON: Readonly<Record<string, string>> = { True: 'true', False: 'false', '(': '[', ')': ']' }
 
-/** The type of the unnamed gaps in aligned records. */
+/** The dtype of unnamed padding in aligned records. */
 const PADDING = /^\|V(\d+)$/
 
 const Header = z.object({
@@ -27,7 +27,7 @@ const Header = z.object({
 export interface NpyField {
   readonly name: string
   readonly dtype: DType
-  /** Among the row's bytes. */
+  /** Byte offset within the row. */
   readonly offset: number
 }
 
@@ -37,7 +37,7 @@ export interface NpyHeader {
   readonly rowBytes: number
   /** The shape of one row. */
   readonly dimensions: readonly number[]
-  /** Whether the elements lie column after column, as pandas has them. */
+  /** Whether the array is column-major (Fortran order), as from pandas. */
   readonly isByColumn: boolean
   readonly fields: readonly NpyField[]
 }
@@ -73,7 +73,7 @@ function checkForm(isPlain: boolean, isFortran: boolean, dimensions: readonly nu
     throw new Unreadable('it has an array of records with more than one dimension; save array.ravel()')
 }
 
-/** Such as `x.0.2` or `x.field`; only `x` if a row has one value. */
+/** Returns names such as `x.0.2` or `x.field`, or just `x` for one value per row. */
 export function nameColumns(array: string, { columns, dimensions, fields }: NpyHeader): string[] {
   if (columns === 0) return []
   if (columns === fields.length) return fields.map(({ name }) => [array, name].filter(Boolean).join('.'))
@@ -98,7 +98,7 @@ function parsePython(text: string): z.infer<typeof Header> {
     return Header.parse(JSON.parse(json))
   } catch {
     throw new Unreadable(
-      'it has an array whose elements are not known here; save plain numbers, texts or datetime64',
+      'it has an array with an unsupported header; save plain numbers, strings or datetime64',
     )
   }
 }

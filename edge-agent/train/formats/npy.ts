@@ -10,7 +10,7 @@ import type { Block } from './typed-part.ts'
 const MAGIC = '\u0093NUMPY'
 const MAXIMUM_HEADER_BYTES = 2 ** 20
 const BLOCK_BYTES = 2 ** 18
-const DAMAGED = 'it is not a whole NumPy file'
+const DAMAGED = 'it is a truncated or corrupt NumPy file'
 
 type Area = Pick<Block, 'firstRow' | 'rows' | 'firstColumn' | 'columns'>
 
@@ -33,11 +33,11 @@ export class NpyReader {
     if (bytes > MAXIMUM_HEADER_BYTES) throw new Unreadable(DAMAGED)
     const text = await this.#take(bytes)
     this.#headerBytes = start.length + size.length + bytes
-    // Versions 1 and 2 are Latin-1, but not every writer knows.
+    // Format versions 1 and 2 specify Latin-1, but some writers use UTF-8.
     return parseHeader(text.toString(isUtf8(text) ? 'utf8' : 'latin1'))
   }
 
-  /** How many bytes follow the array whose header was read. */
+  /** Number of trailing bytes after the array. Call `readHeader` first. */
   bytesAfter({ rows, rowBytes }: NpyHeader): number {
     return this.#source.size - this.#headerBytes - rows * rowBytes
   }
@@ -64,7 +64,7 @@ export class NpyReader {
     }
   }
 
-  /** A block is several whole columns, or a part of a long one. */
+  /** A block is several whole columns, or part of one long column. */
   async *#readByColumn({ rows, columns, fields }: NpyHeader): AsyncGenerator<Block> {
     const { dtype } = fields[0] as NpyField
     const [mostColumns, mostRows] = [countPerBlock(rows * dtype.size), countPerBlock(dtype.size)]
@@ -114,7 +114,7 @@ function recordBlock(bytes: Buffer, area: Area, fields: readonly NpyField[]): Bl
   return { ...area, cellAt }
 }
 
-/** What unpacks an archive fails with errors of its own. */
+/** Replaces decompression errors with a generic one; system errors pass through. */
 export function damaged(error: NodeJS.ErrnoException): never {
   throw error.syscall === undefined ? new Unreadable(DAMAGED) : error
 }

@@ -48,7 +48,7 @@ describe.each(['<', '>'])('elements in byte order %s', (order) => {
     { type: 'm8[ns]', values: BigInt64Array.of(1_500_000_000n, -1n, 0n), want: [1.5, -1e-9, 0] },
     { type: 'm8[us]', values: BigInt64Array.of(1_500_000n, -1n, 0n), want: [1.5, -1e-6, 0] },
     { type: 'm8[h]', values: BigInt64Array.of(1n, -2n, 0n), want: [3600, -7200, 0] },
-  ])('of type $type are read', async ({ type, values, want }) => {
+  ])('reads dtype $type', async ({ type, values, want }) => {
     const size = values.BYTES_PER_ELEMENT
     const little = bytesOf(values)
     const swapped = little.map((_, at) => little[at - (at % size) + size - 1 - (at % size)] as number)
@@ -67,7 +67,7 @@ it.each([
   expect(dtypeOf(`<M8[${unit}]`).read(new DataView(BigInt64Array.of(count).buffer), 0)).toBe(want)
 })
 
-it('makes windows of times that are less than a millisecond apart', async () => {
+it('builds windows from timestamps less than a millisecond apart', async () => {
   const at = new BigInt64Array(1000).map((_, row) => 1_772_625_600_000_000_000n + BigInt(row) * 976_562n)
   const content = zip({
     'at.npy': npy("'<M8[ns]'", '(1000,)', bytesOf(at)),
@@ -79,7 +79,7 @@ it('makes windows of times that are less than a millisecond apart', async () => 
 })
 
 describe('large arrays', () => {
-  it.each([false, true])('eight images of 224 × 224 × 3, compressed: %s', async (isCompressed) => {
+  it.each([false, true])('reads eight 224 × 224 × 3 images (compressed: %s)', async (isCompressed) => {
     const pixels = counting(8 * 224 * 224 * 3).map((value) => value % 251)
     const x = npy("'<f4'", '(8, 224, 224, 3)', bytesOf(pixels))
     const { features, featureColumns } = await read(
@@ -97,7 +97,7 @@ describe('large arrays', () => {
   it.each([
     { rows: 70_000, columns: 2 },
     { rows: 3, columns: 30_000 },
-  ])('$rows × $columns in Fortran order', async ({ rows, columns }) => {
+  ])('reads $rows × $columns values in Fortran order', async ({ rows, columns }) => {
     const want = counting(rows * columns)
     const stored = want.map((_, at) => (at % rows) * columns + Math.floor(at / rows))
     const x = npy("'<f4'", `(${rows}, ${columns})`, bytesOf(stored), true)
@@ -107,18 +107,18 @@ describe('large arrays', () => {
   })
 
   it.each([
-    { type: 'f4', value: NaN, want: 'is not a number but stands for a missing one' },
-    { type: 'f4', value: -Infinity, want: 'is not a number but infinite' },
+    { type: 'f4', value: NaN, want: 'is a missing-value marker, not a number' },
+    { type: 'f4', value: -Infinity, want: 'is infinite' },
     { type: 'f8', value: 1e39, want: 'is not a number; expected a finite decimal number within float32' },
-    { type: 'f4', value: -999, missing: [-999], want: "holds what the data set's missing declares" },
-  ])('are rejected for one $value among $type', async ({ type, value, missing, want }) => {
+    { type: 'f4', value: -999, missing: [-999], want: "holds a value listed in the data set's missing" },
+  ])('rejects a single $value in a $type array', async ({ type, value, missing, want }) => {
     const values = (type === 'f4' ? new Float32Array(2000) : new Float64Array(2000)).with(1500, value)
     const reading = read(npy(`'<${type}'`, '(2, 1000)', bytesOf(values)), '999', { missing })
     await expect(reading).rejects.toThrow(`row 2, column 501 ${want}`)
   })
 })
 
-it('gives a column to each place that names it', async () => {
+it('copies a column to every input that names it', async () => {
   const featureColumns = ['1', '2', '0', '1', '2']
   const { features, labels } = await read(npy("'<f4'", '(2, 3)', bytesOf(counting(6))), '1', {
     featureColumns,
@@ -129,7 +129,7 @@ it('gives a column to each place that names it', async () => {
   ])
 })
 
-it('notes what it skips of an archive, without names', async () => {
+it('notes skipped archive entries without naming them', async () => {
   const files = {
     'x.npy': labelsFor(2),
     'y.npy': labelsFor(2),
@@ -139,27 +139,27 @@ it('notes what it skips of an archive, without names', async () => {
   expect(await read(zip(files, true), 'y')).toMatchObject({
     detected: [{ format: 'npz', compression: 'deflate' }],
     notes: [
-      'skipped 1 of its arrays, for another number of rows than the named columns',
-      'skipped 1 of its entries, for not being arrays',
+      'skipped 1 of its arrays, whose row count differs from the named columns',
+      'skipped 1 of its entries, which are not arrays',
     ],
   })
 })
 
-// None of these has the elements that its header announces.
+// These archives contain only the header, not the elements that it declares.
 it.each([
-  { type: '<U9000000', shape: '(1000,)', want: 'its arrays unpack to 36000001000 bytes' },
+  { type: '<U9000000', shape: '(1000,)', want: 'its arrays decompress to 36000001000 bytes' },
   { type: '<U999999999', shape: '(1000,)', want: 'it has rows of more than' },
   { type: '<f4', shape: '(1000, 99999, 99999)', want: 'more than 1048576 columns' },
   { type: '<f4', shape: '(1000, 9999999999, 0)', want: 'every column is a label' },
   { type: '<f4', shape: '(1000, 100000)', want: 'it has more than 41 rows' },
-  { type: '<f4', shape: `(1000${', 1'.repeat(64)})`, want: 'whose elements are not known' },
-  { type: '<f4', shape: '(1000, 10)', want: 'it is not a whole NumPy file' },
-])('rejects an archive by a header: $want', async ({ type, shape, want }) => {
+  { type: '<f4', shape: `(1000${', 1'.repeat(64)})`, want: 'with an unsupported header' },
+  { type: '<f4', shape: '(1000, 10)', want: 'it is a truncated or corrupt NumPy file' },
+])('rejects an archive from its header alone: $want', async ({ type, shape, want }) => {
   const content = zip({ 'x.npy': npy(`'${type}'`, shape, Buffer.alloc(0)), 'y.npy': labelsFor(1000) }, true)
   await expect(read(content, 'y')).rejects.toThrow(want)
 })
 
-it('notes arrays that were appended to the first', async () => {
+it('notes arrays that were appended to the first one', async () => {
   const array = npy("'<f4'", '(2, 2)', bytesOf(counting(4)))
   expect((await read(array, '1')).notes).toBeUndefined()
   expect((await read(Buffer.concat([array, array]), '1')).notes).toEqual([
@@ -178,6 +178,6 @@ it('reads aligned records with Latin-1 names', async () => {
 it.each([
   { y: npy("'|u1'", '(1, 2)', Buffer.alloc(2)), want: '"y" has several values in each row' },
   { y: npy("'|u1'", '(1, 2, 2)', Buffer.alloc(4), true), want: 'in Fortran order' },
-])('explains that $want', async ({ y, want }) => {
+])('explains an unsupported label array: $want', async ({ y, want }) => {
   await expect(read(zip({ 'x.npy': labelsFor(1), 'y.npy': y }), 'y')).rejects.toThrow(want)
 })

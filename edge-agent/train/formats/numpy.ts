@@ -1,13 +1,12 @@
-// Reads arrays that NumPy saved, alone or several in an archive: a value of each row is a column. Objects of Python, which could run
-// code, are refused.
+// Reads .npy files and .npz archives; each element of a row is a column. Rejects pickled Python objects, which could
+// run code.
 import { type FileHandle, open as openFile } from 'node:fs/promises'
 
 import { type Entry, type ZipFile, openPromise } from 'yauzl'
 
 import { namesOf, placesOf, renamed } from '../table/places.ts'
 import type { Rows } from '../table/rows.ts'
-import type { TableSettings } from '../table/settings.ts'
-import type { Limits } from '../table/together.ts'
+import type { Limits, TableSettings } from '../table/settings.ts'
 import { Unreadable } from '../table/unreadable.ts'
 import { withReport } from '../windows/report.ts'
 import { type ByteSource, fromFile, fromStream } from './byte-source.ts'
@@ -22,12 +21,12 @@ const NO_ARRAYS =
 const MAXIMUM_ENTRIES = 2 ** 15
 /** Leaves room for arrays that are skipped, such as x_test. */
 const MAXIMUM_ARCHIVE_COLUMNS = 4 * MAXIMUM_COLUMNS
-/** maximumBytes limits the table of float32; the same numbers take twice as much as float64. */
+/** maximumBytes limits the float32 table; the source may store the same numbers as float64, at twice the size. */
 const WIDEST_NUMBER = 2
 
 interface NamedArray {
   readonly header: NpyHeader
-  /** Of its columns. */
+  /** Column names. */
   readonly names: readonly string[]
   readonly open: () => Promise<NpyReader>
   readonly isCompressed: boolean
@@ -56,9 +55,9 @@ export async function readNpz(path: string, settings: TableSettings, limits: Lim
     const notes = [
       ...noteSkipped(
         all.length - arrays.length,
-        'its arrays, for another number of rows than the named columns',
+        'its arrays, whose row count differs from the named columns',
       ),
-      ...noteSkipped(archive.entryCount - all.length, 'its entries, for not being arrays'),
+      ...noteSkipped(archive.entryCount - all.length, 'its entries, which are not arrays'),
     ]
     const compression = arrays.some(({ isCompressed }) => isCompressed) && { compression: 'deflate' }
     return withReport(rows, { notes, detected: [{ format: 'npz', ...compression }] })
@@ -71,7 +70,7 @@ function noteSkipped(count: number, what: string): string[] {
   return count === 0 ? [] : [`skipped ${count} of ${what}`]
 }
 
-/** Only the system's errors say nothing of the file. */
+/** Passes on only system errors, because ZIP library errors may quote the file. */
 function refuse(error: NodeJS.ErrnoException): never {
   throw error.syscall === undefined ? new Unreadable(NO_ARRAYS) : error
 }
@@ -87,7 +86,7 @@ async function listArrays(archive: ZipFile, file: FileHandle): Promise<NamedArra
     const header = await readHeader(open)
     columns += header.columns
     if (columns > MAXIMUM_ARCHIVE_COLUMNS)
-      throw new Unreadable(`its arrays have more than ${MAXIMUM_ARCHIVE_COLUMNS} columns together`)
+      throw new Unreadable(`its arrays have more than ${MAXIMUM_ARCHIVE_COLUMNS} columns in total`)
     characters += header.columns * entry.fileName.length
     checkNameCharacters(characters)
     const names = nameColumns(entry.fileName.slice(0, -SUFFIX.length), header)
@@ -97,7 +96,7 @@ async function listArrays(archive: ZipFile, file: FileHandle): Promise<NamedArra
   return arrays
 }
 
-/** numpy.savez does not compress, and reading the file directly saves two copies. */
+/** numpy.savez does not compress, and reading the file directly avoids two copies. */
 async function openEntry(archive: ZipFile, file: FileHandle, entry: Entry): Promise<ByteSource> {
   if (entry.compressionMethod !== 0 || entry.isEncrypted())
     return fromStream(await archive.openReadStreamPromise(entry), entry.uncompressedSize)
@@ -110,7 +109,7 @@ async function readHeader(open: NamedArray['open']): Promise<NpyHeader> {
   return await reader.readHeader()
 }
 
-/** Archives often hold rows for tests as well: what has as many rows as the labels is of the same table. */
+/** Archives often include test arrays too. Selects the arrays with as many rows as the named columns. */
 function selectArrays(arrays: readonly NamedArray[], settings: TableSettings): readonly NamedArray[] {
   if (new Set(arrays.map(({ header }) => header.rows)).size === 1) return arrays
   const { places, missing } = placesOf(namesOf(settings), renamed(nameAllColumns(arrays), settings.rename))
@@ -118,7 +117,8 @@ function selectArrays(arrays: readonly NamedArray[], settings: TableSettings): r
   const lengths = new Set(
     withPositions(arrays, (column) => named.has(column)).map(({ header }) => header.rows),
   )
-  if (lengths.size > 1) throw new Unreadable('the columns that manifests name have different numbers of rows')
+  if (lengths.size > 1)
+    throw new Unreadable('the columns named in the manifests have different numbers of rows')
   if (lengths.size === 0 && missing.length === 0)
     throw new Unreadable(
       "its arrays have different numbers of rows; name the columns in the EdgeModel's inputs",
@@ -131,7 +131,7 @@ function nameAllColumns(arrays: readonly NamedArray[]): string[] {
   return ([] as string[]).concat(...arrays.map(({ names }) => names))
 }
 
-/** The arrays that have a wanted column, each with the number of columns before it. */
+/** Returns the arrays that contain a wanted column, each with its column offset. */
 function withPositions(
   arrays: readonly NamedArray[],
   isWanted: (column: number) => boolean,
@@ -171,6 +171,6 @@ function checkUnpackedSize(arrays: readonly NamedArray[], maximum: number): void
     .reduce((sum, { header }) => sum + header.rows * header.rowBytes, 0)
   if (bytes > maximum)
     throw new Unreadable(
-      `its arrays unpack to ${bytes} bytes, more than ${maximum}; save fewer rows or columns`,
+      `its arrays decompress to ${bytes} bytes, more than ${maximum}; save fewer rows or columns`,
     )
 }

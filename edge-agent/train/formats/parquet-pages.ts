@@ -1,5 +1,5 @@
-// Reads a plain column of a row group page by page, so that no more than a page of it is in memory. (The library's own way to read columns
-// puts all of a row group together first, as lists and records need it.)
+// Reads a flat column chunk page by page, so that only one decoded page is in memory. The library's own column reader
+// assembles the whole row group first, which only lists and records need.
 import type { DataReader, DecodedArray } from 'hyparquet'
 import { parquetHeader, readPage } from 'hyparquet/src/column.js'
 import { convert, convertWithDictionary } from 'hyparquet/src/convert.js'
@@ -7,7 +7,7 @@ import { decompressPage, readDataPage, readDataPageV2 } from 'hyparquet/src/data
 
 import { checkPage, checkPageV2, type ColumnDecoder } from './parquet-runs.ts'
 
-/** @param bytes of the column in the row group */
+/** @param bytes the column chunk */
 export function* pagesOf(
   bytes: ArrayBuffer,
   decoder: ColumnDecoder,
@@ -49,7 +49,7 @@ function dataIn(
     return readDataPage(unpacked, header.data_page_header, decoder)
   }
   const v2 = header.data_page_header_v2
-  if (!v2) throw new Error('a page of another kind')
+  if (!v2) throw new Error('unsupported page type')
   const border = v2.repetition_levels_byte_length + v2.definition_levels_byte_length
   const [levels, values] = [page.subarray(0, border), page.subarray(border)]
   const size = header.uncompressed_page_size - border
@@ -60,7 +60,7 @@ function dataIn(
   return readDataPageV2(whole, { ...header, data_page_header_v2: { ...v2, is_compressed: false } }, decoder)
 }
 
-/** @param levels 0 where a value is missing; absent where none is */
+/** @param levels definition levels, 0 for a null; absent if the page has no nulls */
 function withMissing(values: DecodedArray, levels: ArrayLike<number> | undefined): ArrayLike<unknown> {
   if (!levels?.length || levels.length === values.length) return values as ArrayLike<unknown>
   let next = 0

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 
 import { checkPageV2, type ColumnDecoder } from './parquet-runs.ts'
 
-/** A column of whole numbers, some of which may be missing: one bit a row says which. */
+/** A nullable INT32 column, with one definition level bit per row. */
 const decoder = {
   type: 'INT32',
   schemaPath: [{ element: { name: 'root' } }, { element: { name: 'a', repetition_type: 'OPTIONAL' } }],
@@ -14,27 +14,27 @@ function check(levels: number[], values: number, encoding = 'PLAIN', body: numbe
   checkPageV2(Uint8Array.from(levels), Uint8Array.from(body), header, decoder)
 }
 
-describe('the runs of a page', () => {
+describe('checkPageV2', () => {
   it.each([
-    { name: 'as many values as the page has', levels: [2 * 3, 1], values: 3 },
-    { name: 'them in several runs', levels: [2 * 2, 1, 2 * 1, 0], values: 3 },
-    { name: 'them packed, and filled up to eight', levels: [1 + 2 * 1, 0b111], values: 3 },
-  ])('may have $name', ({ levels, values }) => {
+    { name: 'a run that covers the page exactly', levels: [2 * 3, 1], values: 3 },
+    { name: 'several runs', levels: [2 * 2, 1, 2 * 1, 0], values: 3 },
+    { name: 'a bit-packed run padded to eight values', levels: [1 + 2 * 1, 0b111], values: 3 },
+  ])('accepts $name', ({ levels, values }) => {
     expect(() => check(levels, values)).not.toThrow()
   })
 
   it.each([
-    { name: 'one value more', levels: [2 * 4, 1], values: 3 },
-    { name: 'two thousand million', levels: [0xfe, 0xff, 0xff, 0xff, 0x0f, 1], values: 3 },
-    { name: 'too many that are packed', levels: [0xff, 0xff, 0xff, 0xff, 0x0f, 1], values: 3 },
-    { name: 'one value less', levels: [2 * 2, 1], values: 3 },
+    { name: 'one value too many', levels: [2 * 4, 1], values: 3 },
+    { name: 'a run of two billion values', levels: [0xfe, 0xff, 0xff, 0xff, 0x0f, 1], values: 3 },
+    { name: 'too many bit-packed values', levels: [0xff, 0xff, 0xff, 0xff, 0x0f, 1], values: 3 },
+    { name: 'one value too few', levels: [2 * 2, 1], values: 3 },
     { name: 'nothing', levels: [], values: 3 },
-    { name: 'a number without an end', levels: [0xff, 0xff, 0xff, 0xff, 0xff, 0xff], values: 3 },
-  ])('are refused with $name', ({ levels, values }) => {
+    { name: 'an unterminated varint', levels: [0xff, 0xff, 0xff, 0xff, 0xff, 0xff], values: 3 },
+  ])('rejects levels with $name', ({ levels, values }) => {
     expect(() => check(levels, values)).toThrow(/run/)
   })
 
-  it('are looked at where values are places in a dictionary, too', () => {
+  it('also validates runs of dictionary indices', () => {
     expect(() => check([2 * 3, 1], 3, 'RLE_DICTIONARY', [1, 2 * 3, 0])).not.toThrow()
     expect(() => check([2 * 3, 1], 3, 'RLE_DICTIONARY', [1, 2 * 4, 0])).toThrow(/run/)
   })

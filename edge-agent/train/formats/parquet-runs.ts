@@ -1,5 +1,5 @@
-// Looks at the runs of a Parquet page before the library decodes them. A run says how often its value is repeated, and the library writes as
-// many values, however few the page has: with a damaged file that takes hours.
+// Validates the RLE runs of a Parquet page before the library decodes them. The library trusts run lengths regardless
+// of the page size, so a corrupt file could keep it busy for hours.
 import type { parquetHeader } from 'hyparquet/src/column.js'
 import type { convert } from 'hyparquet/src/convert.js'
 import { getMaxDefinitionLevel, getMaxRepetitionLevel } from 'hyparquet/src/schema.js'
@@ -7,10 +7,10 @@ import { getMaxDefinitionLevel, getMaxRepetitionLevel } from 'hyparquet/src/sche
 export type ColumnDecoder = Parameters<typeof convert>[1]
 type Header = ReturnType<typeof parquetHeader>
 
-/** Writers fill their last group of packed values, and some write groups that are empty. */
+/** Writers pad the last bit-packed group, and some write empty groups. */
 const MOST_PADDING = 512
 
-/** @param page uncompressed, as data pages of version 1 are read */
+/** @param page a decompressed version 1 data page */
 export function checkPage(page: Uint8Array, header: Header, decoder: ColumnDecoder): void {
   const { num_values: values = 0, encoding } = header.data_page_header ?? {}
   let rest = page
@@ -23,7 +23,7 @@ export function checkPage(page: Uint8Array, header: Header, decoder: ColumnDecod
   checkValues(rest, encoding, { values, type: decoder.type })
 }
 
-/** @param levels of a data page of version 2, which are never compressed @param body its values, uncompressed */
+/** @param levels of a version 2 data page, never compressed  @param body its decompressed values */
 export function checkPageV2(
   levels: Uint8Array,
   body: Uint8Array,
@@ -53,13 +53,13 @@ function checkValues(
   } else if (encoding?.endsWith('_DICTIONARY')) checkRuns(body.subarray(1), body[0] ?? 0, values)
 }
 
-/** There is a level for each value: where some are missing, the library would read on in what follows. */
+/** Every value needs a level. With too few, the library would read past them into the following bytes. */
 function checkLevels(bytes: Uint8Array, level: number, values: number): void {
   const left = checkRuns(bytes, 32 - Math.clz32(level), values)
-  if (left > 0) throw new Error('the runs end before their page')
+  if (left > 0) throw new Error('level runs are shorter than the page')
 }
 
-/** Throws when the runs hold more values than the page. Returns how many fewer they hold. */
+/** Throws if the runs hold more values than the page. Otherwise returns the number of values not covered. */
 function checkRuns(bytes: Uint8Array, width: number, values: number): number {
   let left = values
   let at = 0
@@ -69,7 +69,7 @@ function checkRuns(bytes: Uint8Array, width: number, values: number): number {
       const byte = bytes[at++] ?? 0
       header += (byte & 0x7f) * 2 ** shift
       if (byte < 0x80) break
-      if (shift > 28) throw new Error('the length of a run is no number')
+      if (shift > 28) throw new Error('invalid run length')
     }
     const isPacked = header % 2 === 1
     const count = Math.floor(header / 2) * (isPacked ? 8 : 1)

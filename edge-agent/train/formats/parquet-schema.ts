@@ -1,5 +1,5 @@
-// What the columns of a Parquet file mean. Parquet has no durations, and INT96 times have no time zone: writers keep both in the Arrow
-// schema or the pandas metadata that they add to the footer.
+// Interprets the column types of a Parquet file. Parquet has no duration type and INT96 times have no time zone, so
+// writers record both in the Arrow schema or pandas metadata in the footer.
 import { type FileMetaData, type SchemaElement, type SchemaTree, parquetSchema } from 'hyparquet'
 import { z } from 'zod'
 
@@ -24,9 +24,9 @@ const Pandas = z.object({
 
 export class ParquetSchema {
   readonly fields: readonly SchemaField[]
-  /** fastparquet stores an index without a name as the column `index`. */
+  /** fastparquet stores an unnamed index as the column `index`. */
   readonly hasRowIndex: boolean
-  /** Whether an INT96 column was looked up whose time zone nothing states. */
+  /** Set once an INT96 column without time zone metadata has been looked up. */
   guessesZone = false
   readonly #tree: SchemaTree
   readonly #children = new Map<SchemaTree, ReadonlyMap<string, SchemaTree>>()
@@ -51,7 +51,7 @@ export class ParquetSchema {
       const schema = new ArrowSchema(Buffer.from(encoded, 'base64'))
       return new ParquetSchema(metadata, (path) => schema.timeTypeAt(path))
     } catch {
-      // The file is complete without it, and a newer Arrow may have types that are not known here.
+      // The Arrow schema is optional, and a newer Arrow version may use unsupported types.
       return new ParquetSchema(metadata, () => undefined)
     }
   }
@@ -70,7 +70,7 @@ export class ParquetSchema {
     return type === 'datetime' ? 'local' : 'instant'
   }
 
-  /** A path has names for records and numbers for lists. */
+  /** The path uses names for record fields and indices for list items. */
   #elementAt(path: readonly string[]): SchemaElement | undefined {
     let node: SchemaTree | undefined = this.#tree
     for (const key of path) {
@@ -87,7 +87,7 @@ export class ParquetSchema {
   }
 }
 
-/** Fields of a record are columns of their own. */
+/** Flattens records into one column per field. */
 function listFields(tree: SchemaTree): SchemaField[] {
   return tree.children.flatMap((child) =>
     child.children.length > 0 && !isList(child)

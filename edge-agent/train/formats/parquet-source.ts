@@ -1,4 +1,4 @@
-// The columns of a Parquet file, part by part. What the library says of a file stays here: it may quote it.
+// Reads the columns of a Parquet file in parts. Library errors may quote file contents; never pass them on.
 import type { FileHandle } from 'node:fs/promises'
 import { brotliDecompressSync, gunzipSync, zstdDecompressSync } from 'node:zlib'
 
@@ -21,7 +21,7 @@ import { type Cells, MAXIMUM_NESTING, type ReadBatch, decoding, readBytes } from
 import { decompressLz4Block, decompressLz4Hadoop } from './lz4.ts'
 import { pagesOf } from './parquet-pages.ts'
 
-/** What a page says that it holds; nothing may be less for Node.js. */
+/** Caps the output at the page's declared size. Node.js requires a limit of at least 1. */
 const atMost = (bytes: number) => ({ maxOutputLength: Math.max(1, bytes) })
 const COMPRESSORS: Compressors = {
   GZIP: (bytes, length) => gunzipSync(bytes, atMost(length)),
@@ -32,7 +32,7 @@ const COMPRESSORS: Compressors = {
 }
 const COMPRESSIONS = new Set(['UNCOMPRESSED', 'SNAPPY', ...Object.keys(COMPRESSORS)])
 
-/** Times stay counts: a Date would cut them to milliseconds. */
+/** Keeps times as raw ticks, because a Date would truncate them to milliseconds. */
 const keep = (count: unknown): unknown => count
 const PARSERS = {
   ...DEFAULT_PARSERS,
@@ -45,7 +45,7 @@ const PARSERS = {
 interface Group {
   readonly first: number
   readonly rows: number
-  /** By top-level column. */
+  /** Keyed by top-level column. */
   readonly chunks: ReadonlyMap<string, readonly ColumnMetaData[]>
 }
 
@@ -68,7 +68,7 @@ export class ParquetSource {
     for (const { columns, num_rows } of metadata.row_groups.filter((group) => group.num_rows > 0)) {
       const chunks = columns.map(({ meta_data, file_path }) => {
         if (meta_data && !file_path) return meta_data
-        throw new Unreadable('its columns are encrypted or lie in other files; write one plain file')
+        throw new Unreadable('its columns are encrypted or stored in other files; write one plain file')
       })
       const byColumn = Map.groupBy(chunks, (chunk) => chunk.path_in_schema[0] ?? '')
       this.#groups.push({ first: this.rows, rows: Number(num_rows), chunks: byColumn })
@@ -80,7 +80,7 @@ export class ParquetSource {
   static async open(handle: FileHandle, maximumBytes: number): Promise<ParquetSource> {
     const { size: byteLength } = await handle.stat()
     const slice = async (start: number, end = byteLength) => {
-      if (start < 0 || end > byteLength) throw new Error('outside of the file')
+      if (start < 0 || end > byteLength) throw new Error('read is out of bounds')
       return await readBytes(handle, start, end)
     }
     const file = { byteLength, slice }
@@ -90,13 +90,13 @@ export class ParquetSource {
     )
   }
 
-  /** Of the first column. */
+  /** The codec of the first column. */
   get compression(): string | undefined {
     const codec = this.metadata.row_groups[0]?.columns[0]?.meta_data?.codec
     return codec === 'UNCOMPRESSED' ? undefined : codec?.toLowerCase()
   }
 
-  /** One for each row group. */
+  /** Returns one batch per row group. */
   batches(columns: ReadonlySet<string>): ReadBatch[] {
     this.#check(this.#groups.flatMap(({ chunks }) => [...columns].flatMap((name) => chunks.get(name) ?? [])))
     return this.#groups.map((group) => (column) => this.#read(column, group))
@@ -126,7 +126,7 @@ export class ParquetSource {
       const cells = await decoding('Parquet', () => {
         const part = parts.next()
         if (part.done === true || first + part.value.length > group.first + group.rows)
-          throw new Error('a column has other rows than its row group')
+          throw new Error('column length differs from the row group length')
         return part.value
       })
       yield { first, cells }
@@ -134,7 +134,7 @@ export class ParquetSource {
     }
   }
 
-  /** A plain column comes page by page. */
+  /** Flat columns are read page by page, nested ones whole. */
   async #open(column: string, group: Group): Promise<Iterator<ArrayLike<unknown>>> {
     const [tree, [chunk] = []] = [this.#columns.get(column), group.chunks.get(column)]
     if (!tree || !chunk) throw new Error('a row group lacks a column')
@@ -145,7 +145,9 @@ export class ParquetSource {
     return pagesOf(bytes, { ...chunk, ...form, parsers: PARSERS, compressors: COMPRESSORS }, group.rows)
   }
 
-  /** Records and lists. The library sees only this column and row group, or each call would cost as much as the whole footer. */
+  /**
+   * Reads a nested column. Passes the library only this column and row group, or each call would scan the whole footer.
+   */
   async #assemble(column: string, { chunks, rows }: Group, rowEnd: number): Promise<ArrayLike<unknown>[]> {
     const columns = (chunks.get(column) ?? []).map((meta_data) => ({ meta_data, file_offset: 0n }))
     const metadata = {
@@ -158,7 +160,7 @@ export class ParquetSource {
       row_groups: [{ columns, num_rows: BigInt(rows), total_byte_size: 0n }],
     }
     const parts: ArrayLike<unknown>[] = []
-    // An error in onChunk would end the process.
+    // Only collect here: an exception in onChunk would crash the process.
     const onChunk = ({ columnData }: ColumnData): unknown => parts.push(columnData)
     await parquetRead({
       file: this.#file,
@@ -176,7 +178,7 @@ function flatten({ element, children }: SchemaTree): SchemaElement[] {
   return [element, ...children.flatMap(flatten)]
 }
 
-/** Before anything recurses into the schema, which is stored depth first. */
+/** Must run before any recursion into the schema, which is stored depth first. */
 function checkNesting(schema: readonly SchemaElement[]): void {
   const childrenLeft: number[] = []
   for (const { num_children = 0 } of schema) {

@@ -1,10 +1,9 @@
-// Reads Parquet files, column by column and only the ones that are wanted.
+// Reads a Parquet file column by column, skipping unused columns.
 import { open } from 'node:fs/promises'
 
 import { namesOf, placesOf, renamed } from '../table/places.ts'
 import type { Rows } from '../table/rows.ts'
-import type { TableSettings } from '../table/settings.ts'
-import type { Limits } from '../table/together.ts'
+import type { Limits, TableSettings } from '../table/settings.ts'
 import { withReport } from '../windows/report.ts'
 import { readColumnar } from './columnar.ts'
 import { ParquetSchema } from './parquet-schema.ts'

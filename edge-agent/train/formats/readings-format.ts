@@ -1,11 +1,12 @@
-// The version marker of a readings database: SQLite's user_version. Its default, 0, means 1, so writers leave it alone.
+// The format version of a readings database is SQLite's user_version. The default 0 means version 1, so writers do not
+// set it.
 import type { DatabaseSync } from 'node:sqlite'
 
 import { describeNewerFormat } from '#federation/format-version.ts'
 
 import { Unreadable } from '../table/unreadable.ts'
 
-/** The collector's own state, which is not data. The suffix is the format version; a release that does not know the table ignores it. */
+/** Holds collector state, not readings. The suffix is the format version; older releases ignore an unknown table. */
 export const STATE_TABLE = 'collector_state_v1'
 
 /** The message has no file name and no reading, so it may leave the node. */

@@ -5,11 +5,10 @@ import { DatabaseSync } from 'node:sqlite'
 
 import { expect, it, onTestFinished } from 'vitest'
 
-import type { TableSettings } from '../table/settings.ts'
-import type { Limits } from '../table/together.ts'
+import type { Limits, TableSettings } from '../table/settings.ts'
 import { readReadings } from './readings.ts'
 
-it('rejects the readings of a newer release, and names their format', async () => {
+it('rejects a readings database from a newer release and reports its format version', async () => {
   const folder = await mkdtemp(join(tmpdir(), 'readings-'))
   onTestFinished(async () => await rm(folder, { recursive: true }))
   const file = join(folder, 'sensor.sqlite')

@@ -1,9 +1,8 @@
-// Reads the rows that a collector keeps of a sensor. Before the first of them there may be no file yet.
+// Reads a sensor's readings from the collector's database. The file may not exist before the first reading.
 import { stat } from 'node:fs/promises'
 
 import type { Rows } from '../table/rows.ts'
-import type { TableSettings } from '../table/settings.ts'
-import type { Limits } from '../table/together.ts'
+import type { Limits, TableSettings } from '../table/settings.ts'
 import { Unreadable } from '../table/unreadable.ts'
 import { readSqlite } from './sqlite.ts'
 

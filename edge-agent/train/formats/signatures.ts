@@ -1,4 +1,4 @@
-// Recognises binary formats by their first bytes.
+// Detects binary formats by their magic bytes.
 
 const SIGNATURES = [
   ['PAR1', 'Parquet'],
@@ -13,16 +13,16 @@ export type BinaryFormat = (typeof SIGNATURES)[number][1]
 export const SIGNATURE_BYTES = 16
 const CONTROL = /[^\t\n\r -\u00FF]/
 
-/** Undefined for text. */
+/** Returns undefined for text files. */
 export function binaryFormatOf(bytes: Buffer): BinaryFormat | undefined {
   if (isArrowStream(bytes)) return 'Arrow'
   const start = bytes.toString('latin1', 0, SIGNATURE_BYTES)
-  // A column name may begin with PAR1. These formats have a control character in their first bytes, unless cut off.
+  // A CSV column name may start with PAR1. Real binary files have a control character early on, unless truncated.
   if (start !== 'PAR1' && !CONTROL.test(start)) return undefined
   return SIGNATURES.find(([signature]) => start.startsWith(signature))?.[1]
 }
 
-/** A stream has no magic number. It begins with a marker, the length of its schema, and a small offset into that. */
+/** An Arrow stream has no magic number. It starts with a continuation marker, the schema length and a small offset. */
 function isArrowStream(bytes: Buffer): boolean {
   if (bytes.length < 12 || bytes.readInt32LE(0) !== -1) return false
   const [length, offset] = [bytes.readUInt32LE(4), bytes.readUInt32LE(8)]

@@ -1,5 +1,5 @@
-// Runs a query in a process of its own. One step of a view can sort or recurse without end, Node.js cannot interrupt SQLite, and a
-// process does not exit while one of its threads computes. This process ends as soon as its parent does, or the thread that started it.
+// Runs a query in a child process. One step of a view can sort or recurse forever, Node.js cannot interrupt SQLite, and
+// a process cannot exit while one of its threads is busy. The child exits as soon as its parent process or thread does.
 import { spawn } from 'node:child_process'
 import type { Readable, Writable } from 'node:stream'
 import { deserialize } from 'node:v8'
@@ -15,7 +15,7 @@ interface Query {
   readonly batchRows: number
 }
 
-/** A batch without rows is the last. The error has only SQLite's code and what that means. */
+/** An empty batch ends the stream. An error carries only SQLite's code and the code's description. */
 interface Batch {
   readonly rows: unknown[][]
   readonly error?: { readonly errcode: number | undefined; readonly errstr: string | undefined }
@@ -23,18 +23,18 @@ interface Batch {
 
 export async function* queryInProcess(query: Query): AsyncGenerator<readonly unknown[][]> {
   const child = spawn(process.execPath, ['--eval', `(${serveQuery.toString()})()`], {
-    // Rows come on descriptor 3. Starting a Worker makes standard output non-blocking, and a full pipe would then cut a batch short.
+    // Rows use descriptor 3: starting a Worker makes stdout non-blocking, so a full pipe would truncate a batch.
     stdio: ['pipe', 'ignore', 'ignore', 'pipe'],
   })
   const [input, , , batches] = child.stdio as [Writable, null, null, Readable, undefined]
-  // Every failure also ends the output.
+  // Every failure also closes the output, which `receive` reports.
   for (const emitter of [child, input]) emitter.on('error', () => undefined)
   await using output = fromStream(batches, Infinity)
   const receive = async (bytes: number): Promise<Buffer> => {
     const buffer = Buffer.allocUnsafe(bytes)
     if (await readFully(output, buffer)) return buffer
     throw new Unreadable(
-      'the process that reads its view ended early; check the memory limit, or copy the view to a table',
+      'the process that reads its view exited unexpectedly; check the memory limit, or copy the view to a table',
     )
   }
   try {
@@ -50,7 +50,7 @@ export async function* queryInProcess(query: Query): AsyncGenerator<readonly unk
   }
 }
 
-/** Its source is the program of the process, so it can use nothing else of this file. */
+/** Runs as the child's whole program via toString(), so it must not reference anything else in this file. */
 function serveQuery(): void {
   const { readSync, writeFileSync } = process.getBuiltinModule('node:fs')
   const { DatabaseSync } = process.getBuiltinModule('node:sqlite')

@@ -1,4 +1,4 @@
-// Reading a database never keeps a process from ending.
+// Reading a database must never prevent the process from exiting.
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtemp, rm } from 'node:fs/promises'
@@ -84,7 +84,7 @@ it('waits for a writer without blocking the thread', async () => {
   expect((await reading).rows).toBe(1)
 })
 
-it('handles SIGTERM during a view that never gives a row, and leaves no query running', async () => {
+it('exits on SIGTERM during an endless view and leaves no query running', async () => {
   const { path, database } = create(
     'stuck',
     `CREATE TABLE t (y); INSERT INTO t VALUES (0); CREATE VIEW v AS ${NUMBERS} SELECT max(x) AS x, y FROM t, n`,

@@ -1,34 +1,32 @@
-// Reads a table of an SQLite database, and leaves the database as it is, also while somebody writes to it.
+// Reads a table or view of an SQLite database without modifying it. Safe to run concurrently with a writer.
 import { existsSync } from 'node:fs'
 import { open, realpath, stat } from 'node:fs/promises'
 import { DatabaseSync } from 'node:sqlite'
 import { setImmediate, setTimeout } from 'node:timers/promises'
 import { pathToFileURL } from 'node:url'
 
-import { Mismatch } from '../table/header.ts'
 import type { Rows } from '../table/rows.ts'
-import { Unreadable } from '../table/unreadable.ts'
+import { Mismatch, Unreadable } from '../table/unreadable.ts'
 import { quote } from '../table/wording.ts'
-import type { Limits } from '../table/together.ts'
-import type { TableSettings } from '../table/settings.ts'
+import type { Limits, TableSettings } from '../table/settings.ts'
 import { STATE_TABLE, checkReadingsFormat } from './readings-format.ts'
 import { queryInProcess } from './sqlite-process.ts'
 import { TypedRows } from './typed-rows.ts'
 
-/** What the header says of a database with a write-ahead log, and where. */
+/** The header byte that marks WAL mode, and its offset. */
 const [LOG_VERSION, VERSION_AT] = [2, 18]
-/** For a writer that is at it. */
+/** Timeout and poll interval while a writer holds the lock. */
 const [BUSY_MS, RETRY_MS] = [10_000, 10]
-/** Then others of this thread have a turn. */
+/** Yield to the event loop after this many cells. */
 const CELLS_AT_ONCE = 10_000
 const TABLES =
   "SELECT name, type FROM sqlite_schema WHERE type IN ('table', 'view') AND name NOT LIKE 'sqlite\\_%' ESCAPE '\\'"
 const [BUSY, CANNOT_OPEN] = [5, 14]
-/** While writers come and go. */
+/** A read is retried if a writer opens or closes the database meanwhile. */
 const MOST_ATTEMPTS = 10
 
 export async function readSqlite(path: string, settings: TableSettings, limits: Limits): Promise<Rows> {
-  // A log lies beside the database, not beside a link to it.
+  // The WAL file is next to the real database file, not next to a symlink.
   const file = await realpath(path)
   for (let attempt = 1; attempt <= MOST_ATTEMPTS; attempt++) {
     const before = await stateOf(file)
@@ -41,13 +39,13 @@ export async function readSqlite(path: string, settings: TableSettings, limits: 
       if (!mayBeOfWriter || (await isAsBefore())) throw understood(error)
     }
   }
-  throw new Unreadable('somebody opens and closes it all the time')
+  throw new Unreadable('a writer opened or closed it during every read attempt')
 }
 
 interface State {
-  /** It may have a log, but has none: nobody has it open. */
+  /** The database is in WAL mode but has no WAL file, so no connection has it open. */
   readonly isAlone: boolean
-  /** By whoever came or went: the last one to go puts the log into the database. */
+  /** Changes when a writer connects (the sign flips) or the last one disconnects and checkpoints the WAL. */
   readonly changedNs: bigint
 }
 
@@ -70,11 +68,11 @@ async function readAt(
   limits: Limits,
 ): Promise<Rows> {
   const location = pathToFileURL(file)
-  // To read a log, SQLite needs files beside the database. Where there is no log, it need not make them.
+  // Reading in WAL mode creates files next to the database. Without a WAL, immutable mode avoids that.
   if (isAlone) location.search = 'immutable=1'
   using database = new DatabaseSync(location, { readOnly: true })
   await beginReading(database)
-  // Users' own databases may use user_version for anything.
+  // A user's own database may use user_version for anything.
   if (settings.collected) checkReadingsFormat(database)
   const { name, type } = tableIn(database, settings.sqlite?.table)
   const table = identifier(name)
@@ -86,12 +84,12 @@ async function readAt(
   const wanted = names.map((column, index) => (rows.columns.has(index) ? identifier(column) : 'NULL'))
   const lastRow = settings.collected ? lastRowOf(database, table, settings.lastRow) : undefined
   const where = lastRow === undefined ? '' : ` WHERE rowid <= ${lastRow}`
-  // Last column first: SQLite then parses a row's header once, instead of reading it again for each column of a wide row.
-  // An index has an order of its own.
+  // Selecting the last column first makes SQLite parse each row's header once instead of once per column.
+  // NOT INDEXED keeps rowid order.
   const sql = `SELECT ${wanted.toReversed().join(', ')} FROM ${table} NOT INDEXED${where}`
   const batchRows = Math.ceil(CELLS_AT_ONCE / names.length)
   if (type === 'view') {
-    // A writer that waits for this lock would keep the other process out.
+    // Release the lock: a writer waiting for it would block the child process.
     database.exec('COMMIT')
     await addRows(rows, queryInProcess({ location: location.href, sql, timeoutMs: BUSY_MS, batchRows }))
   } else {
@@ -105,7 +103,7 @@ async function readAt(
   }
 }
 
-/** Takes the read lock. SQLite's own timeout would block the thread, which could then not be stopped. */
+/** Takes the read lock by polling. SQLite's busy timeout would block the thread, which could then not be stopped. */
 async function beginReading(database: DatabaseSync): Promise<void> {
   database.exec('BEGIN')
   for (let waited = 0; ; waited += RETRY_MS) {
@@ -142,7 +140,7 @@ async function* query(
   yield rows
 }
 
-/** @param batches rows with their last cell first  @param count of all rows, if that is known */
+/** @param batches rows with their cells in reverse order  @param count total number of rows, if known */
 async function addRows(
   rows: TypedRows,
   batches: AsyncIterable<Iterable<unknown[]>>,
@@ -157,19 +155,19 @@ async function addRows(
   }
 }
 
-/** Collectors append rows and delete the oldest: a row keeps its number, and later ones have higher numbers. */
+/** Collectors only append rows and delete the oldest, so rowids are stable and increasing. */
 function lastRowOf(database: DatabaseSync, table: string, wanted = Infinity): number {
   const newest = database.prepare(`SELECT max(rowid) AS newest FROM ${table}`).get()?.['newest']
   return Math.min(Number(newest ?? 0), wanted)
 }
 
-/** @param wanted what the manifest says */
+/** @param wanted the data set's sqlite.table */
 function tableIn(database: DatabaseSync, wanted: string | undefined): { name: string; type: string } {
   const all = database.prepare(TABLES).all() as { name: string; type: string }[]
   if (wanted !== undefined) {
     const found = all.find(({ name }) => name === wanted)
     if (found) return found
-    throw new Mismatch(`it has no table ${quote(wanted)}, but ${all.length} others`)
+    throw new Mismatch(`table ${quote(wanted)} is not among its ${all.length} tables and views`)
   }
   const [first, ...others] = all.filter(({ name, type }) => type === 'table' && name !== STATE_TABLE)
   if (first && others.length === 0) return first
@@ -181,14 +179,14 @@ function identifier(name: string): string {
   return `"${name.replaceAll('"', '""')}"`
 }
 
-/** SQLite's messages may quote the database; what its codes mean does not. */
+/** SQLite's error messages may quote the database, so only the description of the error code is passed on. */
 function understood(error: unknown): unknown {
   const errcode = codeOf(error)
   if (errcode === undefined) return error
   const { errstr } = error as { errstr?: string }
   const remedy =
     errcode === CANNOT_OPEN
-      ? '; it has a write-ahead log that nobody keeps open: run PRAGMA wal_checkpoint(TRUNCATE) on the node'
+      ? '; it has a write-ahead log that no process has open: run PRAGMA wal_checkpoint(TRUNCATE) on the node'
       : ''
   return new Unreadable(`SQLite cannot read it: ${errstr}${remedy}`)
 }

@@ -1,18 +1,16 @@
-// Reads a text file, compressed or not, as CSV or as JSON lines.
+// Reads a plain or compressed text file as CSV or JSON lines.
 import { contentOf } from '../table/content.ts'
 import type { Detected } from '../table/detected.ts'
-import { Mismatch } from '../table/header.ts'
 import { notesOf } from '../table/notes.ts'
 import type { Rows } from '../table/rows.ts'
-import type { TableSettings } from '../table/settings.ts'
+import type { Limits, TableSettings } from '../table/settings.ts'
 import { ManyShortRows } from '../table/short-rows.ts'
 import { type Leniency, TableReader } from '../table/table-reader.ts'
-import type { Limits } from '../table/together.ts'
-import { Unreadable } from '../table/unreadable.ts'
+import { Mismatch, Unreadable } from '../table/unreadable.ts'
 import { JsonLinesReader, looksLikeJson } from './json-lines.ts'
 import { binaryFormatOf } from './signatures.ts'
 
-const PACKED = 'only text may be compressed with gzip or zstd; unpack it'
+const PACKED = 'only text files may be compressed with gzip or zstd; decompress it'
 const RETURNS_AS_SPACES = 'carriage returns inside lines are read as spaces'
 
 interface Attempt extends Leniency {
@@ -39,11 +37,11 @@ export async function readText(path: string, settings: TableSettings, limits: Li
   if (!attempt) return first
   const second = await read(attempt).catch(() => undefined)
   if (second && second.rows >= first.rows && countBroken(second) < countBroken(first)) return second
-  // The second attempt has overwritten the caller's key columns.
+  // The second attempt overwrote the caller's key columns, so read again.
   return settings.extraKeys ? await read({}) : first
 }
 
-/** Short rows come last: the halves of a line with a carriage return in it look like them. */
+/** Retries with lenient options. Short rows are allowed last, because a stray carriage return also produces them. */
 async function recover(error: unknown, read: Read, start: string): Promise<Rows> {
   const hasShortRows = error instanceof ManyShortRows
   if (!hasShortRows && !(error instanceof Unreadable || error instanceof Mismatch)) throw error
@@ -54,7 +52,7 @@ async function recover(error: unknown, read: Read, start: string): Promise<Rows>
   return await read({ ...attempt, allowsShortRows: true })
 }
 
-/** Release 0.1.0 ended lines at LF only. Undefined if that makes no difference to the start of the file. */
+/** Emulates release 0.1.0, which ended lines at LF only. Undefined if that makes no difference for the first chunk. */
 function attemptOfFirstRelease(start: string): Attempt | undefined {
   const [hasReturnsAsSpaces, allowsZeros] = [hasReturnsInLines(start), hasZeroInFirstLine(start)]
   return hasReturnsAsSpaces || allowsZeros ? { hasReturnsAsSpaces, allowsZeros } : undefined
@@ -89,18 +87,20 @@ function countBroken({ skipped }: Rows): number {
   return skipped?.brokenLine ?? 0
 }
 
-/** Log rotation can cut off the start of the first line, which then looks like CSV. */
+/** Log rotation can truncate the start of the first line, which then looks like CSV. */
 function hasObjectInSecondLine(text: string): boolean {
   const [first = '', second = ''] = text.split('\n', 2)
   return !looksLikeJson(Buffer.from(first, 'latin1')) && /^\{\s*".*\}$/.test(second.trim())
 }
 
-/** `paste` leaves a CR before a comma when it joins files from Windows. There it is white space, and only LF ends a line. */
+/**
+ * `paste` leaves a CR before the comma when it joins CRLF files. The CR is then whitespace, and only LF ends a line.
+ */
 function hasReturnsInLines(text: string): boolean {
   return text.includes('\n') && /\r[^\n]/.test(text)
 }
 
-/** A column name may contain a byte of 0, which otherwise marks a line that was cut off. */
+/** A column name may contain a NUL byte, which otherwise marks a truncated line. */
 function hasZeroInFirstLine(text: string): boolean {
   return text.trimStart().split('\n', 1).join().includes('\0')
 }

@@ -1,34 +1,34 @@
-// The number of a cell that has a type: the same that a CSV file with its text would give.
+// Converts a typed cell to the number that the same value would yield in a CSV file.
 import { CellReader } from '../table/cell-reader.ts'
 import type { KeyRole, Role } from '../table/columns.ts'
-import { Mismatch } from '../table/header.ts'
 import type { Unit } from '../table/problems.ts'
 import type { TableSettings } from '../table/settings.ts'
+import { Mismatch } from '../table/unreadable.ts'
 import type { Trouble } from '../table/wording.ts'
 
 const LARGEST_FLOAT32 = (2 - 2 ** -23) * 2 ** 127
-/** Below, float32 sees all that counts. */
+/** Values below this magnitude need no float32 precision check. */
 const LARGE = 1000
-/** Rows to look at: the first, and then some neighbours of each thousand. */
+/** The precision check samples the first 1000 rows, then 16 consecutive rows of every 1024. */
 const [FIRST_ROWS, OF_ROWS, SOME_ROWS] = [1000, 1024, 16]
 
 const NOT_ONE_VALUE: Trouble = {
   what: 'holds a list, an object or bytes',
-  remedies: ['name the numbers inside by their path, such as payload.temperature'],
+  remedies: ['name nested numbers by their path, such as payload.temperature'],
 }
-const AS_NUMBERS = 'write numbers as numbers, not as texts'
+const AS_NUMBERS = 'store numbers with a numeric type, not as strings'
 
-/** Refused cells that may wait for the rest of their rows. */
+/** Maximum number of invalid cells buffered until the rest of their rows is read. */
 const MAXIMUM_PENDING = 100_000
 
-/** The places of the rows that are skipped. */
+/** The line or row numbers of skipped rows. */
 interface SkippedPlaces {
   has(place: number): boolean
   add(place: number): unknown
 }
 
 interface Refusal {
-  /** Undefined where the cell is more than one value. */
+  /** Undefined if the cell is not a scalar. */
   readonly text: string | undefined
   readonly role: Role
   readonly place: number
@@ -37,11 +37,11 @@ interface Refusal {
 export class TypedCells {
   readonly #cells: CellReader
   readonly #skipped: SkippedPlaces
-  /** They reject the file, unless another cell causes their row to be skipped. */
+  /** Invalid cells that reject the file unless another cell causes their row to be skipped. */
   readonly #pending: Refusal[] = []
-  /** Rows of a sensor may lack values, which are for those who make samples of them. */
+  /** Sensor readings may have missing values; sample building handles them later. */
   readonly #isCollected: boolean
-  /** Labels of a sensor that are there, but no class of the model. */
+  /** Number of collected labels that are present but match no class. */
   #strange = 0
 
   constructor(settings: TableSettings, unit: Unit, skipped: SkippedPlaces) {
@@ -50,13 +50,13 @@ export class TypedCells {
     this.#cells = new CellReader(settings, unit)
   }
 
-  /** A number of a smaller magnitude needs no check: numberOf would return it as it is. */
+  /** Returns the magnitude below which toNumber would return a value unchanged, so that callers can skip it. */
   plainLimit(isFloat32: boolean): number {
     if (this.#cells.form.missing.numbers.length > 0) return 0
     return isFloat32 ? Infinity : LARGE
   }
 
-  /** NaN where there is none: then it may be missing, or a check throws. */
+  /** Returns NaN for a missing or invalid cell. Invalid cells are reported by `check`. */
   numberOf(cell: unknown, role: Role, place: number): number {
     if ((typeof cell === 'number' || typeof cell === 'bigint') && !role.classes) {
       const value = Number(cell)
@@ -75,13 +75,13 @@ export class TypedCells {
     return typeof cell === 'string' && !this.#cells.read(cell, role) && !this.#cells.skipReason(cell, role)
   }
 
-  /** Keeps a time, or whose the row is. */
+  /** Stores a time or group cell. */
   keep(cell: unknown, role: KeyRole, { row, place }: { readonly row: number; readonly place: number }): void {
     const text = textOf(cell)
     if (text === undefined || !role.key.put(row, text)) this.#refuse(text, role, place)
   }
 
-  /** Of a whole line or row. */
+  /** Records a fatal problem with a whole line or row. */
   complain(trouble: Trouble, place: number): void {
     this.#cells.complain(trouble, place)
     this.#cells.endLine(place)
@@ -91,7 +91,7 @@ export class TypedCells {
     this.#cells.skipBrokenLine(trouble, place)
   }
 
-  /** Reports the refused cells of rows that are not skipped. Call it once their labels and keys are read. */
+  /** Reports the invalid cells of rows that are not skipped. Call it after their labels and keys are read. */
   reportRefusals(): void {
     if (this.#pending.length === 0) return
     for (const { text, role, place } of this.#pending.splice(0)) {
@@ -103,8 +103,8 @@ export class TypedCells {
   }
 
   /**
-   * Throws when anything was wrong, and returns the notes and the counts of skipped rows.
-   * @param rows how many were read, without the skipped ones
+   * Throws if any problem was fatal; otherwise returns the notes and the counts of skipped rows.
+   * @param rows number of rows read, excluding skipped ones
    */
   check(rows: number): ReturnType<CellReader['check']> {
     this.reportRefusals()
@@ -113,10 +113,10 @@ export class TypedCells {
 
   checkLabels(labels: Float32Array): void {
     if (this.#strange > 0 && labels.every(Number.isNaN))
-      throw new Mismatch(`none of its ${this.#strange} labels is a class that the EdgeModel's outputs name`)
+      throw new Mismatch(`none of its ${this.#strange} labels is a class declared in the EdgeModel's outputs`)
   }
 
-  /** What float32 loses shows everywhere in a column. */
+  /** Precision loss affects a whole column, so a sample of rows is enough. */
   #lookAt(value: number, role: Role, place: number): void {
     if (Math.abs(value) < LARGE || (place > FIRST_ROWS && place % OF_ROWS >= SOME_ROWS)) return
     this.#cells.precision.note(role, place, value)
@@ -138,7 +138,7 @@ export class TypedCells {
   }
 }
 
-/** As a CSV file has it. Undefined where it is more than one value. */
+/** Formats the cell as in a CSV file. Returns undefined if it is not a scalar. */
 function textOf(cell: unknown): string | undefined {
   if (typeof cell === 'string') return cell
   if (cell === null || cell === undefined) return ''

@@ -1,8 +1,7 @@
-// Makes the table of a model from typed cells that come column after column, or in blocks, from a file that says how many rows it has.
+// Builds a table from typed cells that arrive by column or in blocks. The row count must be known in advance.
 import type { KeyRole, Role } from '../table/columns.ts'
 import type { Rows } from '../table/rows.ts'
-import type { TableSettings } from '../table/settings.ts'
-import type { Limits } from '../table/together.ts'
+import type { Limits, TableSettings } from '../table/settings.ts'
 import { TypedCells } from './typed-cells.ts'
 import { TypedLayout, tooManyRows } from './typed-layout.ts'
 import { type Block, TypedPart } from './typed-part.ts'
@@ -13,7 +12,7 @@ export class TypedColumns {
   readonly #labels: TypedPart
   readonly #features: TypedPart
   readonly #keys: ReadonlyMap<number, readonly KeyRole[]>
-  /** 1 for each row that is skipped. */
+  /** 1 for each skipped row. */
   readonly #skipped: Uint8Array
 
   constructor(
@@ -37,7 +36,7 @@ export class TypedColumns {
     this.#keys = Map.groupBy(keys, ({ column }) => column)
   }
 
-  /** What is read of the file, in the best order to fill it. */
+  /** The file columns to read, in the recommended fill order. */
   get columns(): ReadonlySet<number> {
     return this.#layout.columns
   }
@@ -46,12 +45,12 @@ export class TypedColumns {
     return this.#features.uses(column) || this.decidesSkipping(column)
   }
 
-  /** Fill these first: a bad feature in a skipped row does not reject the file. */
+  /** Fill these columns first, so that an invalid feature in a skipped row does not reject the file. */
   decidesSkipping(column: number): boolean {
     return this.#labels.uses(column) || this.#keys.has(column)
   }
 
-  /** @param first row of the cells, from 0 */
+  /** @param first zero-based row index of the first cell */
   fill(column: number, first: number, cells: ArrayLike<unknown>): void {
     const cellAt = (row: number): unknown => cells[row]
     this.fillBlock({ firstRow: first, rows: cells.length, firstColumn: column, columns: 1, cellAt })

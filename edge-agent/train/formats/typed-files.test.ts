@@ -1,4 +1,4 @@
-// What only some formats have. Files in testdata/ were written by pandas, pyarrow and NumPy.
+// Format-specific features. The files in testdata/ were written by pandas, pyarrow and NumPy.
 import { mkdtemp, readFile, readdir, readlink, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -34,10 +34,10 @@ async function read(path: string, label: string, options: Partial<TableOptions> 
   }
 }
 const messageFor = async (...given: Parameters<typeof read>): Promise<string> =>
-  await read(...given).then(() => 'it was read', String)
+  await read(...given).then(() => 'no error', String)
 
-describe('a Parquet file', () => {
-  it('has numbers of many types, also inside of records and lists', async () => {
+describe('Parquet', () => {
+  it('reads many numeric types, including inside records and lists', async () => {
     const featureColumns = ['count', 'price', 'small', 'payload.t', 'payload.inside.v', 'list.1']
     const optionalColumns = ['price', 'payload.t']
     const { features, labels } = await read(PANDAS, 'open', { featureColumns, optionalColumns })
@@ -46,10 +46,10 @@ describe('a Parquet file', () => {
   })
 
   it.each([
-    { name: 'a moment', column: 'moment', want: '2026-03-04T12:00:00.000Z' },
-    { name: 'what a clock showed', column: 'local', want: '2026-03-04T12:00:00.000Z' },
-    { name: 'a day', column: 'day', want: '2026-03-03T23:00:00.000Z' },
-  ])('has times: $name', async ({ column, want }) => {
+    { name: 'an instant', column: 'moment', want: '2026-03-04T12:00:00.000Z' },
+    { name: 'a local time', column: 'local', want: '2026-03-04T12:00:00.000Z' },
+    { name: 'a date', column: 'day', want: '2026-03-03T23:00:00.000Z' },
+  ])('reads $name as a timestamp', async ({ column, want }) => {
     const time = { column, format: 'Auto', timeZone: 'Europe/Berlin' } as const
     const labelClasses = ['rain', 'sun']
     const { begin, labels } = await read(PANDAS, 'kind', { time, labelClasses, featureColumns: ['count'] })
@@ -57,25 +57,25 @@ describe('a Parquet file', () => {
     expect(labels).toEqual([1, 0, 1])
   })
 
-  it('names what is no number, and leaves out the row labels of pandas', async () => {
+  it('reports non-numeric columns and ignores the pandas index', async () => {
     const message = await messageFor(PANDAS, 'open')
-    expect(message).toContain('row 1, column 1 is not a number but a date or time (and 2 more rows like it)')
+    expect(message).toContain('row 1, column 1 is a date or time, not a number (and 2 more rows like it)')
     expect(message).toContain('row 1, column 8 is not a number (and 2 more rows like it)')
     expect(message).not.toContain('column 13')
   })
 
-  it('is refused where it breaks off', async () => {
+  it('rejects a truncated file', async () => {
     const path = join(folder, 'part.parquet')
     const content = await readFile(PANDAS)
     for (const end of [4, 2000, content.length - 1]) {
       await writeFile(path, content.subarray(0, end))
-      expect(await messageFor(path, 'open')).toContain('it is not a whole Parquet file')
+      expect(await messageFor(path, 'open')).toContain('it is not a valid Parquet file')
     }
   })
 })
 
-describe('arrays of NumPy', () => {
-  it('have a column for each value of a row, and leave out what has other rows', async () => {
+describe('NumPy', () => {
+  it('flattens each row into columns and skips arrays with a different row count', async () => {
     const { features, labels, featureColumns } = await read(ARRAYS, 'y')
     expect(featureColumns).toEqual([
       ...['x.0.0', 'x.0.1', 'x.1.0', 'x.1.1', 'x.2.0', 'x.2.1'],
@@ -85,12 +85,12 @@ describe('arrays of NumPy', () => {
     expect(labels).toEqual([1, 0])
   })
 
-  it('are found by other names, too', async () => {
+  it('applies column renames', async () => {
     const { features } = await read(ARRAYS, 'kind', { rename: { y: 'kind' }, featureColumns: ['x.2.1'] })
     expect(features).toEqual([5, 11])
   })
 
-  it('leave no file open, whatever is wrong', async () => {
+  it('closes the file after every kind of error', async () => {
     const open = async (): Promise<string[]> => {
       const files = (await readdir('/proc/self/fd')).map(
         async (name) => await readlink(`/proc/self/fd/${name}`).catch(() => ''),
@@ -108,26 +108,30 @@ describe('arrays of NumPy', () => {
 
   const numbers = Buffer.from(Float32Array.of(1, 2, 3, 4, 5, 6).buffer)
   it.each([
-    { name: 'row after row', isFortran: false, features: [1, 2, 4, 5], labels: [3, 6] },
-    { name: 'column after column', isFortran: true, features: [1, 3, 2, 4], labels: [5, 6] },
-  ])('may lie $name', async ({ isFortran, features, labels }) => {
+    { name: 'row-major', isFortran: false, features: [1, 2, 4, 5], labels: [3, 6] },
+    { name: 'column-major', isFortran: true, features: [1, 3, 2, 4], labels: [5, 6] },
+  ])('reads a $name array', async ({ isFortran, features, labels }) => {
     const path = join(folder, 'array.npy')
     await writeFile(path, npy("'<f4'", '(2, 3)', numbers, isFortran))
     expect(await read(path, '2')).toMatchObject({ features, labels, featureColumns: ['0', '1'] })
   })
 
   it.each([
-    { name: 'objects', content: npy("'|O'", '(2,)', numbers), want: 'an array holds objects of Python' },
+    { name: 'objects', content: npy("'|O'", '(2,)', numbers), want: 'an array holds Python objects' },
     {
       name: 'complex numbers',
       content: npy("'<c8'", '(2,)', numbers),
-      want: 'a type that is not known here',
+      want: 'an unsupported dtype',
     },
-    { name: 'too few bytes', content: npy("'<f4'", '(9, 9)', numbers), want: 'it is not a whole NumPy file' },
     {
-      name: 'a strange header',
+      name: 'too few bytes',
+      content: npy("'<f4'", '(9, 9)', numbers),
+      want: 'it is a truncated or corrupt NumPy file',
+    },
+    {
+      name: 'an invalid header',
       content: npy('[[]]', '(9, 9)', numbers),
-      want: 'whose elements are not known',
+      want: 'with an unsupported header',
     },
     {
       name: 'too many columns',
@@ -135,15 +139,15 @@ describe('arrays of NumPy', () => {
       want: 'more than 1048576 columns',
     },
     { name: 'too many rows', content: npy("'<f4'", '(2000000, 2)', numbers), want: 'more than 1000 rows' },
-  ])('are refused with $name', async ({ content, want }) => {
+  ])('rejects an array with $name', async ({ content, want }) => {
     const path = join(folder, 'wrong.npy')
     await writeFile(path, content)
     expect(await messageFor(path, '1')).toContain(want)
   })
 })
 
-describe('an SQLite database', () => {
-  /** Stays open, as that of a program that logs. */
+describe('SQLite', () => {
+  /** Creates a database and leaves it open, as a running logger would. */
   function open(name: string, statements: string): { path: string; database: DatabaseSync } {
     const path = join(folder, name)
     const database = new DatabaseSync(path)
@@ -152,7 +156,7 @@ describe('an SQLite database', () => {
   }
   const sqlite = (table: string) => ({ sqlite: { table } })
 
-  it('says which table where it has several; a view is one, too', async () => {
+  it('requires sqlite.table if there are several tables, and accepts a view', async () => {
     const { path, database } = open(
       'several.db',
       'CREATE TABLE a (x, y); CREATE TABLE b (x, y); INSERT INTO b VALUES (1, 2), (5, 6);' +
@@ -162,10 +166,12 @@ describe('an SQLite database', () => {
     expect(await messageFor(path, 'y')).toContain("it has 2 tables; name one in the data set's sqlite.table")
     expect((await read(path, 'y', sqlite('b'))).features).toEqual([1, 5])
     expect((await read(path, 'y', sqlite('half'))).features).toEqual([0.5, 2.5])
-    expect(await messageFor(path, 'y', sqlite('c'))).toContain('it has no table "c", but 3 others')
+    expect(await messageFor(path, 'y', sqlite('c'))).toContain(
+      'table "c" is not among its 3 tables and views',
+    )
   })
 
-  it('gives rows in their own order, whatever is indexed', async () => {
+  it('returns rows in insertion order regardless of indexes', async () => {
     const { path, database } = open(
       'indexed.db',
       'CREATE TABLE t (x, y); CREATE INDEX i ON t (x, y); INSERT INTO t VALUES (3, 0), (1, 1), (2, 0)',
@@ -174,7 +180,7 @@ describe('an SQLite database', () => {
     expect((await read(path, 'y')).features).toEqual([3, 1, 2])
   })
 
-  it('is read with its write-ahead log while it is written, and is left as it is', async () => {
+  it('reads a WAL database while it is being written and leaves no files behind', async () => {
     const { path, database } = open(
       'logged.db',
       'PRAGMA journal_mode = WAL; CREATE TABLE t (x, y); INSERT INTO t VALUES (1, 0)',
@@ -187,7 +193,7 @@ describe('an SQLite database', () => {
     expect((await readdir(folder)).filter((name) => name.startsWith('logged'))).toEqual(['logged.db'])
   })
 
-  it('is read again when its writer comes back meanwhile', async () => {
+  it('retries the read if a writer reopens the database meanwhile', async () => {
     const { path, database } = open(
       'returning.db',
       'PRAGMA journal_mode = WAL; CREATE TABLE t (x, y); INSERT INTO t VALUES (1, 0)',
@@ -195,7 +201,7 @@ describe('an SQLite database', () => {
     database.close()
     let writer: DatabaseSync | undefined
     const settings = {
-      // Asked for once the file is open.
+      // The reader calls this getter after it has opened the file.
       get table(): string {
         writer ??= open('returning.db', 'INSERT INTO t VALUES (2, 0)').database
         return 't'
@@ -205,7 +211,7 @@ describe('an SQLite database', () => {
     writer?.close()
   })
 
-  it('is refused without a word of its content when it is damaged', async () => {
+  it('rejects a corrupt database without quoting its contents', async () => {
     const { path, database } = open(
       'damaged.db',
       'CREATE TABLE secret (x, y); INSERT INTO secret VALUES (1, 0)',

@@ -1,13 +1,11 @@
-// Which columns of a file with names and types mean what to the model.
+// Maps the named columns of a typed file to features, labels and keys, and enforces the column limits.
 import { type Roles, rolesOf } from '../table/columns.ts'
-import { Mismatch } from '../table/header.ts'
 import type { Parts } from '../table/matrix.ts'
 import { notesOf } from '../table/notes.ts'
 import { absent, namesOf, placesOf, renamed } from '../table/places.ts'
 import type { Rows } from '../table/rows.ts'
-import type { Limits } from '../table/together.ts'
-import type { TableSettings } from '../table/settings.ts'
-import { Unreadable } from '../table/unreadable.ts'
+import type { Limits, TableSettings } from '../table/settings.ts'
+import { Mismatch, Unreadable } from '../table/unreadable.ts'
 import { quote } from '../table/wording.ts'
 import { RowKeyReader } from '../windows/row-keys.ts'
 
@@ -23,7 +21,7 @@ const MAXIMUM_NAME_CHARACTERS = 2 ** 27
 
 export function checkNameCharacters(count: number): void {
   if (count > MAXIMUM_NAME_CHARACTERS)
-    throw new Unreadable(`its column names have more than ${MAXIMUM_NAME_CHARACTERS} characters together`)
+    throw new Unreadable(`its column names have more than ${MAXIMUM_NAME_CHARACTERS} characters in total`)
 }
 
 export class TypedLayout {
@@ -34,7 +32,7 @@ export class TypedLayout {
   readonly #notes: readonly string[]
   #columns: ReadonlySet<number> | undefined
 
-  /** @param names of the columns, in the order of the file */
+  /** @param names column names in file order */
   constructor(names: readonly string[], settings: TableSettings, { maximumBytes, maximumRows }: Limits) {
     settings.onColumns?.(names)
     const columns = settings.rename ? renamed(names, settings.rename) : names
@@ -55,7 +53,7 @@ export class TypedLayout {
     this.#featureColumns = settings.featureColumns ?? features.map(({ column }) => columns[column] ?? '')
   }
 
-  /** What is read of the file. Labels and keys come first, as they decide which rows are skipped. */
+  /** The file columns to read. Labels and keys come first because they determine which rows are skipped. */
   get columns(): ReadonlySet<number> {
     const { features, labels, keys } = this.roles
     return (this.#columns ??= new Set([...labels, ...keys, ...features].map(({ column }) => column)))

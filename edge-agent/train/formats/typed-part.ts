@@ -1,4 +1,4 @@
-// The features or the labels of a table that is filled in blocks. Plain numbers are copied from array to array, not cell by cell.
+// The feature or label matrix of a table that is filled in blocks. Plain numbers are copied in bulk, not cell by cell.
 import type { Role } from '../table/columns.ts'
 import type { TypedCells } from './typed-cells.ts'
 
@@ -8,9 +8,9 @@ export interface Block {
   readonly rows: number
   readonly firstColumn: number
   readonly columns: number
-  /** Row and column count from the block's first. */
+  /** Row and column are relative to the block. */
   readonly cellAt: (row: number, column: number) => unknown
-  /** The same cells, if all are numbers. */
+  /** The same cells as a typed array, if all are numeric. */
   readonly numbers?: Numbers | undefined
 }
 
@@ -21,13 +21,13 @@ export interface NumberArray extends ArrayLike<number> {
 
 interface Numbers {
   readonly values: NumberArray
-  /** Distances in `values` to the next row and the next column. */
+  /** Strides in `values` to the next row and the next column. */
   readonly rowStep: number
   readonly columnStep: number
   readonly fitsFloat32: boolean
 }
 
-/** Adjacent columns of the file that go to adjacent places of a row. */
+/** Adjacent file columns that map to adjacent positions in an output row. */
 interface Run {
   readonly column: number
   readonly place: number
@@ -35,23 +35,23 @@ interface Run {
 }
 
 const NONE = -1
-/** Shorter runs are copied faster by a loop. */
+/** For shorter runs, a loop is faster than a bulk copy. */
 const BULK_LENGTH = 256
 const NOT_FINITE = [NaN, Infinity, -Infinity]
 
 export class TypedPart {
-  /** rows × roles, row after row. */
+  /** rows × roles, row-major. */
   readonly values: Float32Array
   readonly #roles: readonly Role[]
   readonly #cells: TypedCells
-  /** A column with classes is a run of its own. */
+  /** Each categorical column is a separate run. */
   readonly #runs: Run[] = []
-  /** For each column of the file, the index of its run. */
+  /** Maps each file column to the index of its run. */
   readonly #runOf: Int32Array
-  /** A model may take a column twice. */
+  /** Extra runs for columns that the model uses more than once. */
   readonly #repeats: Run[] = []
 
-  /** @param size of the file */
+  /** @param size dimensions of the file */
   constructor(roles: readonly Role[], size: { rows: number; columns: number }, cells: TypedCells) {
     this.values = new Float32Array(size.rows * roles.length)
     this.#roles = roles
@@ -81,7 +81,7 @@ export class TypedPart {
     }
   }
 
-  /** At least the runs that overlap the block, and never more than it has columns. */
+  /** Returns a superset of the runs that overlap the block, with at most one run per block column. */
   #findRuns({ firstColumn, columns }: Block): readonly Run[] {
     if (this.#runs.length <= columns) return this.#runs
     const indices = new Set(this.#runOf.subarray(firstColumn, firstColumn + columns))
@@ -117,7 +117,7 @@ export class TypedPart {
         continue
       for (let at = 0; at < length; at++) {
         const value = source[from + at * columnStep] as number
-        // NaN fails the comparison, too.
+        // NaN also fails this comparison.
         if (Math.abs(value) < limit) values[to + at] = value
         else
           values[to + at] = this.#cells.numberOf(value, this.#roles[place + at] as Role, firstRow + row + 1)
@@ -136,7 +136,7 @@ export class TypedPart {
   }
 }
 
-/** Returns whether all numbers are finite. */
+/** Copies the values and returns whether all are finite. */
 function copyFinite(source: NumberArray, target: Float32Array): boolean {
   target.set(source)
   return !NOT_FINITE.some((value) => target.includes(value))

@@ -1,10 +1,9 @@
-// Makes the table of a model from typed cells that come row after row.
+// Builds a table from typed cells that arrive row by row.
 import type { Role } from '../table/columns.ts'
 import { Matrix } from '../table/matrix.ts'
 import type { Unit } from '../table/problems.ts'
 import type { Rows } from '../table/rows.ts'
-import type { TableSettings } from '../table/settings.ts'
-import type { Limits } from '../table/together.ts'
+import type { Limits, TableSettings } from '../table/settings.ts'
 import { TypedLayout, tooManyRows } from './typed-layout.ts'
 import { TypedCells } from './typed-cells.ts'
 
@@ -12,11 +11,11 @@ export class TypedRows {
   readonly cells: TypedCells
   readonly #layout: TypedLayout
   readonly #matrix: Matrix
-  /** Features, or the tag and value of the long form. */
+  /** The features, or the tag and value columns in long form. */
   readonly #inputs: readonly Role[]
-  /** Of these and of the labels. */
+  /** Indices of the input and label columns. */
   readonly valueColumns: readonly number[]
-  /** Holds the current row, if it is skipped. */
+  /** Contains the current row's number if that row is skipped. */
   readonly #skipped = new Set<number>()
 
   constructor(
@@ -33,12 +32,12 @@ export class TypedRows {
     this.#matrix = new Matrix({ features: features.length, labels: labels.length, maximumRows })
   }
 
-  /** What is read of the file. */
+  /** The file columns to read. */
   get columns(): ReadonlySet<number> {
     return this.#layout.columns
   }
 
-  /** Whether an input or a label is among the cells. A status message may have another text under the label's name. */
+  /** Whether the row has any input or label. An unknown string in the label field alone indicates a status message. */
   hasValues(cellOf: (column: number) => unknown): boolean {
     const isPresent = ({ column }: Role): boolean => cellOf(column) !== undefined
     const isLabel = (role: Role): boolean =>
@@ -46,7 +45,7 @@ export class TypedRows {
     return this.#inputs.some(isPresent) || this.#layout.roles.labels.some(isLabel)
   }
 
-  /** Rejects a file that is known to have too many rows, before they are read. */
+  /** Rejects a file with too many rows before reading them. Returns the row count. */
   checkRowCount(countUpTo: (limit: number) => number): number {
     const { maximumRows } = this.#layout
     const count = countUpTo(maximumRows + 1)
@@ -56,9 +55,8 @@ export class TypedRows {
 
   /**
    * Returns false if the row is skipped.
-   * @param cellOf gives the cell of a column
-   * @param place for messages
-   * @param share how much of the file the rows so far are, if that is known
+   * @param place line or row number, for error messages
+   * @param share fraction of the file read so far, if known
    */
   add(cellOf: (column: number) => unknown, place: number, share?: number): boolean {
     const target = this.#matrix.target(share)

@@ -1,10 +1,10 @@
-// Typed times become ISO 8601 text, which keeps every digit: a Date has only milliseconds.
+// Formats typed timestamps as ISO 8601 strings with full precision; a Date has only milliseconds.
 
 const NANOSECONDS_PER_MS = 1_000_000n
 
 /**
- * Without an offset; append `Z` for an instant. Undefined outside the range of Date.
- * @param nanoseconds since 1970
+ * The result has no offset; append `Z` for an instant. Returns undefined outside the range of Date.
+ * @param nanoseconds since the Unix epoch
  */
 export function formatTime(nanoseconds: bigint): string | undefined {
   const rest = ((nanoseconds % NANOSECONDS_PER_MS) + NANOSECONDS_PER_MS) % NANOSECONDS_PER_MS

@@ -1,4 +1,5 @@
-// Decides what becomes of each line below the header that is not a usable row: it is counted under one reason, or it rejects the file.
+// Classifies each line below the header that is not a usable row: it is counted under one skip reason or rejects the
+// file.
 import { type SkipReason, type Skipped, countSkipped } from '#federation/wire/skipped.ts'
 
 import type { CellReader } from './cell-reader.ts'
@@ -14,23 +15,23 @@ import type { Line } from './spanning-lines.ts'
 import { NO_NUMBERS, type Trouble } from './wording.ts'
 
 const QUOTE: Trouble = { what: 'has a double quote that does not enclose a whole cell', remedies: [] }
-const SPLIT_FILE = 'put each part into a file of its own'
+const SPLIT_FILE = 'split the file into one file per part'
 const OTHER_HEADERS = {
-  reordered: { what: 'names the columns in another order than the header', remedies: [SPLIT_FILE] },
-  renamed: { what: 'names other columns than the header', remedies: [SPLIT_FILE] },
+  reordered: { what: 'lists the columns in a different order than the header', remedies: [SPLIT_FILE] },
+  renamed: { what: 'is a header with different columns', remedies: [SPLIT_FILE] },
 } satisfies Record<string, Trouble>
 const DECIMAL_COMMAS = 'a number with a decimal comma needs quotes where commas separate cells'
 
-/** Loggers write the unit and the kind of aggregation below the names, and some a description too. */
+/** Loggers write units, the aggregation type and sometimes a description below the header. */
 const MAX_UNIT_LINES = 3
 
 export class BadLines {
   readonly #header: Header
   readonly #cells: CellReader
-  /** Those that do not count towards the tolerated share; the CellReader counts the others. */
+  /** Skipped lines that do not count toward the bad-row limit. CellReader counts the rest. */
   readonly #skipped: Skipped
   readonly #rename: TableSettings['rename']
-  /** The last line that repeats the header. */
+  /** Line number of the last repeated header. */
   #repeatedAt = -Infinity
   readonly notes: string[] = []
 
@@ -41,7 +42,7 @@ export class BadLines {
     this.#skipped = skipped
   }
 
-  /** For a line that cannot be split into cells. */
+  /** Handles a line that cannot be split into cells. */
   takeUnsplit({ text, line, isCut, afterZeros }: Line): void {
     if (afterZeros) return
     if (isRemark(text)) countSkipped(this.#skipped, 'comment')
@@ -75,7 +76,7 @@ export class BadLines {
 
   #takeDamaged(line: SplitLine, layout: Layout): void {
     const columns = layout.columns.length
-    // The zero bytes are counted already. This is a second row if they cut off one before it.
+    // The NUL run was already counted. Count a second lost row only if it also truncated the previous one.
     if (line.afterZeros)
       countSkipped(
         this.#skipped,
@@ -86,13 +87,13 @@ export class BadLines {
     else this.#cells.skipBrokenLine(this.#wrongLength(line, columns), line.line)
   }
 
-  /** Directly below the header, lines without a number are units, unless a cell shows that they are rows. */
+  /** A line without numbers directly below the header holds units, unless one of its cells looks like data. */
   #reasonAtTop(line: SplitLine, layout: Layout): SkipReason | undefined {
     const units = this.#skipped.units ?? 0
     if (!this.#isAtTop(layout) || units >= MAX_UNIT_LINES || !mayBeUnits(line, layout.columns.length))
       return undefined
     if (!this.#looksLikeRow(line, layout)) return 'units'
-    // Release 0.2.0 skipped such a first line, whatever its label.
+    // Release 0.2.0 skipped such a first line regardless of its label.
     const lacksLabel = line.wrong.some((role) => this.#reasonOf(line, role) === 'missingLabel')
     return line.line === layout.firstLine && units === 0 && !lacksLabel ? 'brokenLine' : undefined
   }
@@ -106,7 +107,7 @@ export class BadLines {
     const cellOf = ({ column }: Role): string => line.cells[column] ?? ''
     const isEvidence = (role: Role): boolean => {
       if (wrong.has(role)) return role.isLabel === true && this.#cells.form.missing.has(cellOf(role))
-      // Any text names a group.
+      // Any string is a valid group, so only a valid time is evidence.
       return role.key ? this.#reasonOf(line, role) === 'invalidTime' : !isMissing(cellOf(role))
     }
     return used.some(isEvidence) || used.every((role) => isMissing(cellOf(role)))
@@ -118,7 +119,7 @@ export class BadLines {
 
   #takeWhole({ cells, wrong, line }: SplitLine, { used }: Layout): void {
     const isSkipped = (role: Role): boolean => this.#cells.skipRow(cells[role.column] ?? '', role, line)
-    // Labels first: one that is declared missing does not count towards the share.
+    // Check labels first: a declared-missing label does not count toward the bad-row limit.
     if (wrong.some((role) => role.isLabel && isSkipped(role)) || wrong.some(isSkipped)) return
     if (wrong.length === used.length && !cells.some(isNumber) && wrong.some(({ classes }) => !classes)) {
       this.#cells.skipBrokenLine(NO_NUMBERS, line)

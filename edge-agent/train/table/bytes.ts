@@ -1,4 +1,4 @@
-// How the bytes of a cell end, and what signs do: small questions of the scanner, asked for each cell.
+// Byte-level helpers for the scanner's per-cell hot path.
 
 export const [SPACE, QUOTE, TAB] = [0x20, 0x22, 0x09]
 
@@ -15,7 +15,7 @@ export function isOver(byte: number, delimiter: number): boolean {
   return byte === delimiter || byte < SPACE
 }
 
-/** Where the text of a cell ends, or the careful way begins. */
+/** Whether this byte ends a text cell or requires the slow path. */
 export function isEnd(byte: number, end: number): boolean {
   return byte === end || byte === QUOTE || (byte < SPACE && byte !== TAB)
 }

@@ -1,5 +1,5 @@
-// Reads the cells of a file as what they are for, and gathers all that is wrong with them for one message. It also decides
-// which bad rows are skipped and counted, in the same way for every format.
+// Parses cells according to their column's role and collects all problems for a single error message. Also decides
+// which bad rows are skipped and counted, identically for every format.
 import { type SkipReason, type Skipped, countSkipped } from '#federation/wire/skipped.ts'
 
 import type { Reading } from './cells.ts'
@@ -13,15 +13,16 @@ import { notesOf } from './notes.ts'
 import { COLUMNS, DECLARED_MISSING, TEXT_LABEL, type Trouble, notAmong, troubleWith } from './wording.ts'
 
 /**
- * How a lone point, as in 1.234, is read in a file without decimal commas. `decimal`: always as the decimal mark, with a
- * warning if it may separate thousands. `usual`: as the decimal mark unless it may. `unknown`: other numbers must show it.
+ * How to read an ambiguous point, as in 1.234, in a file without decimal commas. `decimal`: as a decimal point, with a
+ * warning if it may separate thousands. `usual`: as a decimal point, but fail in that case. `unknown`: fail unless
+ * other numbers confirm it.
  */
 export type PointMeaning = 'decimal' | 'usual' | 'unknown'
 
-/** Words for a missing value that may as well name a class. */
+/** Missing-value words that could also be class names. */
 const CLASS_WORDS = /^\s*(?:bad|none|nil)\s*$/i
 const MAYBE_CLASS: Trouble = {
-  what: 'is a word that is taken for a missing label',
+  what: 'is a word that is treated as a missing label',
   remedies: ["if it is a class, add it to the EdgeModel's classes; if not, to the data set's missing"],
 }
 
@@ -40,7 +41,7 @@ export class CellReader {
   readonly #areFeaturesNamed: boolean
   readonly #timeColumns: readonly (string | undefined)[]
   readonly #skipped: Skipped = {}
-  /** Rows whose label is declared missing. */
+  /** Rows with a declared-missing label, which do not count toward the bad-row limit. */
   #excused = 0
   #classNote: string | undefined
 
@@ -56,30 +57,30 @@ export class CellReader {
     return Object.keys(this.#skipped).length > 0
   }
 
-  /** Undefined where the cell is not what its role wants. */
+  /** Returns undefined if the cell is invalid for its role. */
   read(cell: string, role: Role): Reading | undefined {
     return readCell(cell, role, this.form)
   }
 
-  /** @param place number of the line or row */
+  /** Records a fatal problem with a cell. @param place line or row number */
   explain(cell: string, role: Role, place: number): void {
     this.complain(this.#troubleWith(cell, role), place, role)
   }
 
-  /** Rejects the file. Call endLine after the last one of a line. */
+  /** Records a fatal problem. Call endLine after a line's last problem. */
   complain(trouble: Trouble, place: number, role?: Role): void {
     this.#problems.add(...this.#describe(trouble, place, role))
   }
 
-  /** For a cell that `read` refused: why its row is skipped, or undefined if the cell rejects the file. */
+  /** For a cell that `read` rejected: returns the reason to skip its row, or undefined if the problem is fatal. */
   skipReason(cell: string, { key, isLabel }: Role): SkipReason | undefined {
     if (key) return this.#timeColumns.includes(key.name) ? 'invalidTime' : 'missingGroup'
     return isLabel && (isMissing(cell) || this.form.missing.has(cell)) ? 'missingLabel' : undefined
   }
 
   /**
-   * Counts the row as skipped if this cell, which `read` refused, is a reason to. Then nothing else may be reported of that row.
-   * @returns false if it is none, and nothing was counted
+   * Counts the row as skipped if this invalid cell allows it. The caller must then report nothing else for the row.
+   * @returns false if the row was not skipped
    */
   skipRow(cell: string, role: Role, place: number): boolean {
     const reason = this.skipReason(cell, role)
@@ -93,7 +94,7 @@ export class CellReader {
     return true
   }
 
-  /** Counts a line that is cut off or malformed. */
+  /** Counts a truncated or malformed line. */
   skipBrokenLine(trouble: Trouble, place: number): void {
     countSkipped(this.#skipped, 'brokenLine')
     this.#tolerate(trouble, place)
@@ -104,10 +105,10 @@ export class CellReader {
   }
 
   /**
-   * Throws when anything was wrong, or too many rows were skipped. Returns their counts, and notes about values that were read, but
-   * may not be what the user means. Like errors, they quote no cell.
-   * @param remedy where numbers may mean two
-   * @param rows how many were read, without the skipped ones
+   * Throws if a problem was fatal or too many rows were skipped. Otherwise returns the skip counts and notes about
+   * values that may have been misread. Like errors, notes never quote a cell.
+   * @param remedy advice for ambiguous numbers
+   * @param rows number of rows read, excluding skipped ones
    */
   check(point: PointMeaning, remedy: string, rows = 0): Checked {
     const notes = this.precision

@@ -5,7 +5,7 @@ import { numberIn, splitCells } from './cells.ts'
 import { AMBIGUOUS, CERTAIN } from './decimal-marks.ts'
 
 describe('splitCells', () => {
-  it('undoes the quoting of any cells', () => {
+  it('round-trips arbitrary quoted cells', () => {
     const cell = fc.string().map((text) => text.replaceAll(/[\r\n]/g, ''))
     fc.assert(
       fc.property(fc.array(cell, { minLength: 1, maxLength: 8 }), (cells) => {
@@ -28,12 +28,12 @@ describe('splitCells', () => {
     expect(splitCells(line)).toEqual(want)
   })
 
-  it.each(['"a', '"a"b', ' "a', '"a""'])('refuses %s', (line) => {
+  it.each(['"a', '"a"b', ' "a', '"a""'])('rejects the malformed quoting in %s', (line) => {
     expect(splitCells(line)).toBeUndefined()
   })
 })
 
-describe('numberIn', () => {
+describe('parseNumber', () => {
   it.each([
     { cell: '12', value: 12, use: 0 },
     { cell: ' 1.25 ', value: 1.25, mark: '.', use: CERTAIN },
@@ -56,7 +56,7 @@ describe('numberIn', () => {
     { cell: 'True', value: 1, use: 0 },
     { cell: 'FALSE', value: 0, use: 0 },
     { cell: "1'234.25", value: 1234.25, mark: '.', use: CERTAIN },
-  ])('reads $cell', ({ cell, ...want }) => {
+  ])('parses $cell', ({ cell, ...want }) => {
     expect(numberIn(cell)).toEqual(want)
   })
 
@@ -77,7 +77,7 @@ describe('numberIn', () => {
     '0x10',
     'NaN',
     '1e39',
-  ])('refuses %j', (cell) => {
+  ])('rejects %j', (cell) => {
     expect(numberIn(cell)).toBeUndefined()
   })
 })

@@ -1,14 +1,14 @@
-// A line as text: its cells, and the number that a cell means.
+// Splits a delimited line into cells and parses a cell as a number.
 import { AMBIGUOUS, CERTAIN, type Mark } from './decimal-marks.ts'
 
-/** What separates cells. Several spaces are one. */
+/** With a space delimiter, consecutive spaces count as one. */
 export type Delimiter = ',' | ';' | '\t' | '|' | ' '
 
 const QUOTED = / *"((?:[^"]|"")*)" */y
 
 /**
- * Cells may stand in double quotes, with a quote written twice and spaces around them. Undefined where a quote begins a cell and does not
- * end it. Within a cell it is a letter: 5" pipe.
+ * Cells may be double-quoted, with "" as the escape and optional surrounding spaces. Returns undefined if an opening
+ * quote does not enclose the whole cell. A quote inside an unquoted cell is literal: 5" pipe.
  */
 export function splitCells(line: string, delimiter: Delimiter = ','): string[] | undefined {
   if (delimiter === ' ') return splitAtSpaces(line)
@@ -44,17 +44,17 @@ function nextOf(delimiter: string, line: string, from: number): number {
 
 export interface Reading {
   readonly value: number
-  /** The mark before the decimals, which thousands may show as well: 1.234.567 has a decimal comma. */
+  /** The decimal mark. Thousands separators imply it too: 1.234.567 implies a decimal comma. */
   readonly mark?: Mark
   readonly use: number
 }
 
 const NUMBER = /^[+-]?(?:\d+(?:\.\d*)?|\.\d+)(?:[eE][+-]?\d+)?$/
-/** May have decimals or thousands. */
+/** Ambiguous: the point may be a decimal mark or a thousands separator. */
 const THREE_DIGITS = /^[+-]?[1-9]\d{0,2}\.\d{3}$/
 const THOUSANDS = /^[+-]?[1-9]\d{0,2}(?:,\d{3})+(?:\.\d*)?$/
 
-/** 1 234 567,5 or 1'234.5, as people group digits in print. */
+/** Digits grouped by spaces or apostrophes: 1 234 567,5 or 1'234.5. */
 const GROUPS = /^[+-]?[1-9]\d{0,2}(?:[ \u00A0\u2009\u202F'\u2019]\d{3})+(?:[.,]\d*)?$/
 
 const TRUTHS: ReadonlyMap<string, Reading> = new Map([
@@ -63,8 +63,8 @@ const TRUTHS: ReadonlyMap<string, Reading> = new Map([
 ])
 
 /**
- * Undefined where the cell holds no finite number within float32.
- * @param mark the decimal mark of the file, if that is known
+ * Returns undefined unless the cell is a finite number within float32 range.
+ * @param mark the file's decimal mark, if known
  */
 export function numberIn(cell: string, mark?: Mark): Reading | undefined {
   const text = cell.trim()
@@ -80,7 +80,7 @@ function written(text: string, mark?: Mark): Reading | undefined {
   return decimal(swapped(text), ',') ?? thousands(text, '.') ?? thousands(swapped(text), ',')
 }
 
-/** As a keyboard has it: the minus of print and of accountants, the wide letters of East Asia, and digits in groups. */
+/** Normalizes Unicode and accounting minus signs, full-width characters and digit grouping to plain ASCII. */
 function typed(text: string): string {
   const narrow = text
     .replace(/^\u2212/, '-')
@@ -103,7 +103,7 @@ function decimal(text: string, mark: Mark): Reading | undefined {
   return finite(text, { mark, use: THREE_DIGITS.test(text) ? AMBIGUOUS : CERTAIN })
 }
 
-/** @param text with a comma between thousands */
+/** @param text with commas as thousands separators */
 function thousands(text: string, mark: Mark): Reading | undefined {
   return THOUSANDS.test(text) ? finite(text.replaceAll(',', ''), { mark, use: CERTAIN }) : undefined
 }

@@ -1,9 +1,9 @@
-// Finds the class that a cell names, also where it is written as people take it for the same: True for true, 1.0 for 1.
+// Maps a cell to its class index, accepting equivalent spellings: True for true, 1.0 for 1.
 import { numberIn } from './cells.ts'
 
-/** Numbers of classes by their names. */
+/** Class name to index. */
 export class Classes extends Map<string, number> {
-  /** By what is the same in all ways to write a name; undefined where classes differ in no more than that. */
+  /** Keyed by normalized name. The value is undefined if several classes normalize to that name. */
   readonly #alike = new Map<string, number | undefined>()
 
   constructor(names: readonly string[]) {

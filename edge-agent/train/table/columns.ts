@@ -1,38 +1,37 @@
-// Which columns of a file mean what to the model.
+// Assigns each file column its role: feature, label or key.
 import { type Reading, numberIn } from './cells.ts'
 import type { KeyColumn, RowKeySettings } from '../windows/row-keys.ts'
 import { Classes } from './classes.ts'
 import type { Mark } from './decimal-marks.ts'
 import { type DeclaredMissing, isMissing } from './missing.ts'
-import type { Destination } from './scan-form.ts'
 import { Unreadable } from './unreadable.ts'
 import { quote } from './wording.ts'
 
 export interface ModelColumns extends RowKeySettings {
   readonly labelColumns: readonly string[]
-  /** What the model takes, in its order; absent: every column but the labels. */
+  /** In model input order. Default: every non-label column. */
   readonly featureColumns?: readonly string[] | undefined
-  /** Those of them whose values may be missing: a NaN stands for each. */
+  /** Feature columns that may have missing values, which are read as NaN. */
   readonly optionalColumns?: readonly string[] | undefined
-  /** Texts of those that hold such: the first is 0. */
+  /** Category names of each categorical feature, index 0 first. */
   readonly featureCategories?: Readonly<Record<string, readonly string[]>> | undefined
-  /** What stands in the label columns, class 0 first; absent: the numbers themselves. */
+  /** Class names in the label columns, class 0 first. Default: labels are numeric. */
   readonly labelClasses?: readonly string[] | undefined
-  /** Names that key=value folders give. A column of the file with such a name is no feature unless the model names it. */
+  /** Partition keys. A file column with such a name is not a feature unless the model names it. */
   readonly folderColumns?: readonly string[] | undefined
 }
 
-/** A column that orders rows or tells whose they are. */
+/** A time or group column. */
 export interface KeyRole extends Role {
   readonly key: KeyColumn
 }
 
-/** A column that the model takes. One may be both, a feature and a label. */
+/** A column that the model uses. A column can be both a feature and a label. */
 export interface Role {
   readonly column: number
-  /** For messages: the name if a manifest has it. */
+  /** For messages: contains the column's name only if a manifest has it. */
   readonly title: string
-  /** Numbers of classes or categories by their texts; absent where the cell is a number. */
+  /** Maps class or category names to indices. Absent for numeric columns. */
   readonly classes: ReadonlyMap<string, number> | undefined
   readonly isOptional?: boolean
   readonly isLabel?: boolean
@@ -45,13 +44,13 @@ export interface Roles {
   readonly keys: readonly KeyRole[]
 }
 
-/** How all cells of a file are written, as far as that is declared. */
+/** The declared decimal mark and missing-value markers of a file. */
 export interface CellForm {
   readonly decimal: Mark | undefined
   readonly missing: DeclaredMissing
 }
 
-/** Undefined where the cell is not what its role wants. */
+/** Returns undefined if the cell is invalid for its role. */
 export function readCell(cell: string, role: Role, { decimal, missing }: CellForm): Reading | undefined {
   const { classes, isOptional, key } = role
   if (key) return withoutMark(key.read(cell))
@@ -68,7 +67,7 @@ function withoutMark(value: number | undefined): Reading | undefined {
   return value === undefined ? undefined : { value, use: 0 }
 }
 
-/** An image has 150,000 of these, so the title is made only when a message needs it. */
+/** An image can have 150,000 features, so the title is built only when a message needs it. */
 class UnnamedFeature implements Role {
   readonly column: number
   readonly classes = undefined
@@ -111,24 +110,6 @@ export function rolesOf(
     if (!taken.has(column) && (unused.size === 0 || !unused.has(columns[column]?.trim() ?? '')))
       features.push(new UnnamedFeature(column))
   return { labels, keys, features }
-}
-
-/** Undefined where a column is to go to two places. */
-export function destinationsOf(
-  columns: number,
-  { features, labels, keys }: Roles,
-  nextRow: () => number,
-): Destination[] | undefined {
-  const taken = [...features, ...labels, ...keys].map(({ column }) => column)
-  if (new Set(taken).size < taken.length) return undefined
-  const destinations = Array.from({ length: columns }, (): Destination => ({ part: 'nowhere', place: 0 }))
-  for (const [place, { column, classes, isOptional }] of features.entries())
-    destinations[column] = { part: 'features', place, classes, isOptional }
-  for (const [place, { column, classes }] of labels.entries())
-    destinations[column] = { part: 'labels', place, classes }
-  for (const { column, key } of keys)
-    destinations[column] = { part: 'nowhere', place: 0, take: (text) => key.put(nextRow(), text) }
-  return destinations
 }
 
 export function checkNames(columns: readonly string[]): void {

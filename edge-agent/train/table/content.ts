@@ -1,6 +1,6 @@
-// The text of a file as bytes, whatever it is wrapped in: gzip and zstd are known by their first bytes, UTF-16 by its mark or its
-// zeros. What comes out is UTF-8, or a code page with the letters of ASCII, as it lies in the file. A small compressed file cannot
-// become an endless one.
+// Streams a text file in chunks, decompressing and transcoding it. Detects gzip and zstd by magic bytes, and UTF-16 by
+// its byte-order mark or NUL pattern. Yields UTF-8, or the file's own ASCII-compatible code page. The byte limit
+// applies after decompression.
 import { type FileHandle, open } from 'node:fs/promises'
 import { type Transform, pipeline } from 'node:stream'
 import { type Zlib, createGunzip, createZstdDecompress } from 'node:zlib'
@@ -8,33 +8,33 @@ import { type Zlib, createGunzip, createZstdDecompress } from 'node:zlib'
 import { Unreadable } from './unreadable.ts'
 
 const CHUNK_BYTES = 256 * 1024
-/** What a file is shows in so many. */
+/** Bytes needed to detect the file type. */
 const START_BYTES = 64
 
 const GZIP = '\u001F\u008B'
 const ZSTD = '(\u00B5/\u00FD'
 
-/** What people also call a table, by its first bytes. */
+/** Unsupported formats that often hold tables, by magic bytes. */
 const OTHER_FILES: readonly (readonly [start: RegExp, name: string])[] = [
-  [/^\u00D0\u00CF\cQ\u00E0/, 'a spreadsheet of an old form'],
-  // With the magic number of the first block, or of the end of an empty file: a column name may begin with BZh.
-  // After the block's checksum come a flag and a 24-bit offset, whose first byte is a control character.
+  [/^\u00D0\u00CF\cQ\u00E0/, 'a legacy Excel spreadsheet'],
+  // Also matches the first block's magic number or the end-of-stream marker, because a column name may start with BZh.
+  // The block's checksum is followed by a flag and a 24-bit offset whose first byte is a control character.
   [/^BZh[1-9](?:1AY&SY[\s\S]{0,8}[^\t\n\r -\u00FF]|\cWrE8P)/, 'compressed with bzip2'],
   [/^\u00FD7zXZ/, 'compressed with xz'],
   [/^\u0089HDF/, 'an HDF5 file'],
 ]
 
 export interface Content {
-  /** Holds until the next one is asked for. */
+  /** Valid until the next chunk is requested. */
   readonly chunk: Buffer
-  /** How long the whole text is, if that is known. */
+  /** Length of the whole text, if known. */
   readonly total: number | undefined
   readonly compression: 'gzip' | 'zstd' | undefined
-  /** Undefined where the bytes are as in the file, and nothing says what they mean. */
+  /** Undefined if the encoding is unknown and the bytes are passed through. */
   readonly encoding: string | undefined
 }
 
-/** @param declared a label that TextDecoder knows; absent: found out */
+/** @param declared a TextDecoder encoding label; auto-detected if absent */
 export async function* contentOf(
   path: string,
   maximumBytes: number,
@@ -56,7 +56,7 @@ export async function* contentOf(
     decode ??= decoderFor(encoding)
     yield { chunk: decode(chunk), total, compression, encoding }
   }
-  if (bytes < (total ?? 0)) throw new Unreadable('it became shorter while it was read')
+  if (bytes < (total ?? 0)) throw new Unreadable('it was truncated while being read')
 }
 
 async function compressionOf(file: FileHandle): Promise<Content['compression']> {
@@ -69,13 +69,13 @@ async function compressionOf(file: FileHandle): Promise<Content['compression']> 
   return undefined
 }
 
-/** Node.js stops at a zero byte between members, as a power cut leaves it, and reports nothing. */
+/** Resumes after NUL bytes between members, left by a power failure, where Node.js would silently stop. */
 async function* gunzipped(file: FileHandle): AsyncGenerator<Buffer> {
   for (let start: number | undefined = 0; start !== undefined;) {
-    // Readers count the damage by its zero bytes. UTF-16 needs two.
+    // Emit NUL bytes so that readers count the damage. UTF-16 needs two.
     if (start > 0) yield Buffer.alloc(2)
     const unpack = createGunzip({ chunkSize: CHUNK_BYTES })
-    yield* through(chunksFor(unpack, file, start), unpack, 'it is not a whole gzip file')
+    yield* through(chunksFor(unpack, file, start), unpack, 'it is a truncated or corrupt gzip file')
     start = await findNonZero(file, start + unpack.bytesWritten)
   }
 }
@@ -91,15 +91,17 @@ async function findNonZero(file: FileHandle, start: number): Promise<number | un
 }
 
 async function* unzstd(file: FileHandle): AsyncGenerator<Buffer> {
-  const fault = 'it is not one whole zstd frame; compress it again with zstd'
+  const fault = 'it is not a single complete zstd frame; compress it again with zstd'
   const unpack = createZstdDecompress({ chunkSize: CHUNK_BYTES })
   const { size } = await file.stat()
   yield* through(chunksFor(unpack, file, 0), unpack, fault)
-  // Node.js stops after the first of several frames, without a word.
+  // Node.js silently stops after the first of several frames.
   if (unpack.bytesWritten < size) throw new Unreadable(fault)
 }
 
-/** Ends once the decompressor leaves bytes unused. The pipeline asks for the next chunk when a whole one has been processed. */
+/**
+ * Ends once the decompressor leaves input unused. The pipeline requests a chunk only after processing the previous one.
+ */
 async function* chunksFor(unpack: Zlib, file: FileHandle, start: number): AsyncGenerator<Buffer> {
   let written = 0
   for await (const chunk of plain(file, start)) {
@@ -114,7 +116,7 @@ async function* through(
   unpack: Transform,
   fault: string,
 ): AsyncGenerator<Buffer> {
-  // Errors come out of the loop.
+  // Errors surface in the loop below.
   pipeline(source, unpack, () => undefined)
   try {
     for await (const chunk of unpack) yield chunk as Buffer
@@ -124,7 +126,7 @@ async function* through(
   }
 }
 
-/** The same memory for each chunk: it holds until the next one is asked for. */
+/** Reuses one buffer, so a chunk is valid until the next one is requested. */
 async function* plain(file: FileHandle, start = 0): AsyncGenerator<Buffer> {
   const chunk = Buffer.allocUnsafeSlow(CHUNK_BYTES)
   let position = start
@@ -142,7 +144,7 @@ function decoderFor(encoding: string | undefined): (chunk: Buffer) => Buffer {
   return (chunk) => Buffer.from(decoder.decode(chunk, { stream: true }))
 }
 
-/** Without a byte-order mark, every other byte of letters and digits is 0. */
+/** Without a byte-order mark, detects UTF-16 by ASCII text having a NUL in every other byte. */
 function utf16Of(start: Buffer): 'UTF-16LE' | 'UTF-16BE' | undefined {
   const mark = start.toString('latin1', 0, 2)
   if (mark === '\u00FF\u00FE') return 'UTF-16LE'

@@ -1,11 +1,11 @@
-// Which mark the numbers of a file have before their decimals. Most numbers say it themselves (1.25, 1,25, 1.234,5). One like
-// 1.234 may be 1234 as well; then the others of the file decide, or the reader warns or rejects the file.
+// Infers a file's decimal mark. Most numbers are unambiguous (1.25, 1,25, 1.234,5), but 1.234 may also mean 1234. In
+// that case the file's other numbers decide, or the reader warns or rejects the file.
 
-/** How a number shows its decimal mark: bits, as those of a row are put together. */
+/** How a number uses its decimal mark. These are bit flags, combined across a row. */
 export const CERTAIN = 1
 export const AMBIGUOUS = 2
 
-/** @param mantissa all digits  @param fraction how many of them are decimals */
+/** @param mantissa all digits as an integer  @param fraction number of digits after the mark */
 export function useOf(mantissa: number, fraction: number): number {
   if (fraction === 0) return 0
   return fraction === 3 && mantissa >= 1000 && mantissa < 1_000_000 ? AMBIGUOUS : CERTAIN
@@ -13,19 +13,19 @@ export function useOf(mantissa: number, fraction: number): number {
 
 export type Mark = '.' | ','
 
-/** Where thousands have a mark, numbers below stand beside them soon. */
+/** A column with thousands separators should show a value below 1000 within this many rows. */
 const ENOUGH_ROWS = 1000
 
-/** A number that may mean two. */
+/** The first number that has two possible values. */
 export interface Ambiguity {
   readonly line: number
   readonly what: string
 }
 
 export class DecimalMarks {
-  /** The line of the first number of each kind. */
+  /** The line of the first number for each combination of mark and use. */
   readonly #first = new Map<string, number>()
-  /** Columns with numbers like 1.234, and with some like 987. */
+  /** Columns with numbers like 1.234, and columns with numbers like 987. */
   readonly #grouped = new Set<number>()
   readonly #short = new Set<number>()
   #rows = 0
@@ -38,7 +38,7 @@ export class DecimalMarks {
     if ((uses & AMBIGUOUS) !== 0) this.#grouped.add(column)
   }
 
-  /** A number without a mark. */
+  /** Records a number without a mark. */
   noteWhole(value: number, column: number): void {
     if (value !== 0 && Math.abs(value) < 1000) this.#short.add(column)
   }
@@ -47,7 +47,7 @@ export class DecimalMarks {
     this.#rows += 1
   }
 
-  /** Whether the next rows may tell thousands from decimals, if their numbers are noted. */
+  /** Whether the mark is still ambiguous and further rows could resolve it. */
   get areOpen(): boolean {
     return (
       this.#grouped.size > 0 && this.#rows < ENOUGH_ROWS && !this.#isDecimal('.') && !this.#isDecimal(',')
@@ -58,7 +58,7 @@ export class DecimalMarks {
     return this.uses(',') !== 0
   }
 
-  /** How the numbers so far use this mark. */
+  /** Returns the flags for how this mark has been used so far. */
   uses(mark: Mark): number {
     return [CERTAIN, AMBIGUOUS]
       .filter((use) => this.#first.has(`${mark}${use}`))
@@ -66,8 +66,8 @@ export class DecimalMarks {
   }
 
   /**
-   * Why some numbers have no certain value, if so.
-   * @param isPointUsual whether a lone point is a decimal mark where no number speaks against it
+   * Returns the first unresolved ambiguous number, if any.
+   * @param isPointUsual whether a point is a decimal mark unless other numbers suggest otherwise
    */
   problem(isPointUsual: boolean): Ambiguity | undefined {
     const [point, comma] = [this.#first.get(`.${AMBIGUOUS}`), this.#first.get(`,${AMBIGUOUS}`)]
@@ -86,6 +86,6 @@ export class DecimalMarks {
 
 function ambiguous(line: number, example: string, isOtherUsed: boolean): Ambiguity {
   const other = example.includes('.') ? 'comma' : 'point'
-  const because = isOtherUsed ? `, as others have a decimal ${other}` : ''
+  const because = isOtherUsed ? `, because other numbers have a decimal ${other}` : ''
   return { line, what: `has a number like ${example}, which may mean 1234 or 1.234${because}` }
 }

@@ -1,14 +1,14 @@
-// How a file turned out to be written. `tributary data inspect` shows it; it does not leave the node.
+// The detected format and dialect of a file. Shown by `tributary data inspect`; never leaves the node.
 
 export interface Detected {
   /** CSV, JSON lines, Parquet, Arrow, npy, npz or SQLite. */
   readonly format: string
-  /** Path relative to the data set's folder; absent if the data set is one file. */
+  /** Path relative to the data set's directory; absent for a single-file data set. */
   readonly file?: string
   readonly compression?: string
   readonly encoding?: string
   readonly delimiter?: string
   readonly decimal?: string
-  /** Counted from 1; absent if `csv.header` names the columns. */
+  /** One-based; absent if `csv.header` names the columns. */
   readonly headerLine?: number
 }

@@ -1,13 +1,12 @@
-// The files of a data set that cannot be read. They reject it in one message, except a few that end before their first row.
+// Collects per-file read errors into one data set error. A few files without any usable row are skipped instead.
 import { sumSkipped } from '#federation/wire/skipped.ts'
 
 import type { DataFile, DataFiles } from './files.ts'
-import { Mismatch } from './header.ts'
 import { toleratedOf } from './problems.ts'
-import { NoRows, Unreadable } from './unreadable.ts'
+import { Mismatch, NoRows, Unreadable } from './unreadable.ts'
 
 const MAX_SHOWN = 3
-const DELETED = 'it was deleted while the data set was read'
+const DELETED = 'it was deleted while the data set was being read'
 
 export class FileFailures {
   readonly #reasonOf: (error: unknown) => string
@@ -30,7 +29,7 @@ export class FileFailures {
     else this.#fatal.push(`${title}: ${isDeleted ? DELETED : this.#reasonOf(error)}`)
   }
 
-  /** @param rows of the other files */
+  /** @param rows number of rows in the readable files */
   check(rows: number): void {
     const excess = this.#empty.length > toleratedOf(rows + this.#empty.length, rows) ? this.#empty : []
     const all = [...this.#fatal, ...excess.map(({ title, error }) => `${title}: ${error.message}`)]
@@ -47,7 +46,7 @@ export class FileFailures {
     return {
       ...listed,
       skipped: sumSkipped([listed.skipped, { emptyFile: rows.length }, ...rows]),
-      notes: [...listed.notes, `${first.title}${more}: skipped, as it ends before its first usable row`],
+      notes: [...listed.notes, `${first.title}${more}: skipped because it ends before its first usable row`],
     }
   }
 }

@@ -1,5 +1,5 @@
-// Which files a data set is made of: one, or those that fit a pattern, in the order of their names, 2 before 10. A link that leads out of
-// the folder is rejected, as a pod sees no more of the node.
+// Lists the files of a data set that match a glob pattern, in natural name order (2 before 10). Rejects symlinks that
+// point outside the directory, because a pod cannot see the rest of the node.
 import { stat } from 'node:fs/promises'
 import { basename, dirname, relative, sep } from 'node:path'
 
@@ -11,15 +11,15 @@ import { Unreadable } from './unreadable.ts'
 
 const { compare } = new Intl.Collator('en', { numeric: true })
 const TABLE_NOTE =
-  'the folder is a Delta, Iceberg or Hudi table, whose log is not read: rows that were deleted or replaced are read too; export the table as plain Parquet files'
+  'the directory is a Delta, Iceberg or Hudi table, whose log is not read: rows that were deleted or replaced are read too; export the table as plain Parquet files'
 
 export interface DataFile {
   readonly path: string
-  /** Relative to the folder. */
+  /** Relative to the base directory. */
   readonly name: string
-  /** For messages. Names that no manifest has stay on the node: they may be those of people. */
+  /** Identifies the file by number in messages. File names stay on the node because they may contain personal data. */
   readonly title: string
-  /** From its key=value folders. */
+  /** Values of the file's key=value partitions. */
   readonly values: ReadonlyMap<string, string>
 }
 
@@ -30,8 +30,8 @@ export interface DataFiles {
 }
 
 /**
- * Undefined if the path is that of one file.
- * @param path a folder and a pattern, such as /data/counts-*.csv
+ * Returns undefined if the path names a single file.
+ * @param path a directory with a glob pattern, such as /data/counts-*.csv
  */
 export async function listFiles(path: string): Promise<DataFiles | undefined> {
   const folder = await findFolder(path)
@@ -44,8 +44,8 @@ export async function listFiles(path: string): Promise<DataFiles | undefined> {
   for (const [index, { parts, path, isEmpty }] of walk.matches.toSorted(byName).entries()) {
     const title = `file ${index + 1} of ${walk.matches.length} by name`
     if (!walk.contains(path))
-      throw new Unreadable(`${title} is a link that leads out of the folder; copy what it leads to`)
-    // A link such as latest.csv may lead to another of them.
+      throw new Unreadable(`${title} is a symlink that points outside the directory; copy its target instead`)
+    // A symlink such as latest.csv may point to another matched file.
     if (files.has(path) || isEmpty) countSkipped(skipped, isEmpty ? 'emptyFile' : 'auxiliaryFile')
     else files.set(path, { path, title, name: parts.join('/'), values: parsePartitions(parts.slice(0, -1)) })
   }
@@ -54,10 +54,13 @@ export async function listFiles(path: string): Promise<DataFiles | undefined> {
   return { files: [...files.values()], skipped, notes }
 }
 
-/** The folder in which the pattern begins. A hostPath has no `=`, so key=value folders belong to the pattern. */
+/**
+ * Returns the pattern's base directory. A hostPath cannot contain `=`, so key=value directories are part of the
+ * pattern.
+ */
 async function findFolder(path: string): Promise<string> {
   let folder = dirname(path)
-  // A wildcard may also be a plain character in the path of a local campaign.
+  // In the path of a local campaign, a wildcard character may be literal.
   while (isPartition(basename(folder)) || (/[*?]/.test(folder) && !(await exists(folder))))
     folder = dirname(folder)
   return folder
@@ -74,13 +77,13 @@ function byName({ parts: one }: Match, { parts: other }: Match): number {
 }
 
 function describeNoFiles({ entries, unreadFolders }: FolderWalk): string {
-  const hint = unreadFolders > 0 ? "; to read subfolders, begin the data set's files with **/" : ''
-  return `no file with content has such a name; other files in the folder: ${entries}${hint}`
+  const hint = unreadFolders > 0 ? "; to read subdirectories, begin the data set's files with **/" : ''
+  return `no non-empty file matches the pattern; other entries in the directory: ${entries}${hint}`
 }
 
 function describeUnread(partitions: number): string[] {
   if (partitions === 0) return []
   return [
-    `key=value folders that are not read, because matching files lie beside them: ${partitions}; to read both, begin the data set's files with **/`,
+    `key=value directories skipped because their parent has matching files: ${partitions}; to read both, begin the data set's files with **/`,
   ]
 }

@@ -1,5 +1,6 @@
-// Finds the files below a folder that fit a pattern. `**` stands for any number of folders. Where no file fits the last part, the search
-// goes on in key=value folders. Each folder is visited once, whatever links lead to it.
+// Finds the files below a directory that match a glob pattern; `**` matches any number of directories. If no file
+// matches the last segment, the search descends into key=value partitions. Each directory is visited once, even through
+// symlinks.
 import type { Dirent } from 'node:fs'
 import { readdir, realpath, stat } from 'node:fs/promises'
 import { basename, join, matchesGlob, sep } from 'node:path'
@@ -9,14 +10,14 @@ import { Unreadable } from './unreadable.ts'
 
 const [MAX_FILES, MAX_FOLDERS, MAX_DEPTH] = [100_000, 200_000, 16]
 const ANY_FOLDERS = '**'
-/** What Hadoop, Spark, Databricks and fastparquet leave beside the data. */
+/** Auxiliary files written by Hadoop, Spark, Databricks and fastparquet. */
 const AUXILIARY = /^\.|^_(metadata|common_metadata|SUCCESS|(started|committed)_(vacuum)?\d+)$|\.crc$/
 const TABLE_LOGS = new Set(['_delta_log', '.hoodie'])
 
 export interface Match {
-  /** Of its path below the folder. */
+  /** Path segments below the base directory. */
   readonly parts: readonly string[]
-  /** With links resolved. */
+  /** With symlinks resolved. */
   readonly path: string
   readonly isEmpty: boolean
 }
@@ -24,13 +25,13 @@ export interface Match {
 interface Folder {
   readonly parts: readonly string[]
   readonly path: string
-  /** The parts of the pattern that its entries may fit. */
+  /** Indices of the pattern segments that this directory's entries may match. */
   readonly steps: readonly number[]
 }
 
 export class FolderWalk {
   readonly matches: Match[] = []
-  /** Entries that fit the pattern, but are no data. */
+  /** Entries that match the pattern but are not data. */
   auxiliary = 0
   entries = 0
   unreadFolders = 0
@@ -39,7 +40,9 @@ export class FolderWalk {
   readonly #home: string
   readonly #pattern: readonly string[]
   readonly #visited = new Set<string>()
-  /** They wait, so that a folder is read under its own name, which may hold a value. */
+  /**
+   * Symlinked directories are visited last, so that each is read under its real name, which may hold a partition value.
+   */
   readonly #linked: Folder[] = []
 
   private constructor(home: string, pattern: readonly string[]) {
@@ -80,9 +83,12 @@ export class FolderWalk {
 
   #check({ path, parts }: Folder): void {
     if (!this.contains(path))
-      throw new Unreadable('a subfolder is a link that leads out of the folder; copy what it leads to')
-    if (parts.length > MAX_DEPTH) throw new Unreadable(`its folders are nested more than ${MAX_DEPTH} deep`)
-    if (this.#visited.size > MAX_FOLDERS) throw new Unreadable(`it has more than ${MAX_FOLDERS} folders`)
+      throw new Unreadable(
+        'a subdirectory is a symlink that points outside the directory; copy its target instead',
+      )
+    if (parts.length > MAX_DEPTH)
+      throw new Unreadable(`its directories are nested more than ${MAX_DEPTH} deep`)
+    if (this.#visited.size > MAX_FOLDERS) throw new Unreadable(`it has more than ${MAX_FOLDERS} directories`)
   }
 
   async #takeFile(folder: Folder, name: string): Promise<void> {
@@ -122,7 +128,7 @@ export class FolderWalk {
     if (parent.steps.some((step) => fits(name, this.#pattern[step] ?? ''))) this.auxiliary += 1
   }
 
-  /** A wildcard does not enter hidden folders, or those such as _temporary. */
+  /** Wildcards skip hidden directories and those such as _temporary. */
   #stepInto(name: string, step: number): number[] {
     const part = this.#pattern[step] ?? ''
     const isAuxiliary =
@@ -132,7 +138,7 @@ export class FolderWalk {
     return fits(name, part) ? [step + 1] : []
   }
 
-  /** `**` may also stand for no folder. As the last part it is `*`. */
+  /** `**` may also match zero directories. As the last segment it acts like `*`. */
   #withAnyFolders(steps: readonly number[]): number[] {
     const all = new Set(steps)
     for (const step of all)
@@ -145,14 +151,14 @@ export class FolderWalk {
   }
 }
 
-/** Hidden names fit too, so that they are counted. */
+/** Hidden names also match, so that they are counted as auxiliary. */
 function fits(name: string, part: string): boolean {
   return matchesGlob(name.replace(/^\.+/, ''), part)
 }
 
 function explainAbsence(error: NodeJS.ErrnoException): never {
   if (error.code !== 'ENOENT') throw error
-  throw new Unreadable('a matching file was just deleted, or is a link that leads nowhere; remove such links')
+  throw new Unreadable('a matching file was just deleted, or is a dangling symlink; remove such symlinks')
 }
 
 async function isFolder(path: string, entry: Dirent): Promise<boolean> {

@@ -1,15 +1,15 @@
-// Finds the line that names the columns: the first that has all names of the manifests, whatever separates its names. Above it may be titles and comments.
-// Nobody knows whether a line is a header or a row before it is found, so messages count and never quote.
+// Finds the CSV header and delimiter: the first line that has every column named in the manifests. Titles and comments
+// may precede it. Any candidate line might be data, so messages give counts and never quote it.
 import { type Delimiter, isNumber, splitCells } from './cells.ts'
 import { type Places, absent, namesOf, placesOf, renamed } from './places.ts'
 import type { TableSettings } from './settings.ts'
 import type { Line } from './spanning-lines.ts'
-import { NoRows, Unreadable } from './unreadable.ts'
+import { Mismatch, NoRows, Unreadable } from './unreadable.ts'
 
-/** The comma first: with it, files mean what they always meant. */
+/** The comma is tried first, for backward compatibility. */
 const DELIMITERS: readonly Delimiter[] = [',', ';', '\t', '|']
 
-/** A header is among so many lines that are not blank. */
+/** The header must be within this many non-blank lines. */
 const MOST_LINES = 100
 const HEADER_SETTING = "the data set's csv.header"
 const IN_COMMENT = 'it begins like a comment'
@@ -19,13 +19,13 @@ export const COMMENT = /^\s*(?:#+|\/\/|%)\s*/
 export interface Header {
   readonly line: number
   readonly delimiter: Delimiter
-  /** By the names that manifests have for them, where they have some. */
+  /** Column names after applying `rename`. */
   readonly columns: readonly string[]
-  /** As it stands in the file, where it may come again. */
+  /** The raw header cells, used to recognize a repeated header. */
   readonly cells: readonly string[]
-  /** Where the columns stand that manifests name. */
+  /** Index of each column that the manifests name. */
   readonly places: ReadonlyMap<string, number>
-  /** What was guessed to find it. */
+  /** Guesses made while finding the header. */
   readonly notes: readonly string[]
 }
 
@@ -33,9 +33,9 @@ type Candidate = Header & Places
 
 export interface Found {
   readonly header: Header
-  /** How many lines were taken that are neither the header nor in `below`. */
+  /** Number of consumed lines that are neither the header nor in `below`. */
   readonly above: number
-  /** Lines below the header that were taken before it was certain. */
+  /** Lines after the header that were consumed before it was confirmed. */
   readonly below: readonly Line[]
 }
 
@@ -43,15 +43,15 @@ export class HeaderSearch {
   readonly #model: TableSettings
   readonly #delimiters: readonly Delimiter[]
   readonly #names: readonly string[]
-  /** Those that were taken, as far as a header may be among them. */
+  /** Consumed lines that may include the header. */
   readonly #lines: Line[] = []
   #count = 0
-  /** How many cells the lines above have at most, for each delimiter. */
+  /** For each delimiter, the most non-empty cells in any line so far. */
   readonly #cells = new Map<Delimiter, number>()
-  /** What looks most like the header. */
+  /** The closest match so far, used in the error message. */
   #best: Candidate | undefined
   #comment: Candidate | undefined
-  /** Has all names, but a line above it is as wide or looks like data. It is the header unless a better one follows. */
+  /** Has all names, but an earlier line is as wide or looks like data. Used unless a better candidate follows. */
   #doubtful: Candidate | undefined
   #isBelowData = false
 
@@ -62,7 +62,7 @@ export class HeaderSearch {
     this.#names = namesOf(model)
   }
 
-  /** Takes the next line that is not blank. Undefined while the header is not found. */
+  /** Consumes the next non-blank line. Returns undefined until the header is found. */
   take(line: Line): Found | undefined {
     this.#count += 1
     const names = this.#model.csv?.header
@@ -76,7 +76,7 @@ export class HeaderSearch {
     return found ?? (this.#lines.length > MOST_LINES ? this.end() : undefined)
   }
 
-  /** The file is over, or the header would have come by now. */
+  /** Called at end of file or at the line limit. Returns the fallback candidate or throws. */
   end(): Found {
     const names = this.#model.csv?.header
     if (names && this.#lines[0]) throw this.#wrongLength(names, this.#lines[0])
@@ -111,7 +111,10 @@ export class HeaderSearch {
     return undefined
   }
 
-  /** A title may consist of numbers, and so do the rows of a file without a header. Only a line without any can still be one. */
+  /**
+   * A numeric line may be a title or a row of a headerless file. Below it, only a line without numbers can be the
+   * header.
+   */
   #takeBelowData({ text, line }: Line): Found | undefined {
     const candidates = this.#delimiters.flatMap((delimiter) => {
       const cells = splitCells(text, delimiter) ?? []
@@ -124,7 +127,7 @@ export class HeaderSearch {
     return undefined
   }
 
-  /** The manifest names the columns; the first line with so many cells shows the delimiter. */
+  /** With `csv.header`, the first line that splits into that many cells determines the delimiter. */
   #takeDeclared(names: readonly string[], line: Line): Found | undefined {
     this.#lines.push(line)
     const delimiter = this.#delimiters[this.#cellCounts(line).indexOf(names.length)]
@@ -145,10 +148,10 @@ export class HeaderSearch {
     )
   }
 
-  /** @param doubt why the header is a guess */
+  /** @param doubt why the header is uncertain */
   #found(header: Header, below: readonly Line[], doubt?: string): Found {
     const notes = [
-      ...(doubt ? [`line ${header.line} is taken for the header, although ${doubt}`] : []),
+      ...(doubt ? [`line ${header.line} is used as the header, although ${doubt}`] : []),
       ...placesOf(Object.keys(this.#model.rename ?? {}), header.cells).notes,
       ...header.notes,
     ]
@@ -172,7 +175,10 @@ export class HeaderSearch {
     return missing.length === 0 && (featureColumns !== undefined || columns.length > labelColumns.length)
   }
 
-  /** A title has fewer cells, and rows look like data: otherwise a row that holds a name would pass for a header. */
+  /**
+   * A header must be wider than the titles above it and not look like data, or a row containing a name could pass for
+   * it.
+   */
   #isBelowTitles(header: Candidate): boolean {
     return !isData(header) && written(header.columns) > (this.#cells.get(header.delimiter) ?? 0)
   }
@@ -189,7 +195,7 @@ export class HeaderSearch {
       )
     if (!this.#isWhole(best)) return mismatch(best.missing, this.#model, `in the header: ${describe(best)}`)
     return new Mismatch(
-      `line ${best.line} has the names of the manifests, but also numbers; if it is the header, list the lines above it in the data set's csv.skipLines`,
+      `line ${best.line} has the expected column names, but also numbers; if it is the header, list the lines above it in the data set's csv.skipLines`,
     )
   }
 }
@@ -197,11 +203,6 @@ export class HeaderSearch {
 function mismatch(missing: readonly string[], model: TableSettings, where: string): Error {
   if (missing.length === 0) return new Unreadable('every column is a label; expected features too')
   return new Mismatch(`${absent(missing, model)} not ${where}`)
-}
-
-/** The header does not fit the manifest. */
-export class Mismatch extends Error {
-  override readonly name = 'Mismatch'
 }
 
 function written(columns: readonly string[]): number {
@@ -223,7 +224,7 @@ function better(one: Candidate | undefined, other: Candidate | undefined): Candi
   return one.columns.length >= other.columns.length ? one : other
 }
 
-/** A file without a header begins with a row, so what stands there is counted and never quoted. */
+/** Describes the line by counts only, because in a headerless file it is a data row. */
 function describe({ line, columns }: Candidate): string {
   const { length } = columns
   const numbers = columns.filter(isNumber).length
@@ -234,5 +235,5 @@ function describe({ line, columns }: Candidate): string {
     const seen = `line ${line} looks like data (${numbers} of its ${length} cells are numbers)`
     return `${seen}; write a line above it that names the columns, or name them in ${HEADER_SETTING}`
   }
-  return `line ${line} has ${length} other names; the data set's rename gives columns the names of the manifests`
+  return `line ${line} has ${length} other names; use the data set's rename to map columns to the expected names`
 }

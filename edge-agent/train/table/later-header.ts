@@ -1,4 +1,4 @@
-// A logger that restarts with other channels writes a new header into the same file. The rows below it must not be read under the old one.
+// A logger restarted with different channels appends a new header. The rows below it must not be read with the old one.
 import { isBlank, isNumber } from './cells.ts'
 import type { Role } from './columns.ts'
 import { COMMENT, type Header } from './header.ts'
@@ -7,7 +7,7 @@ import type { SplitLine } from './no-rows.ts'
 import { placesOf, renamed } from './places.ts'
 import type { TableSettings } from './settings.ts'
 
-/** How a line names the model's columns, compared with the header. Undefined if it is not a header. */
+/** Compares a line's column names with the header for the model's columns. Undefined if the line is not a header. */
 export function compareWithHeader(
   line: SplitLine,
   { used, neededCells }: Layout,
@@ -31,7 +31,9 @@ function withoutMark(cell: string, column: number): string {
   return column === 0 ? cell.replace(COMMENT, '') : cell
 }
 
-/** After a power cut, the same header may break off, lose its start to zero bytes, or follow half a number or time. */
+/**
+ * After a power failure, a repeated header may be truncated, lose its start to NUL bytes, or follow a partial value.
+ */
 function isTorn({ cells, afterZeros }: SplitLine, header: Header): boolean {
   const [text, whole] = [cells.join().trim(), header.cells.join().trim()]
   if (whole.startsWith(text) || (afterZeros && whole.endsWith(text))) return true

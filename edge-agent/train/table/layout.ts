@@ -1,8 +1,8 @@
-// What the columns of a file are for, and what reads its rows. Known from the first row on: columns that have neither a name nor a cell there
-// do not count.
+// The column roles, output matrix and scanner of a CSV file. Built from the first row, because trailing columns with
+// neither a name nor a value in that row are ignored.
 import type { KeyColumn } from '../windows/row-keys.ts'
 import { isBlank } from './cells.ts'
-import { type Role, type Roles, checkNames, destinationsOf, rolesOf } from './columns.ts'
+import { type Role, type Roles, checkNames, rolesOf } from './columns.ts'
 import type { Mark } from './decimal-marks.ts'
 import type { Header } from './header.ts'
 import { Matrix } from './matrix.ts'
@@ -13,16 +13,16 @@ import type { TableSettings } from './settings.ts'
 
 export interface Layout extends Roles {
   readonly columns: readonly string[]
-  /** All roles, in the order of their columns. */
+  /** All roles, in column order. */
   readonly used: readonly Role[]
-  /** How many cells a row needs to have every value that may not be missing. */
+  /** Minimum number of cells that covers every required column. */
   readonly neededCells: number
-  /** Number of the line that it was made for. */
+  /** Number of the first line split into cells below the header. */
   readonly firstLine: number
   readonly matrix: Matrix
-  /** Absent where a column is both, a feature and a label: then all rows are read with care. */
+  /** Absent if a column has several roles. All rows then take the slow path. */
   readonly scanner: RowScanner | undefined
-  /** The decimal mark that the scanner takes; the other only in quotes. */
+  /** The scanner's decimal mark. The other mark is accepted only in quoted cells. */
   readonly mark: Mark
 }
 
@@ -73,7 +73,7 @@ function scannerFor(
   const scanner = new RowScanner({
     columns,
     delimiter: code(delimiter),
-    // Where commas separate cells, decimal commas stand in quotes.
+    // In a comma-separated file, decimal commas must be quoted.
     decimal: delimiter === mark ? -1 : code(mark),
     quotedDecimals: (csv?.decimal ? [csv.decimal] : ['.', ',']).map(code),
     comment: csv?.comment?.charCodeAt(0),
@@ -83,9 +83,27 @@ function scannerFor(
   return scanner
 }
 
-/** Undefined where no number can mean that a label is missing. */
+/** Returns undefined if no number is declared to mark a missing label. */
 function missingLabelTest({ missing, labelColumns, labelClasses }: TableSettings): Form['lacksLabel'] {
   const { numbers } = new DeclaredMissing(missing)
   if (numbers.length === 0 || labelClasses) return undefined
   return (values, first) => labelColumns.some((_, place) => numbers.includes(values[first + place] ?? NaN))
+}
+
+/** Returns undefined if a column has more than one role, which the scanner cannot handle. */
+function destinationsOf(
+  columns: number,
+  { features, labels, keys }: Roles,
+  nextRow: () => number,
+): Destination[] | undefined {
+  const taken = [...features, ...labels, ...keys].map(({ column }) => column)
+  if (new Set(taken).size < taken.length) return undefined
+  const destinations = Array.from({ length: columns }, (): Destination => ({ part: 'nowhere', place: 0 }))
+  for (const [place, { column, classes, isOptional }] of features.entries())
+    destinations[column] = { part: 'features', place, classes, isOptional }
+  for (const [place, { column, classes }] of labels.entries())
+    destinations[column] = { part: 'labels', place, classes }
+  for (const { column, key } of keys)
+    destinations[column] = { part: 'nowhere', place: 0, take: (text) => key.put(nextRow(), text) }
+  return destinations
 }

@@ -1,32 +1,43 @@
-// The numbers of a table while it is read. Where the size of the file tells how many rows come, all go to one block, which becomes the
-// table: the system gives memory only to the part that is written. Else the blocks are copied together at the end, and each is given back
-// at once.
+// A growable float32 buffer for a table being read. If the file size predicts the row count, one oversized block
+// becomes the table; the OS commits only the pages that are written. Otherwise the blocks are concatenated at the end,
+// and each is freed as soon as it is copied.
 import { setImmediate } from 'node:timers/promises'
 
-import type { Target } from './scanner.ts'
-
-/** Few enough to be copied when it is known how many rows come. */
+/** Small enough to copy cheaply once the row count can be estimated. */
 const FIRST_BLOCK = 2 ** 14
-/** Above 32 MiB, glibc gives freed memory back to the system. */
+/** Above 32 MiB, glibc returns freed memory to the OS. */
 const OTHER_BLOCKS = 2 ** 23 + 2 ** 16
-/** Rows may become shorter. */
+/** Headroom for the estimate, because later rows may be shorter. */
 const MARGIN = 1.25
 
+/** An output block: all features in row-major order, then all labels. The last slot discards unused columns. */
+export interface Target {
+  readonly values: Float32Array<ArrayBuffer>
+  readonly firstLabel: number
+  /** Values per row. */
+  readonly features: number
+  readonly labels: number
+  /** Index of the next row to write. */
+  row: number
+  /** Capacity in rows. */
+  readonly rows: number
+}
+
 export interface Parts {
-  /** rows × features, row after row. */
+  /** rows × features, row-major. */
   readonly features: Float32Array
-  /** rows × labels, row after row, in the labels' order. */
+  /** rows × labels, row-major, in the requested label order. */
   readonly labels: Float32Array
 }
 
 export interface Shape {
-  /** Of a row. */
+  /** Values per row. */
   readonly features: number
   readonly labels: number
   readonly maximumRows: number
 }
 
-/** A block has the features of its rows first, then their labels. */
+/** Each block stores the features of all its rows, followed by their labels. */
 export class Matrix {
   readonly #shape: Shape
   readonly #blocks: Target[] = []
@@ -43,8 +54,8 @@ export class Matrix {
   }
 
   /**
-   * Where the next rows go; undefined when there are as many as there may be.
-   * @param share how much of the file the rows so far are, if that is known
+   * Returns the block for the next rows, or undefined at the row limit.
+   * @param share fraction of the file read so far, if known
    */
   target(share: number | undefined): Target | undefined {
     const { row, rows } = this.#last
@@ -58,7 +69,7 @@ export class Matrix {
     return this.#last
   }
 
-  /** Of each feature, over the rows from `first` on. Missing values count as 0. */
+  /** Sums each feature over the rows from `first` on. Missing values count as 0. */
   sumsFrom(first: number): Float64Array {
     const sums = new Float64Array(this.#shape.features)
     let before = 0
@@ -72,7 +83,7 @@ export class Matrix {
     return sums
   }
 
-  /** Empties the matrix. */
+  /** Returns the features and labels. The matrix is unusable afterward. */
   async split(): Promise<Parts> {
     const [only, ...others] = this.#blocks.map((block) => this.#partsOf(block))
     if (only && others.length === 0) return only
@@ -119,7 +130,7 @@ export class Matrix {
   #block(rows: number): Target {
     const { features, labels } = this.#shape
     const firstLabel = rows * features
-    // One more, for what nobody wants.
+    // One extra slot, where the scanner discards unused columns.
     const values = new Float32Array(firstLabel + rows * labels + 1)
     const block = { values, firstLabel, features, labels, row: 0, rows }
     this.#blocks.push(block)

@@ -1,15 +1,14 @@
-// Which cells mean that there is no value: empty ones, the usual words, and what the DeviceProfile declares.
+// Recognizes missing values: empty cells, common markers such as N/A, and markers declared in the DeviceProfile.
 import { numberIn } from './cells.ts'
 
 export const STANDS_FOR_MISSING = /^(?:#?n\/?a|nan|null|none|nil|missing|no data|bad|[-?.]+|#.*)$/i
 
-/** Whether a cell is empty, or says that there is no value. */
 export function isMissing(cell: string): boolean {
   const text = cell.trim()
   return text === '' || STANDS_FOR_MISSING.test(text)
 }
 
-/** What a DeviceProfile declares: -200 is also -200.0, and Bad also BAD. */
+/** The DeviceProfile's missing-value markers. -200 also matches -200.0, and Bad also matches BAD. */
 export class DeclaredMissing {
   readonly #words: ReadonlySet<string>
   /** As float32. */

@@ -1,5 +1,5 @@
-// Lines of a file that are no rows, by what people, spreadsheets and loggers write between them. A line that can be read as a row never
-// gets here, so none of these rules drops a usable one.
+// Recognizes non-data lines such as comments, repeated headers and units. These rules apply only to lines that failed
+// to parse as a row, so they never drop a usable one.
 import type { SkipReason } from '#federation/wire/skipped.ts'
 
 import { isBlank, isNumber } from './cells.ts'
@@ -9,17 +9,17 @@ import type { Line } from './spanning-lines.ts'
 
 /** Includes the annotations that InfluxDB writes above each table. */
 const REMARK = /^\s*(?:#+\s|\/\/|%\s|#(?:group|datatype|default),)/
-/** Also of a row that is one cell: three backticks, or a line of dashes. */
+/** A decorative line, such as three backticks or a row of dashes. */
 const ORNAMENT = /^[^\p{L}\p{N}]+$/u
 
-/** What is left of a number when its line breaks off. */
+/** The prefix of a truncated number. */
 const BEGINNING = /^[+-]?[\d.,]*(?:[eE][+-]?)?$/
 const SIGN_OR_POINT = /^(?:[+-]|[+-]?\.)$/
 const DECIMALS = /^[.,]\d/
 
 export interface SplitLine extends Line {
   readonly cells: readonly string[]
-  /** Of the cells that are there, those that the model takes and cannot read. */
+  /** The used columns whose cells are present but invalid. */
   readonly wrong: readonly Role[]
 }
 
@@ -28,8 +28,8 @@ export function isRemark(text: string): boolean {
 }
 
 /**
- * Why a line that is no usable row is harmless, however many there are of it.
- * @param header its cells, as the file has them
+ * Returns the skip reason for a harmless line, which does not count toward the bad-row limit.
+ * @param header the raw header cells
  */
 export function reasonAgainst(
   line: SplitLine,
@@ -46,7 +46,7 @@ export function reasonAgainst(
   return isOrnament || text.trimStart().startsWith('#') ? 'comment' : undefined
 }
 
-/** Files that were put together have a header in each part. */
+/** Concatenated files repeat the header in each part. */
 function isHeader(cells: readonly string[], header: readonly string[]): boolean {
   return (
     cells.length <= header.length &&
@@ -54,26 +54,26 @@ function isHeader(cells: readonly string[], header: readonly string[]): boolean 
   )
 }
 
-/** No row lacks its label and every number. */
+/** A full-width line with no numbers and an invalid label may be a line of units. */
 export function mayBeUnits({ cells, wrong }: SplitLine, columns: number): boolean {
   return cells.length === columns && !cells.some(isNumber) && wrong.some(({ isLabel }) => isLabel)
 }
 
-/** Zero bytes may have replaced the first digits of a number. */
+/** NUL bytes may have overwritten the first digits of a number. */
 export function beginsInNumber({ cells }: SplitLine, { used: [first] }: Layout): boolean {
   return first?.column === 0 && DECIMALS.test(cells[0] ?? '')
 }
 
-/** Notes about a line that is read as a row although a part of it may be lost. */
+/** Returns notes about a line that is read as a row although it may be incomplete. */
 export function doubtsAbout({ cells, line, isCut, afterZeros }: SplitLine, { used }: Layout): string[] {
   if (afterZeros && used[0]?.column === 0)
     return [`line ${line} follows zero bytes, so its first value may be incomplete`]
   if (isCut && used.some(({ column }) => column === cells.length - 1))
-    return [`line ${line} has no line end, so its last value may be incomplete`]
+    return [`line ${line} has no trailing newline, so its last value may be incomplete`]
   return []
 }
 
-/** InfluxDB's truth values would be read as numbers. */
+/** InfluxDB's #group annotation consists of booleans, which would parse as numbers. */
 export function isGroupAnnotation(text: string): boolean {
   return /^#group(?:,(?:true|false))+$/.test(text)
 }
@@ -82,7 +82,7 @@ export function isEmptyRow(cells: readonly string[]): boolean {
   return cells.every(isBlank)
 }
 
-/** Whether a row breaks off here: no more than its last cell may be wrong, and only as the beginning of a right one. */
+/** Whether the line is a truncated row: only its last cell may be invalid, and only as a prefix of a valid value. */
 function breaksOff({ cells, wrong }: SplitLine, columns: number): boolean {
   const last = cells.length - 1
   const text = (cells[last] ?? '').trim()

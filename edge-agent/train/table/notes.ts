@@ -1,8 +1,8 @@
-// Notes: what a reader guessed, or read although it may not be what the user means. They leave the node, so they quote no cell, no file
-// name, and no column name that the manifests do not have.
+// Notes are warnings about what a reader guessed or may have misread. They leave the node, so they must not quote
+// cells, file names, or column names that are not in the manifests.
 import { MAX_NOTES } from '#federation/wire/data-report.ts'
 
-/** A field for a table; absent if there are no notes. */
+/** Returns a `notes` field to spread into a table, truncated to MAX_NOTES. Empty if there are no notes. */
 export function notesOf(all: readonly string[]): { readonly notes?: readonly string[] } {
   if (all.length === 0) return {}
   if (all.length <= MAX_NOTES) return { notes: all }

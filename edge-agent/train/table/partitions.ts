@@ -1,4 +1,4 @@
-// Folders named key=value, as Hive, Spark, pyarrow and DuckDB write a partitioned table.
+// Parses key=value directory names, which Hive, Spark, pyarrow and DuckDB use for partitioned tables.
 import { unescape } from 'node:querystring'
 
 const MISSING = '__HIVE_DEFAULT_PARTITION__'
@@ -7,7 +7,7 @@ export function isPartition(name: string): boolean {
   return name.indexOf('=') > 0 && !name.startsWith('.')
 }
 
-/** A missing value is empty, as in CSV. An invalid escape stays as it is. */
+/** A null partition becomes an empty string, as in CSV. Invalid escapes are left unchanged. */
 export function parsePartitions(folders: readonly string[]): Map<string, string> {
   return new Map(
     folders.filter(isPartition).map((name) => {

@@ -1,22 +1,22 @@
-// Where the columns stand that manifests name. A name may be written as people take it for the same.
+// Finds the columns that the manifests name, tolerating differences in case, spacing and Unicode form.
 import { keyNamesOf } from '../windows/row-keys.ts'
 import type { ModelColumns } from './columns.ts'
 import type { TableSettings } from './settings.ts'
 import { quote } from './wording.ts'
 
-/** In a message. */
+/** Maximum number of names listed in a message. */
 const MOST_NAMES = 10
 const SEARCHES_WITHOUT_INDEX = 8
 
 export interface Places {
   readonly places: ReadonlyMap<string, number>
-  /** Names that no column has. */
+  /** Names that match no column. */
   readonly missing: readonly string[]
   /** One for each name that matched only approximately. */
   readonly notes: readonly string[]
 }
 
-/** What the manifests name. */
+/** Returns all column names that the manifests refer to. */
 export function namesOf(model: ModelColumns): string[] {
   return [...new Set([...model.labelColumns, ...(model.featureColumns ?? []), ...keyNamesOf(model)])]
 }
@@ -30,7 +30,7 @@ export function placesOf(names: readonly string[], columns: readonly string[]): 
   for (const name of names) {
     const place = index.find(name)
     places.set(name, place)
-    // Two names cannot be one column.
+    // Two names must not match the same column.
     if (place < 0 || taken.has(place)) missing.push(name)
     else if (!isSameName(columns[place] ?? '', name)) notes.push(describeInexactMatch(name, place))
     taken.add(place)
@@ -38,7 +38,7 @@ export function placesOf(names: readonly string[], columns: readonly string[]): 
   return { places, missing, notes }
 }
 
-/** Names as manifests have them; a name that the file does not have changes nothing. */
+/** Applies the data set's `rename`. Entries that match no column are ignored. */
 export function renamed(columns: readonly string[], rename: TableSettings['rename'] = {}): readonly string[] {
   const index = new ColumnIndex(columns)
   const names = [...columns]
@@ -49,7 +49,7 @@ export function renamed(columns: readonly string[], rename: TableSettings['renam
   return names
 }
 
-/** The beginning of a sentence: `label column "y" is`. */
+/** Returns the start of an error message, such as `label column "y" is`. */
 export function absent(missing: readonly string[], { labelColumns }: ModelColumns): string {
   const names = missing.slice(0, MOST_NAMES).map(quote).join(', ')
   const more = missing.length > MOST_NAMES ? ` and ${missing.length - MOST_NAMES} more` : ''
@@ -70,7 +70,7 @@ type Spelling = (name: string) => string
 /** Finds each name in constant time: an image has 150,000 columns. */
 class ColumnIndex {
   readonly #columns: readonly string[]
-  /** Built when first needed. */
+  /** Built lazily. */
   readonly #bySpelling = new Map<Spelling, ReadonlyMap<string, number>>()
   #searches = 0
 
@@ -78,9 +78,9 @@ class ColumnIndex {
     this.#columns = columns
   }
 
-  /** The first column with exactly this name, else the only one with a similar name, else -1. */
+  /** Returns the first exact match, else the only approximate match, else -1. */
   find(name: string): number {
-    // Usually only a label is looked for, and an index of all names would cost more than the search.
+    // Usually only a label is looked up, and a linear search is cheaper than indexing all names.
     const searched = this.#searches++ < SEARCHES_WITHOUT_INDEX ? this.#columns.indexOf(name) : -1
     if (searched >= 0) return searched
     for (const spell of [exact, plain, withoutCapitals, withoutSpaces]) {
@@ -108,7 +108,7 @@ function exact(name: string): string {
   return name
 }
 
-/** One letter may be written in two ways: macOS takes accents apart. A name may stand in several lines. */
+/** Collapses whitespace, since a name may span lines, and composes accents, which macOS decomposes. */
 function plain(name: string): string {
   return name.trim().replaceAll(/\s+/g, ' ').normalize('NFC')
 }
@@ -117,7 +117,7 @@ function withoutCapitals(name: string): string {
   return plain(name).toLowerCase()
 }
 
-/** power_kw is Power kW. */
+/** Makes power_kw match Power kW. */
 export function withoutSpaces(name: string): string {
   return withoutCapitals(name).replaceAll(/[\s_-]/g, '')
 }

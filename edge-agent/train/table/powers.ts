@@ -1,15 +1,15 @@
-// From the digits of a number and its exponent to float32, with the same last bit as by its text.
+// Converts a decimal mantissa and exponent to float32, bit-identical to parsing the number's text.
 
-/** Of these the first 23 are exact. */
+/** Powers of ten. The first 23 are exact in float64. */
 export const POWERS = Float64Array.from({ length: 61 }, (_, exponent) => Number(`1e${exponent}`))
 const LARGEST_EXACT_POWER = 22
-/** Whole numbers of so many digits are exact. */
+/** Integers with up to this many digits are exact in float64. */
 const EXACT_DIGITS = 15
 const MOST_DIGITS = 30
-/** More than the roundings of the steps below add up to. */
+/** Upper bound on the accumulated relative rounding error. */
 const DOUBT = 2 ** -46
 
-/** mantissa × 10^scale as float32; undefined where this may have another last bit than the number's text. */
+/** Returns mantissa × 10^scale, or undefined if its float32 rounding might differ from parsing the text. */
 export function scaled(mantissa: number, digits: number, scale: number): number | undefined {
   const power = POWERS[Math.abs(scale)]
   if (power === undefined || digits > MOST_DIGITS) return undefined

@@ -1,18 +1,18 @@
-// Finds times and counters whose differences float32 would lose: it holds 7 digits, so that 1772434800100 and 1772434800200 become one
-// number. The reader warns about them. Measurements with many digits may lose the last ones, as they always did.
+// Detects timestamps and counters whose increments are lost in float32: with 7 digits, 1772434800100 equals
+// 1772434800200. The reader warns about such columns. Measurements that merely lose trailing digits are not reported.
 import type { Role } from './columns.ts'
 import type { Trouble } from './wording.ts'
 
 export const LOST_IN_FLOAT32: Trouble = {
-  what: 'counts in steps that float32, with its 7 digits, does not see',
+  what: 'changes in steps too small for float32, which has 7 significant digits',
   remedies: [
-    "leave the column out of the EdgeModel's inputs, name it in the data set's time, or write how much it changes",
+    "remove the column from the EdgeModel's inputs, name it in the data set's time, or store differences instead",
   ],
 }
 
-/** Below, all that counts in visible steps fits; coordinates of places lie there too. */
+/** Smaller values are not checked, which also exempts geographic coordinates. */
 const SMALLEST = 1000
-/** Of the steps between neighbours. */
+/** Minimum fractions of steps that must go in one direction, and that must be lost, to trigger a warning. */
 const [ONE_WAY, LOST] = [0.9, 0.05]
 
 interface Steps {
@@ -27,7 +27,7 @@ interface Steps {
 export class Precision {
   readonly #columns = new Map<Role, Steps>()
 
-  /** @param place number of the row or line: neighbours are compared */
+  /** @param place line or row number; only consecutive rows are compared */
   note(role: Role, place: number, value: number): void {
     const steps = this.#columns.get(role)
     if (!steps) {
@@ -42,7 +42,7 @@ export class Precision {
     steps.value = value
   }
 
-  /** Columns that lose what they count, each with the first place where it shows. */
+  /** Returns the counter columns that lose increments, each with the first affected line or row. */
   losses(): { readonly role: Role; readonly place: number }[] {
     return [...this.#columns].flatMap(([role, { ups, downs, lost, firstLost }]) => {
       const steps = ups + downs

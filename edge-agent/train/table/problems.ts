@@ -1,28 +1,28 @@
-// All that is wrong with the rows of a file, for one message: each kind with its first line and how many more there are. It leaves the
-// node, so columns go by their numbers, but for the labels', which the manifest names.
+// Aggregates a file's row problems into one message: the first line of each kind and a count of the rest. The message
+// leaves the node, so columns are identified by number unless a manifest names them.
 import type { Skipped } from '#federation/wire/skipped.ts'
 
 import { NoRows, Unreadable } from './unreadable.ts'
 
-/** Enough to see what is wrong. */
+/** Stop reading after this many problem lines once the file is certain to be rejected. */
 const MOST_LINES = 100_000
 const MOST_SHOWN = 10
-/** Of a file's rows, rounded up. More bad rows than this have a cause that the user must see. */
+/** The bad-row limit, rounded up. More bad rows indicate a systematic cause that the user must see. */
 const TOLERATED_PERCENT = 10
-/** More than that share of the largest data set, which has 50 million usable rows. */
+/** Exceeds the bad-row limit of the largest data set, which has 50 million usable rows. */
 const MAX_TOLERATED = 5_600_000
 
 interface Problem {
-  /** The first of its kind, with its place. */
+  /** The first occurrence, with its location. */
   readonly text: string
   readonly remedies: readonly string[]
   lines: number
 }
 
-/** What messages count. */
+/** Whether messages refer to lines or rows. */
 export type Unit = 'line' | 'row'
 
-/** How many bad rows a file may have among `all`, if `usable` are left. */
+/** Returns how many of `all` rows may be bad. None may be if no row is usable. */
 export function toleratedOf(all: number, usable: number): number {
   return usable === 0 ? 0 : Math.ceil((all * TOLERATED_PERCENT) / 100)
 }
@@ -39,21 +39,21 @@ export class Problems {
   }
 
   /**
-   * A problem that rejects the file.
-   * @param kind what problems have in common that are counted together
+   * Records a problem that rejects the file.
+   * @param kind problems with the same kind are counted together
    */
   add(kind: string, text: string, remedies: readonly string[]): void {
     this.#isFatal = true
     this.#record(kind, text, remedies)
   }
 
-  /** The problem of a skipped row, which rejects the file only if there are too many. Call it once for each such row. */
+  /** Records the problem of a skipped row; too many reject the file. Call it once per skipped row. */
   tolerate(kind: string, text: string, remedies: readonly string[]): void {
     this.#tolerated += 1
     this.#record(kind, text, remedies)
   }
 
-  /** Call it after each line with problems. Stops early once the file is certain to be rejected. */
+  /** Call it after each line with problems. Throws early once the file is certain to be rejected. */
   endLine(line: number): void {
     this.#lines += 1
     if (this.#isFatal ? this.#lines >= MOST_LINES : this.#tolerated > MAX_TOLERATED)
@@ -61,9 +61,9 @@ export class Problems {
   }
 
   /**
-   * @param rows how many were read
-   * @param excused rows that were skipped without a problem
-   * @param skipped the reasons of all skipped rows
+   * @param rows number of rows read
+   * @param excused number of skipped rows that are exempt from the limit
+   * @param skipped counts of all skipped rows by reason
    */
   check(rows: number, excused: number, skipped: Skipped): void {
     if (this.#isFatal) throw new Unreadable(this.#inWords())
@@ -74,7 +74,7 @@ export class Problems {
     throw all === 1 ? new NoRows(message, skipped) : new Unreadable(message)
   }
 
-  /** Each kind with its first line, without remedies. */
+  /** Describes each kind of problem with its first line, without remedies. */
   describe(): string[] {
     const all = [...this.#found.values()]
     const shown = all.slice(0, MOST_SHOWN).map(({ text, lines }) => {

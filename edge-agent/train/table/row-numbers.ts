@@ -1,4 +1,4 @@
-// pandas writes its index as a first column without a name. It is left out where the model has no place for it.
+// pandas writes its index as an unnamed first column. It is dropped if the model expects one feature fewer.
 
 interface Features {
   readonly featureColumns: readonly string[]
@@ -6,15 +6,15 @@ interface Features {
   readonly rows: number
 }
 
-/** The reader does not know the model, so the note names both outcomes. */
+/** The reader does not know the model's input size, so the note describes both outcomes. */
 export function noteAboutRowNumbers(featureColumns: readonly string[]): string[] {
   if (featureColumns[0] !== '') return []
   return [
-    'the first feature has no name, like the index that pandas writes; it is skipped if the model takes one feature less, and is an input otherwise',
+    'the first feature has no name, like the index that pandas writes; it is skipped if the model takes one feature fewer, and is an input otherwise',
   ]
 }
 
-/** @param wanted how many features the model takes */
+/** @param wanted number of features that the model expects */
 export function withoutRowNumbers<Table extends Features>(table: Table, wanted: number): Table {
   const { featureColumns, features, rows } = table
   const width = featureColumns.length

@@ -1,15 +1,15 @@
-// What the scanner needs to know about the lines of a file.
+// The scanner's description of a CSV file's columns and dialect.
 
-/** Where the cells of a column go. */
+/** Where the scanner writes a column's values. */
 export interface Destination {
   readonly part: 'features' | 'labels' | 'nowhere'
-  /** Among those of a row. */
+  /** Index within the row's features or labels. */
   readonly place: number
-  /** Numbers of classes by their texts; absent where the cells are numbers. */
+  /** Maps class names to indices. Absent for numeric columns. */
   readonly classes?: ReadonlyMap<string, number> | undefined
   /** Whether a value may be missing. */
   readonly isOptional?: boolean | undefined
-  /** Takes the text instead, and says whether it can be read. */
+  /** For key columns: consumes the cell's text and returns whether it is valid. */
   readonly take?: (text: string) => boolean
 }
 
@@ -17,10 +17,10 @@ export interface Form {
   readonly columns: readonly Destination[]
   readonly delimiter: number
   readonly decimal: number
-  /** Marks that numbers in quotes may have as well. */
+  /** Decimal marks that are accepted in quoted numbers. */
   readonly quotedDecimals: readonly number[]
-  /** The first byte of lines that are remarks. */
+  /** The first byte of a comment line. */
   readonly comment?: number | undefined
-  /** Whether these labels, from `first` on, leave their row to the careful way. */
+  /** Whether the labels starting at `first` include a missing-value marker, which requires the slow path. */
   readonly lacksLabel?: ((values: Float32Array, first: number) => boolean) | undefined
 }

@@ -1,16 +1,17 @@
-// Looks at rows again that the scanner has put in place as numbers.
+// Post-processes rows that the scanner has written to the matrix.
 import type { Role, Roles } from './columns.ts'
-import { MISSING, type Target } from './scanner.ts'
+import type { Target } from './matrix.ts'
+import { MISSING } from './scanner.ts'
 
 type Numbers = Pick<Roles, 'features' | 'labels'>
 
 interface Part {
   readonly roles: readonly Role[]
-  /** Of all rows, one after the other. */
+  /** Row-major. */
   readonly values: Float32Array
 }
 
-/** Of the rows from `first` on. */
+/** Returns the features and labels of the rows from `first` on. */
 function partsOf({ values, firstLabel, row }: Target, { features, labels }: Numbers, first: number): Part[] {
   const part = (roles: readonly Role[], start: number): Part => ({
     roles,
@@ -20,8 +21,8 @@ function partsOf({ values, firstLabel, row }: Target, { features, labels }: Numb
 }
 
 /**
- * Numbers that mean a missing value: NaN takes their place where a value may be missing; the others are given back.
- * @param first row to look at
+ * Replaces missing-value markers with NaN in optional columns, and returns their locations in required columns.
+ * @param first index of the first row to check
  */
 export function declaredMissing(
   target: Target,
@@ -47,7 +48,7 @@ function* placesOf(number: number, values: Float32Array): Generator<number> {
   for (let at = values.indexOf(number); at >= 0; at = values.indexOf(number, at + 1)) yield at
 }
 
-/** Calls `note` for each whole number, with its column. */
+/** Calls `note` with each integer value and its column. */
 export function noteWholes(
   target: Target,
   roles: Numbers,

@@ -2,7 +2,8 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 
 import { AMBIGUOUS, CERTAIN } from './decimal-marks.ts'
-import { RowScanner, type Target } from './scanner.ts'
+import type { Target } from './matrix.ts'
+import { RowScanner } from './scanner.ts'
 
 const COLUMNS = 3
 
@@ -34,7 +35,7 @@ function scan(text: string, { decimal = '.', known = CERTAIN | AMBIGUOUS, rows =
 }
 
 const digits = (maxLength: number) => fc.stringMatching(new RegExp(`^\\d{1,${maxLength}}$`))
-/** Texts of numbers, short and long, with a last digit that decides how they are rounded. */
+/** Short and long number strings, including ones whose last digit determines the rounding. */
 const written = fc.oneof(
   fc.double({ noNaN: true, min: -3e38, max: 3e38 }).map(String),
   fc.double({ noNaN: true, min: -1e6, max: 1e6 }).map((value) => value.toFixed(3)),
@@ -42,14 +43,14 @@ const written = fc.oneof(
   fc
     .tuple(fc.constantFrom('', '-', '+'), digits(12), digits(20), fc.integer({ min: -30, max: 20 }))
     .map(([sign, whole, fraction, exponent]) => `${sign}${whole}.${fraction}e${exponent}`),
-  // Halfway between two values of float32.
+  // Halfway between two float32 values.
   fc
     .tuple(fc.integer({ min: 2 ** 24, max: 2 ** 25 }), fc.constantFrom('', '.0', '.00000000000000001'))
     .map(([value, end]) => `${value}${end}`),
 )
 
 describe('RowScanner', () => {
-  it('gives the last bit that the text gives', () => {
+  it('parses numbers bit-identically to Number()', () => {
     fc.assert(
       fc.property(fc.tuple(written, written, written), (cells) => {
         expect(scan(`${cells.join(';')}\n`)).toEqual({
@@ -65,7 +66,7 @@ describe('RowScanner', () => {
     expect(scan(`1;-2.5; 3 ${end}4;.5;6.${end}`)).toEqual({ values: [1, -2.5, 3, 4, 0.5, 6], rest: '' })
   })
 
-  it('reads what stands in quotes, with either decimal mark', () => {
+  it('reads quoted numbers with either decimal mark', () => {
     const known = (CERTAIN | AMBIGUOUS) * 5
     expect(scan('"1.25"; "-0,5" ;" 3 "\n', { known })).toEqual({ values: [1.25, -0.5, 3], rest: '' })
     for (const line of ['"1;2;3\n', '"1""";2;3\n', '"1"2;2;3\n', '"1,5";2;3\n'])
@@ -95,12 +96,12 @@ describe('RowScanner', () => {
     })
   })
 
-  it('stops at the first number that uses the decimal mark in a way that is not known yet', () => {
+  it('stops at the first number that uses the decimal mark in a new way', () => {
     expect(scan('1;2;3\n1;2.5;3\n', { known: 0 }).rest).toBe('1;2.5;3\n')
     expect(scan('1;2.5;3\n1; +2.500;3\n', { known: CERTAIN }).rest).toBe('1; +2.500;3\n')
   })
 
-  it('passes over what nobody wants, and gives classes their numbers', () => {
+  it('skips unused columns and maps classes to indices', () => {
     const scanner = new RowScanner({
       columns: [
         { part: 'nowhere', place: 0 },

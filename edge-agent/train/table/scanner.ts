@@ -1,7 +1,8 @@
-// Reads rows of plain numbers straight from the bytes of a file. It stops at a line that has anything else, which
-// rows.ts then reads as text: both give the same values.
+// The CSV fast path: parses rows of simple values directly from bytes. It stops at any other line, which row-reader.ts
+// parses as text (the slow path). Both paths yield identical values.
 import { QUOTE, SPACE, isEnd, isOver, isShort, signed } from './bytes.ts'
 import { useOf } from './decimal-marks.ts'
+import type { Target } from './matrix.ts'
 import { isMissing } from './missing.ts'
 import { POWERS, scaled } from './powers.ts'
 import type { Form } from './scan-form.ts'
@@ -10,43 +11,30 @@ import { mayBeTotal } from './total-prefix.ts'
 const [PLUS, MINUS, ZERO, LINE_FEED, CARRIAGE_RETURN] = [0x2b, 0x2d, 0x30, 0x0a, 0x0d]
 const [SMALL_E, CAPITAL_E] = [0x65, 0x45]
 
-/** Stands for a missing value until the rows are looked at again: no number of a file is infinite. */
+/** Placeholder for a missing value until scanned-rows.ts replaces it. Parsed numbers are never infinite. */
 export const MISSING = Infinity
-/** All ways to use decimal marks. */
+/** All decimal mark flags, for both marks. */
 export const ANY_USE = 0b1111
-/** By so many bits are uses of the mark shifted that is not the form's. */
+/** Bit shift for the flags of the mark that is not the configured one. */
 export const OTHER_MARK = 2
-/** Nine digits fit an integer. */
+/** Up to nine digits fit an int32. */
 const SHORT = 10
-
-/** Where rows go: features first, row after row, then labels. The last value is for what nobody wants. */
-export interface Target {
-  readonly values: Float32Array<ArrayBuffer>
-  readonly firstLabel: number
-  /** Of a row. */
-  readonly features: number
-  readonly labels: number
-  /** The next one. */
-  row: number
-  /** How many there is room for. */
-  readonly rows: number
-}
 
 export class RowScanner {
   readonly #form: Form
-  /** A number of fewer digits is read in place. */
+  /** Per column: numbers with fewer digits than this are parsed inline. 0 for non-numeric columns. */
   readonly #short: Int32Array
-  /** By the bytes of their texts. */
+  /** Per column: class indices, keyed by the name's UTF-8 bytes as a Latin-1 string. */
   readonly #classes: readonly (ReadonlyMap<string, number> | undefined)[]
-  /** The value of a column stands at `start + row * stride`. */
+  /** A column's value is written at `start + row * stride`. */
   readonly #starts: Int32Array
   readonly #strides: Int32Array
   #target: Target | undefined
-  /** The ways to use decimal marks that are known of this file. A row that brings another is left to the careful way, which notes it. */
+  /** The decimal mark uses seen in this file so far. A row with a new use takes the slow path, which records it. */
   known = 0
   #bytes: Buffer = Buffer.alloc(0)
   #at = 0
-  /** Of the number that was read last, but for short ones. */
+  /** Decimal mark use of the last number that was not parsed inline. */
   #use = 0
 
   constructor(form: Form) {
@@ -58,9 +46,7 @@ export class RowScanner {
     this.#strides = new Int32Array(columns.length)
   }
 
-  /**
-   * Reads rows from `start` up to `end`, which is the end of a line, and gives back where the first line begins that it did not read.
-   */
+  /** Reads rows from `start` to `end`, which must be a line boundary. Returns the offset of the first unread line. */
   scan(bytes: Buffer, start: number, end: number, target: Target): number {
     if (this.#target !== target) this.#aimAt(target)
     this.#bytes = bytes
@@ -93,7 +79,7 @@ export class RowScanner {
     }
   }
 
-  /** Most of the time goes by here, so that short numbers are read in place, and as integers. */
+  /** The hot loop. Short numbers are parsed inline with integer arithmetic. */
   #row({ values, row }: Target): boolean {
     const bytes = this.#bytes
     const [starts, strides, short] = [this.#starts, this.#strides, this.#short]
@@ -140,7 +126,7 @@ export class RowScanner {
     return this.#lineEnd(uses & ~this.known)
   }
 
-  /** @param unknown ways to use the decimal mark that the row brings */
+  /** @param unknown decimal mark uses that are new in this row */
   #lineEnd(unknown: number): boolean {
     if (unknown !== 0) return false
     const bytes = this.#bytes
@@ -152,7 +138,7 @@ export class RowScanner {
     return true
   }
 
-  /** What is no short number: NaN where only the careful way can tell. Leaves #at behind the cell. */
+  /** Parses any cell but a short number and advances #at past it. Returns NaN if the slow path is needed. */
   #cell(start: number, column: number): number {
     this.#at = start
     this.#use = 0
@@ -168,7 +154,7 @@ export class RowScanner {
     return value
   }
 
-  /** NaN where the cell does not say that its value is missing, or where that cannot be. */
+  /** Returns MISSING for a missing value in an optional column, otherwise NaN. */
   #missing(start: number, column: number): number {
     if (this.#form.columns[column]?.isOptional !== true) return NaN
     let at = start
@@ -177,7 +163,7 @@ export class RowScanner {
     return isMissing(this.#bytes.toString('latin1', start, at)) ? MISSING : NaN
   }
 
-  /** The number of a class, or 0 for a cell that nobody wants. */
+  /** Returns the class index, or 0 for a key or unused cell. */
   #text(isQuoted: boolean, column: number): number {
     const bytes = this.#bytes
     const start = this.#at
@@ -191,7 +177,7 @@ export class RowScanner {
     return classes ? (classes.get(bytes.toString('latin1', start, at).trim()) ?? NaN) : 0
   }
 
-  /** Any number, or NaN, with the spaces around it. In quotes it may have either decimal mark. */
+  /** Parses a number with surrounding spaces, or returns NaN. A quoted number may use either decimal mark. */
   #number(isQuoted: boolean): number {
     const bytes = this.#bytes
     const { decimal, quotedDecimals } = this.#form
@@ -217,7 +203,7 @@ export class RowScanner {
     return signed(value, isNegative)
   }
 
-  /** 0 where there is none, NaN where its digits are missing. */
+  /** Returns 0 if there is no exponent, and NaN if it has no digits. */
   #exponent(): number {
     const byte = this.#bytes[this.#at]
     if (byte !== SMALL_E && byte !== CAPITAL_E) return 0
@@ -229,7 +215,7 @@ export class RowScanner {
     return signed(exponent, isNegative)
   }
 
-  /** Whether there is a minus; a plus is passed over. */
+  /** Consumes an optional sign and returns whether it is a minus. */
   #sign(): boolean {
     const byte = this.#bytes[this.#at]
     if (byte !== MINUS && byte !== PLUS) return false
@@ -237,7 +223,7 @@ export class RowScanner {
     return byte === MINUS
   }
 
-  /** The number whose first digits are `number`, and whose others stand at #at: in parts that fit an integer. */
+  /** Appends the digits at #at to `number`, in chunks that fit an int32. */
   #digits(number: number): number {
     const bytes = this.#bytes
     let at = this.#at
@@ -255,7 +241,7 @@ export class RowScanner {
     return number
   }
 
-  /** As float32, from the text between `start` and #at. */
+  /** Parses the text between `start` and #at as float32. */
   #exact(start: number): number {
     const text = this.#bytes.toString('latin1', start, this.#at)
     const value = Math.fround(Number(text.replace(',', '.')))
@@ -267,12 +253,12 @@ export class RowScanner {
   }
 }
 
-/** 0, or NaN where only the careful way can tell, which also knows other encodings. */
+/** Returns 0, or NaN to defer to the slow path, which also handles other encodings. */
 function taken(text: string, take: (text: string) => boolean): number {
   return !text.includes('\uFFFD') && take(text) ? 0 : NaN
 }
 
-/** The text as its bytes look one by one. */
+/** Re-keys an entry by its UTF-8 bytes as a Latin-1 string. */
 function byBytes([text, number]: readonly [string, number]): [string, number] {
   return [Buffer.from(text).toString('latin1'), number]
 }

@@ -1,36 +1,44 @@
-// What manifests say of a table: what the model takes of it, and how its files are written where that cannot be found out.
+// Reader settings from the manifests: the columns that the model uses, and file properties that cannot be
+// auto-detected.
 import type { Delimiter } from './cells.ts'
 import type { ModelColumns } from './columns.ts'
 import type { Mark } from './decimal-marks.ts'
 
-/** Absent, each is found out. */
+/** Absent settings are auto-detected. */
 export interface CsvSettings {
   readonly delimiter?: Delimiter | undefined
   readonly decimal?: Mark | undefined
-  /** A label that TextDecoder knows. */
+  /** A TextDecoder encoding label. */
   readonly encoding?: string | undefined
-  /** Numbers of lines that are no rows; the first is 1. */
+  /** One-based numbers of lines to skip. */
   readonly skipLines?: readonly number[] | undefined
-  /** How lines begin that are remarks. */
+  /** Prefix of comment lines. */
   readonly comment?: string | undefined
-  /** Names of the columns, where no line has them. */
+  /** Column names for a file without a header. */
   readonly header?: readonly string[] | undefined
 }
 
 export interface TableSettings extends ModelColumns {
   readonly csv?: CsvSettings | undefined
-  /** What is read of a database that has several tables. */
+  /** The table to read if the database has several. */
   readonly sqlite?: { readonly table: string } | undefined
-  /** Further words and numbers that mean that there is no value. */
+  /** Additional strings and numbers that mark a missing value. */
   readonly missing?: readonly (string | number)[] | undefined
-  /** Rows that a collector keeps of a sensor. */
+  /** Whether the rows are sensor readings stored by a collector. */
   readonly collected?: boolean | undefined
   /** Whether the files may still be written to (`reread: EachRound`). */
   readonly grows?: boolean | undefined
-  /** Rows beyond it came later, and do not count. The rows of a reading say which number that is. */
+  /** Ignore rows after this one. Pass the `lastRow` of an earlier read to reproduce it. */
   readonly lastRow?: number | undefined
   /** Called with the names of a typed file's columns. They must stay on the node. */
   readonly onColumns?: ((names: readonly string[]) => void) | undefined
-  /** From names in the file to those of the manifests. */
+  /** Maps column names in the file to names in the manifests. */
   readonly rename?: Readonly<Record<string, string>> | undefined
+}
+
+export interface Limits {
+  /** Limits each file's decompressed size and the size of the combined table. */
+  readonly maximumBytes: number
+  /** Across all files. */
+  readonly maximumRows: number
 }

@@ -1,8 +1,8 @@
-// Some writers leave out the last cells of a row when they have no value. Such a row looks like one that was cut off, perhaps in the
-// middle of a number. So a few are skipped as broken lines, and a file with more than that is read again, with them as rows.
+// Some writers omit a row's trailing empty cells. Such a row looks truncated, possibly in the middle of a number. A few
+// are therefore skipped as broken lines; a file with many is read again with short rows allowed.
 import { toleratedOf } from './problems.ts'
 
-/** Enough to decide without reading to the end. */
+/** Check after this many short rows, to avoid reading the whole file twice. */
 const ENOUGH = 10_000
 
 /** Asks the caller to read the file again with `allowsShortRows`. */
@@ -19,8 +19,8 @@ export class ShortRows {
   }
 
   /**
-   * Counts a short line that has all that the model needs, and returns whether it is a row.
-   * @param rows read so far
+   * Counts a short line that has all required columns, and returns whether to accept it as a row.
+   * @param rows number of rows read so far
    */
   take(rows: number): boolean {
     this.#count += 1
@@ -35,7 +35,7 @@ export class ShortRows {
   get notes(): string[] {
     if (!this.areAllowed) return []
     return [
-      `${this.#count} lines have fewer cells than the header; the missing cells are taken to be the last ones`,
+      `${this.#count} lines have fewer cells than the header; the missing cells are assumed to be the last ones`,
     ]
   }
 }

@@ -1,21 +1,21 @@
-// Joins the lines that one quoted cell spans, such as a name that is written in two lines. A stray quote costs only its own line: the
-// lines after it are read again.
+// Joins the lines of a quoted multi-line cell. A stray quote loses only its own line, because the lines after it are
+// parsed again.
 import { type Delimiter, splitCells } from './cells.ts'
 
 export interface Line {
   readonly text: string
-  /** Its number; the first one of several. */
+  /** Line number; for joined lines, the first one's. */
   readonly line: number
-  /** Whether it has no line end: it may still be written. */
+  /** Whether the line is unterminated and so may be partially written. */
   readonly isCut?: boolean
-  /** Where it follows zero bytes: whether they replace nothing that is known, or cut off the beginning of another line. */
+  /** Set if the line follows NUL bytes: `cutting` if they truncated a preceding line, otherwise `alone`. */
   readonly afterZeros?: 'alone' | 'cutting'
 }
 
-/** What is known once the header is found. */
+/** Available once the header is found. */
 interface RowForm {
   readonly delimiter: Delimiter
-  /** Whether these are as many cells as a row may have. */
+  /** Whether the number of cells is valid for a row. */
   fits(cells: readonly string[]): boolean
 }
 
@@ -43,7 +43,7 @@ export class SpanningLines {
     }
     this.#open.push(line)
     this.#characters += line.text.length
-    // A later line begins inside quotes, so the lines before it need not be split again.
+    // A continuation line starts inside quotes, so the earlier lines need not be split again.
     const closes = this.#open.length > 1 && line.text.includes('"') && !this.#endsInQuotes(`"\n${line.text}`)
     if (closes) this.#close(this.#open.map((part) => part.text).join('\n'), line)
     else if (this.#open.length > MOST_LINES || this.#characters > MOST_CHARACTERS) this.#giveUp()

@@ -1,12 +1,13 @@
-// Cuts the bytes of a file into lines and hands them on: to the search for the header, then to the reader of rows. A line ends with LF,
-// CRLF or CR. It also breaks off at bytes of 0, which a power cut leaves behind, and at the end of the file. Every line that has more
-// than white space becomes the header or a row, or is counted.
+// The CSV reader: splits bytes into lines and passes them to the header search, then to the row reader. Lines end at
+// LF, CRLF or CR, and are truncated by end of file or by NUL bytes, which a power failure leaves behind. Every
+// non-blank line becomes the header or a row, or is counted as skipped.
 import { type Skipped, countSkipped } from '#federation/wire/skipped.ts'
 
 import { RowKeyReader } from '../windows/row-keys.ts'
 import { type Found, HeaderSearch } from './header.ts'
 import { notesOf } from './notes.ts'
-import { RowReader, type Rows } from './rows.ts'
+import { RowReader } from './row-reader.ts'
+import type { Rows } from './rows.ts'
 import type { TableSettings } from './settings.ts'
 import { type Line, SpanningLines } from './spanning-lines.ts'
 import { Unreadable } from './unreadable.ts'
@@ -14,14 +15,14 @@ import type { Trouble } from './wording.ts'
 
 const [NUL, TAB, LINE_FEED, CARRIAGE_RETURN, SPACE] = [0x00, 0x09, 0x0a, 0x0d, 0x20]
 const MAXIMUM_LINE_BYTES = 4 * 1024 * 1024
-/** Two for each row of the largest data set. A small compressed file can hold billions. */
+/** Two per row of the largest data set. A small compressed file can hold billions. */
 const MAXIMUM_EMPTY_LINES = 100_000_000
 const WINDOWS = new TextDecoder('windows-1252')
-const ZEROS: Trouble = { what: 'has bytes of 0 between its cells', remedies: ['expected text'] }
+const ZEROS: Trouble = { what: 'has zero bytes between its cells', remedies: ['expected text'] }
 
-/** For a second attempt at a file. */
+/** Options for retrying a file that failed to parse. */
 export interface Leniency {
-  /** A byte of 0 is a character like any other. */
+  /** Treat NUL as an ordinary character. */
   readonly allowsZeros?: boolean
   /** See short-rows.ts. */
   readonly allowsShortRows?: boolean
@@ -43,14 +44,14 @@ export class TableReader {
     () => this.#rows,
   )
   readonly #skipped: Skipped = {}
-  /** Lines that are read. */
+  /** Number of lines read so far. */
   #lines = 0
   #emptyLines = 0
-  /** The first one that is not UTF-8. */
+  /** The first line that is not valid UTF-8. */
   #windowsLine: number | undefined
-  /** The runs of zero bytes in the current line, and whether the last may go on in the next chunk. */
+  /** The runs of NUL bytes in the current line, and whether the last run may continue in the next chunk. */
   #zeros: { runs: number; isOpen: boolean; readonly place: NonNullable<Line['afterZeros']> } | undefined
-  /** Begins with a line whose end is not here yet. */
+  /** Starts with the `#rest` bytes of the current incomplete line. */
   #buffer: Buffer = Buffer.alloc(0)
   #rest = 0
 
@@ -70,11 +71,11 @@ export class TableReader {
     this.#lastSkipped = Math.max(0, ...skipLines)
   }
 
-  /** @param total how long the whole text is, if that is known */
+  /** @param total length of the whole text, if known */
   read(chunk: Buffer, total?: number): void {
     this.#total = total
     const bytes = this.#joined(chunk)
-    // An LF may follow a CR that is last.
+    // Hold back a trailing CR, because the next chunk may start with its LF.
     const ends = [
       bytes.lastIndexOf(LINE_FEED),
       this.#breaksAtZeros ? bytes.lastIndexOf(NUL) : -1,
@@ -102,7 +103,7 @@ export class TableReader {
     }
   }
 
-  /** The rest and the chunk, in memory that is used again and again. */
+  /** Appends the chunk to the incomplete line in a reused buffer. */
   #joined(chunk: Buffer): Buffer {
     const length = this.#rest + chunk.length
     if (this.#buffer.length < length) {
@@ -129,7 +130,7 @@ export class TableReader {
     }
   }
 
-  /** Returns where the first line begins that has more than spaces and tabs. */
+  /** Returns the offset of the first line that has more than spaces and tabs. */
   #skipEmptyLines(bytes: Buffer, start: number, end: number): number {
     let next = start
     let lines = 0
@@ -147,12 +148,12 @@ export class TableReader {
     return next
   }
 
-  /** Gives back where the next line begins. */
+  /** Returns the offset of the next line. */
   #readLine(bytes: Buffer, start: number): number {
     let end = start
     while (!isEnd(bytes[end], this.#breaksAtZeros)) end += 1
     checkLength(end - start)
-    // The line broke off before these, perhaps in the middle of a number.
+    // NUL bytes truncated the line, possibly in the middle of a number.
     if (bytes[end] === NUL) return this.#skipZeros(bytes, end, end > start)
     this.#take(bytes.subarray(start, end), false)
     this.#lines += 1
@@ -184,13 +185,15 @@ export class TableReader {
     else this.#spanning.take({ text, line, isCut, ...(zeros && { afterZeros: zeros.place }) })
   }
 
-  /** Zero bytes in several places of a line: two power cuts, or not text at all. */
+  /** Several NUL runs in one line indicate two power failures or a binary file. */
   #skipRiddledLine(line: number): void {
     if (!this.#rows) throw new Unreadable([`line ${line} ${ZEROS.what}`, ...ZEROS.remedies].join('; '))
     this.#rows.skipBrokenLine(ZEROS, line)
   }
 
-  /** Without a byte-order mark. Names may be in the code page of Windows; numbers are the same in both. */
+  /**
+   * Strips a byte-order mark. Falls back to Windows-1252, which affects only names since digits are the same in both.
+   */
   #decode(bytes: Buffer, line: number): string {
     const text = bytes.toString('utf8')
     if (!text.includes('\uFFFD')) return text.replace(/^\uFEFF/, '')

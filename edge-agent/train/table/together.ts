@@ -1,27 +1,17 @@
-// Reads the files of a data set as one table. Each may be written in its own way and have its columns in its own order. What is wrong with
-// some of them is said in one message.
+// Reads the files of a data set into one table. Files may differ in format and column order. Errors from all files are
+// reported in one message.
 import { sumSkipped } from '#federation/wire/skipped.ts'
 
 import { GroupNumbers, type RowKeys } from '../windows/row-keys.ts'
 import { FileFailures } from './file-failures.ts'
 import { type DataFile, type DataFiles, listFiles } from './files.ts'
-import { Mismatch } from './header.ts'
 import { isMissing } from './missing.ts'
 import { notesOf } from './notes.ts'
 import { renamed } from './places.ts'
 import { toleratedOf } from './problems.ts'
-import type { Rows } from './rows.ts'
-import type { TableSettings } from './settings.ts'
-import { Unreadable } from './unreadable.ts'
-
-export interface Limits {
-  /** Of a file once decompressed, and of the numbers of all files. */
-  readonly maximumBytes: number
-  /** Of all files. */
-  readonly maximumRows: number
-}
-
-export type ReadFile = (path: string, settings: TableSettings, limits: Limits) => Promise<Rows>
+import type { ReadFile, Rows } from './rows.ts'
+import type { Limits, TableSettings } from './settings.ts'
+import { Mismatch, Unreadable } from './unreadable.ts'
 
 interface Part {
   readonly file: DataFile
@@ -65,7 +55,7 @@ function folderValuesOf(
   return { folderValues: new Map([...values.values()].map((value, place) => [names[place] ?? '', value])) }
 }
 
-/** A folder without a value loses all its rows, so their share is taken of the whole data set. */
+/** A null partition loses all its rows, so the bad-row limit is applied to the whole data set, not per file. */
 function checkMissingValues(parts: readonly Part[]): void {
   let [rows, lost] = [0, 0]
   for (const { file, table } of parts) {
@@ -76,7 +66,7 @@ function checkMissingValues(parts: readonly Part[]): void {
   }
   if (lost > toleratedOf(rows + lost, rows))
     throw new Unreadable(
-      `${lost} of ${rows + lost} rows lie in key=value folders whose label, time or group is missing, which is too many to skip; remove those folders, or leave them out of the data set's files`,
+      `${lost} of ${rows + lost} rows are in key=value directories whose label, time or group is missing, which is too many to skip; remove those directories, or exclude them from the data set's files`,
     )
 }
 
@@ -93,7 +83,7 @@ function reportOf(parts: readonly Part[], listed: DataFiles): Partial<Rows> {
   }
 }
 
-/** Notes that differ only in their line or row appear once. */
+/** Merges notes that differ only in their line or row number. */
 function mergeNotes(parts: readonly Part[]): string[] {
   const all = parts.flatMap(({ file, table }) =>
     (table.notes ?? []).map((note) => ({ title: file.title, note })),
@@ -105,7 +95,9 @@ function mergeNotes(parts: readonly Part[]): string[] {
   })
 }
 
-/** Those that were there before: files grow at their end. What numbers its rows itself has left out the others already. */
+/**
+ * Truncates the table to `lastRow`, since files only grow at the end. Readers that set `lastRow` have already done so.
+ */
 function firstOf(table: Rows, { lastRow = Infinity }: TableSettings): Rows {
   if (table.lastRow !== undefined) return table
   const { times, groups, features, labels } = table
@@ -120,7 +112,7 @@ function firstOf(table: Rows, { lastRow = Infinity }: TableSettings): Rows {
   }
 }
 
-/** With the columns where the first file has them. */
+/** Reorders the feature columns to match the first file. */
 function inOrderOf({ featureColumns }: Rows, rows: Rows): Rows {
   const isSame = (name: string, place: number): boolean => name === rows.featureColumns[place]
   if (featureColumns.length === rows.featureColumns.length && featureColumns.every(isSame)) return rows
@@ -129,7 +121,7 @@ function inOrderOf({ featureColumns }: Rows, rows: Rows): Rows {
   const width = places.length
   if (places.includes(-1) || width !== rows.featureColumns.length)
     throw new Mismatch(
-      "it has other columns than the first; name the model's columns in the EdgeModel's inputs, or set the data set's rename",
+      "its columns differ from those of the first file; name the model's columns in the EdgeModel's inputs, or set the data set's rename",
     )
   const features = new Float32Array(rows.features.length)
   for (let start = 0; start < features.length; start += width)
@@ -138,7 +130,7 @@ function inOrderOf({ featureColumns }: Rows, rows: Rows): Rows {
   return { ...rows, featureColumns, features }
 }
 
-/** Empties the tables. */
+/** Concatenates the tables and frees their buffers. */
 function joined(tables: readonly Rows[]): Rows {
   const [first] = tables
   if (!first || tables.length === 1) return first as Rows
@@ -153,7 +145,7 @@ function joined(tables: readonly Rows[]): Rows {
     whole.labels.set(labels, filled.labels)
     filled.features += features.length
     filled.labels += labels.length
-    // Given back at once: all files together may be as large as the memory allows.
+    // Free immediately: the files together may take all available memory.
     for (const { buffer } of [features, labels])
       if (buffer instanceof ArrayBuffer && !buffer.detached) buffer.transfer(0)
   }

@@ -1,7 +1,7 @@
-// A quick test of a line's first bytes, which keeps lines of totals away from the fast scanner.
+// A cheap check of a line's first bytes that routes possible totals lines to the slow path.
 
 const [QUOTE, SMALL] = [0x22, 0x20]
-/** How the words of totals.ts begin. */
+/** The first three letters of the keywords in totals.ts. */
 const BEGINNINGS = new Set(
   ['tot', 'gra', 'sub', 'sum', 'ins', 'ges', 'ave', 'avg', 'mea', 'mit', 'dur'].map(codeOf),
 )
@@ -10,7 +10,6 @@ function codeOf(text: string): number {
   return (text.charCodeAt(0) << 16) | (text.charCodeAt(1) << 8) | text.charCodeAt(2)
 }
 
-/** Whether a line may be one of totals, from its bytes. */
 export function mayBeTotal(bytes: Buffer, line: number): boolean {
   const first = bytes[line] === QUOTE ? line + 1 : line
   if ((bytes[first] as number) < 0x41) return false

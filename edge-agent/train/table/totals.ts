@@ -1,36 +1,36 @@
-// Lines of totals begin with a word that says so. But "average" may also be a value of the first column, so a line that can be read as a
-// row is dropped only with more evidence: it is one of the last few, it adds up the rows above it, or its word can mean nothing else.
+// Detects totals lines by their first word. "average" can also be a data value, so a valid row is dropped only with
+// more evidence: it is among the last lines, it equals the sum of the rows above, or its keyword is unambiguous.
 import { isBlank } from './cells.ts'
 import type { SplitLine } from './no-rows.ts'
 
 const TOTAL =
   /^(?:(?:grand |sub-?)?totals?|sum(?:me|ma)?|(?:ins)?gesamt(?:summe)?|average|avg|mean|mittelwert|durchschnitt) ?:?$/
 const CERTAIN = /^(?:grand|sub|gesamtsumme)|:$/
-/** At the end of a file. */
+/** Maximum number of trailing totals lines. */
 const MAX_LINES = 5
-/** Totals are rounded. */
+/** Relative tolerance, because totals are rounded. */
 const TOLERANCE = 0.001
 
-/** The rows that are read. */
+/** Access to the table being read. */
 interface Sink {
   rows(): number
   add(line: SplitLine): void
-  /** Of the line's features. */
+  /** Returns the line's feature values. */
   valuesOf(line: SplitLine): readonly number[]
-  /** Of each feature, from this row on. */
+  /** Sums each feature from this row on. */
   sumsFrom(row: number): Float64Array
 }
 
 export class Totals {
   readonly #sink: Sink
-  /** Words that turned out to mean totals (true) or to be values (false). */
+  /** Keywords found to mark totals (true) or to be data values (false). */
   readonly #meanings = new Map<string, boolean>()
-  /** Lines that are totals if no row follows, by their words. */
+  /** Buffered lines, by keyword, that count as totals if no data row follows. */
   readonly #held = new Map<string, SplitLine>()
-  /** The first row below the last line with such a word. */
+  /** Index of the first row after the last keyword line. */
   #firstRow = 0
   readonly #notes: string[] = []
-  /** The first line that is skipped only because an earlier one with its word was a sum. */
+  /** The first line that is skipped only because an earlier line with the same keyword was a sum. */
   #firstDoubtful: number | undefined
   count = 0
 
@@ -43,8 +43,8 @@ export class Totals {
   }
 
   /**
-   * Returns whether the line is dealt with. If not, and it is a row, call `release` before adding it.
-   * @param isValue whether the model reads the cell of this column: a class may have the name of a total
+   * Returns whether the line was consumed. If not, and it is a row, call `release` before adding it.
+   * @param isValue whether the model reads this column; a class may be named like a totals keyword
    */
   take(line: SplitLine, isRow: boolean, isValue: (column: number) => boolean): boolean {
     const first = line.cells.findIndex((cell) => !isBlank(cell))
@@ -58,7 +58,7 @@ export class Totals {
     return true
   }
 
-  /** A row follows, so the lines that were held back are rows too. */
+  /** Adds the buffered lines as data rows, because another row follows them. */
   release(): void {
     for (const [word, line] of this.#held) {
       this.#meanings.set(word, false)

@@ -1,17 +1,25 @@
 import type { Skipped } from '#federation/wire/skipped.ts'
 
-/** The file is at fault. The message says why, and quotes nothing that it holds. */
+/** The file is invalid. The message explains why and never quotes file contents. */
 export class Unreadable extends Error {
   override readonly name: string = 'Unreadable'
 }
 
-/** The file ends before its first usable row, as after a power cut or while a logger begins it. Among other files it is skipped. */
+/**
+ * The file ends before its first usable row, as after a power failure or right after creation. Skipped if other files
+ * have rows.
+ */
 export class NoRows extends Unreadable {
-  /** At most one row. */
+  /** Counts at most one row. */
   readonly skipped: Skipped
 
   constructor(message: string, skipped: Skipped = {}) {
     super(message)
     this.skipped = skipped
   }
+}
+
+/** The data's columns or labels do not match the manifests. */
+export class Mismatch extends Error {
+  override readonly name = 'Mismatch'
 }

@@ -1,53 +1,54 @@
-// What messages say of cells and names. They leave the node: of a cell they say its kind, and of names only those that the manifest has.
+// Error texts for invalid cells. They leave the node, so they describe a cell's kind and quote only names from the
+// manifests.
 import { STANDS_FOR_MISSING } from './missing.ts'
 
-/** The data set is that of the DeviceProfile, in all messages. */
+/** In all messages, "the data set" is the data set entry of the DeviceProfile. */
 const NUMBER = 'expected a finite decimal number within float32, such as 12.5 or -3e-4'
 const MISSING =
-  "fill in what is missing, remove its rows, or name what stands for it in the EdgeModel's inputs"
-/** Of a line. */
+  "fill in the missing values, remove their rows, or set missing for the column in the EdgeModel's inputs"
+/** Describes a whole line, not a cell. */
 export const NO_NUMBERS: Trouble = {
   what: 'has no numbers',
-  remedies: ["remove lines of units, totals and remarks, or name them in the data set's csv.skipLines"],
+  remedies: ["remove lines of units, totals and comments, or list them in the data set's csv.skipLines"],
 }
 const WORD = "list words that mean a missing value in the data set's missing"
 export const DECLARED_MISSING: Trouble = {
-  what: "holds what the data set's missing declares",
+  what: "holds a value listed in the data set's missing",
   remedies: [MISSING],
 }
-/** Where nobody does so yet. */
+/** Suggested only if the model does not name its inputs yet. */
 export const COLUMNS = "name the model's columns in the EdgeModel's inputs, so that others are not read"
 
 export interface Trouble {
   readonly what: string
   readonly remedies: readonly string[]
-  /** Troubles of a kind are counted together; absent: those that are the same. */
+  /** Problems of the same kind are counted together. Defaults to `what`. */
   readonly kind?: string
 }
 
-/** In this order. */
+/** The first matching pattern applies. */
 const KINDS: readonly (readonly [form: RegExp, trouble: Trouble])[] = [
   [/^$/, { what: 'is empty', remedies: [NUMBER, MISSING] }],
-  [STANDS_FOR_MISSING, { what: 'is not a number but stands for a missing one', remedies: [NUMBER, MISSING] }],
+  [STANDS_FOR_MISSING, { what: 'is a missing-value marker, not a number', remedies: [NUMBER, MISSING] }],
   [
     /^(?:\d{1,4}[-/.]\d{1,2}[-/.]\d{1,4}(?!\d)|\d{1,2}[:.]\d{2}[:.]\d{2}(?!\d)|\d{1,2}:\d{2}$)/,
-    { what: 'is not a number but a date or time', remedies: [NUMBER, COLUMNS] },
+    { what: 'is a date or time, not a number', remedies: [NUMBER, COLUMNS] },
   ],
-  [/^[+-]?inf(?:inity)?$/i, { what: 'is not a number but infinite', remedies: [NUMBER, MISSING] }],
+  [/^[+-]?inf(?:inity)?$/i, { what: 'is infinite', remedies: [NUMBER, MISSING] }],
   [
     /^\D{0,3}\d[\d.,'\s]*\D{0,5}$/,
-    { what: 'is not a number alone: it has a unit, spaces or other marks', remedies: [NUMBER] },
+    { what: 'is not a plain number: it has a unit, spaces or other characters', remedies: [NUMBER] },
   ],
 ]
 const TEXT: Trouble = { what: 'is not a number', remedies: [NUMBER, WORD, COLUMNS] }
 
-/** @param other of a cell that is none of the usual troubles */
+/** @param other the diagnosis if no pattern matches */
 export function troubleWith(cell: string, other = TEXT): Trouble {
   const text = cell.trim()
   return KINDS.find(([form]) => form.test(text))?.[1] ?? other
 }
 
-/** Of a label that is to be a number. */
+/** A string in a numeric label column. */
 export const TEXT_LABEL: Trouble = {
   what: 'is not a number',
   remedies: ["name its classes in the EdgeModel's outputs"],
@@ -55,12 +56,12 @@ export const TEXT_LABEL: Trouble = {
 
 export function notAmong(classes: ReadonlyMap<string, number>): Trouble {
   return {
-    what: `is none of the ${classes.size} texts that the EdgeModel declares for it`,
+    what: `is not one of the ${classes.size} values that the EdgeModel declares for it`,
     remedies: ["add it to the EdgeModel's classes or categories, or to the data set's missing"],
   }
 }
 
-/** A name that the manifest has. */
+/** Use only for names from a manifest. */
 export function quote(name: string): string {
   return JSON.stringify(name.length > 80 ? `${name.slice(0, 80)}…` : name)
 }

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest'
 
 import { areWindows, divideInTime } from './border.ts'
 
-it('leaves out what lies across the border', () => {
+it('drops samples that span the border', () => {
   const spans = Float64Array.of(0, 3, 1, 4, 2, 5, 3, 6, 4, 7, 5, 8)
   const { border, training, heldOut } = divideInTime(spans, 2)
   expect({ border, training: [...training], heldOut: [...heldOut] }).toEqual({
@@ -13,7 +13,7 @@ it('leaves out what lies across the border', () => {
   })
 })
 
-it('holds out all that begin at the same time', () => {
+it('holds out all samples with the same start time', () => {
   const { training, heldOut } = divideInTime(Float64Array.of(1, 1, 2, 2, 2, 2), 1)
   expect([[...training], [...heldOut]]).toEqual([[0], [1, 2]])
 })
@@ -23,13 +23,13 @@ it('does not move the border back', () => {
   expect([border, [...heldOut]]).toEqual([3, [2]])
 })
 
-it('holds out none or all where that is wanted', () => {
+it('can hold out no samples or all samples', () => {
   const spans = Float64Array.of(1, 1, 2, 2)
   expect(divideInTime(spans, 0).training).toHaveLength(2)
   expect(divideInTime(spans, 2).heldOut).toHaveLength(2)
 })
 
-it('lets no sample know what the other side is asked, whatever the samples are', () => {
+it('never lets training and held-out samples overlap in time', () => {
   const span = fc.tuple(fc.nat(50), fc.nat(9)).map(([begin, length]) => [begin, begin + length])
   fc.assert(
     fc.property(fc.array(span, { minLength: 1 }), fc.nat(20), (all, newest) => {
@@ -43,7 +43,7 @@ it('lets no sample know what the other side is asked, whatever the samples are',
   )
 })
 
-it('knows windows from single rows', () => {
+it('distinguishes windows from single rows', () => {
   expect([areWindows(Float64Array.of(1, 1, 2, 2)), areWindows(Float64Array.of(1, 1, 2, 3))]).toEqual([
     false,
     true,

@@ -1,16 +1,16 @@
-// Samples of rows in time are divided at one moment: what ends before it is trained on, what begins later is held out, and what lies
-// across belongs to neither, as it would be known in part.
+// Splits time-ordered samples at one instant, the border. Samples that end before it are for training and those that
+// start at or after it are held out. Samples that span it are dropped to prevent leakage.
 
 export interface Sides {
   readonly border: number
-  /** Numbers of the samples, in order. */
+  /** Sample indices, ascending. */
   readonly training: Uint32Array
   readonly heldOut: Uint32Array
 }
 
 /**
- * @param spans when each sample begins and ends  @param newest how many are to be held out, with all that begin as late as they
- * @param earliest the border is not before it
+ * @param spans start and end time of each sample  @param earliest lower bound for the border
+ * @param newest number of samples to hold out; samples with the same start time are held out too
  */
 export function divideInTime(spans: Float64Array, newest: number, earliest = -Infinity): Sides {
   const count = spans.length / 2
@@ -24,7 +24,7 @@ export function divideInTime(spans: Float64Array, newest: number, earliest = -In
   }
 }
 
-/** Whether samples have several rows each. */
+/** Whether any sample spans several rows. */
 export function areWindows(spans: Float64Array): boolean {
   return spans.some((end, at) => at % 2 === 1 && end > (spans[at - 1] as number))
 }

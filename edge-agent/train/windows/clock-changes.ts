@@ -1,5 +1,5 @@
-// Local times are ambiguous when the clocks change. The order of the rows in the files decides where it is clear: in the hour that
-// repeats, the times jump back exactly once. Other rows of that hour would shuffle windows, so they are skipped where order matters.
+// Resolves local times that are ambiguous at a daylight saving change, using row order: in the repeated hour, times
+// jump back exactly once. Rows that stay ambiguous would scramble windows, so they are skipped if order matters.
 import type { Rows } from '../table/rows.ts'
 import { dropRows } from './drop-rows.ts'
 import { withReport } from './report.ts'
@@ -14,17 +14,17 @@ interface Run {
 }
 
 interface Options {
-  /** Rows with the same number come from one clock, one for each time. */
+  /** Maps a row to its series, which has one clock and one row per timestamp. */
   readonly seriesOf: (row: number) => number
   readonly needsOrder: boolean
 }
 
 const DAY_MS = 86_400_000
-/** Two passes that are sorted into each other have steps of half the usual length, or less. */
+/** Maximum step ratio of a regular series. Interleaving two passes of the hour at least halves some steps. */
 const REGULAR = 1.5
 const OFFSETS = 'check time.timeZone, or write times with their UTC offset'
 
-/** Changes the table in place. */
+/** Modifies the table in place. */
 export function resolveClockChanges(table: Rows, changes: readonly ClockChange[], options: Options): Rows {
   const { times } = table
   if (!times || changes.length === 0) return table
@@ -75,7 +75,7 @@ function dropBoth(table: Rows, repeated: readonly number[], missing: readonly nu
   )
 }
 
-/** The runs of each series and clock change. Files that overlap have several, and so has a file in no order. */
+/** Groups runs by series and clock change. Overlapping or unordered files produce several runs per group. */
 function findRuns(
   times: Float64Array,
   changes: readonly ClockChange[],
@@ -114,7 +114,7 @@ function dayOf(time = NaN): number {
   return Math.floor(time / DAY_MS)
 }
 
-/** The rows that were measured after the clocks went back. Undefined if the order is not clear. */
+/** Returns the rows recorded after the clocks went back, or undefined if the order is ambiguous. */
 function secondPassOf(written: Run, times: Float64Array, isOnly: boolean): number[] | undefined {
   const run = oldestFirst(written, times)
   if (!run) return undefined
@@ -122,21 +122,23 @@ function secondPassOf(written: Run, times: Float64Array, isOnly: boolean): numbe
   const own = rows.map((row) => times[row] as number)
   const steps = stepsOf(own)
   const isRising = steps.every((step) => step > 0)
-  // A clock that was put forward late does no harm.
+  // Skipped times are harmless if the clock was merely set forward late.
   if (shift < 0) return isOnly && stepsOf([before, ...own, after]).every((step) => step > 0) ? [] : undefined
   if (isRising) return isOnly ? singlePassOf(run, own) : undefined
   const turn = findTurn(steps, (own[0] as number) - before > shift / REGULAR)
   return turn === undefined ? undefined : rows.slice(turn)
 }
 
-/** How many rows come before the clocks go back. */
+/** Returns the number of rows before the clocks go back. */
 function findTurn(steps: readonly number[], isHourly: boolean): number | undefined {
   if (isHourly && steps.length === 1 && steps[0] === 0) return 1
   const first = steps.findIndex((step) => step < 0)
   return first >= 0 && first === steps.findLastIndex((step) => step < 0) ? first + 1 : undefined
 }
 
-/** The times never jump back: the data end or begin here, have the hour only once, or are sorted by local time. */
+/**
+ * Handles times that never jump back: the data starts or ends here, has the hour only once, or is sorted by local time.
+ */
 function singlePassOf({ rows, shift, before, after }: Run, own: readonly number[]): number[] | undefined {
   if (after === undefined) return []
   if (before === undefined) return rows
@@ -145,7 +147,7 @@ function singlePassOf({ rows, shift, before, after }: Run, own: readonly number[
   return rows.length === 1 || steps.every((step) => step <= shortest * REGULAR) ? [] : undefined
 }
 
-/** Undefined if the rows around it disagree on the direction. */
+/** Reverses a descending run. Returns undefined if the surrounding rows disagree on the direction. */
 function oldestFirst(run: Run, times: Float64Array): Run | undefined {
   const { rows, before, after } = run
   const own = rows.map((row) => times[row] as number)

@@ -1,14 +1,14 @@
-// Times of day as numbers of up to four digits. Loggers and spreadsheets drop leading zeros, so 15 is 15:00 in a column of hours, and 00:15
-// in a column of hhmm. Only the whole column shows which, so cells are first stored as negative codes.
+// Parses times of day written as up to four digits. Leading zeros are often dropped, so 15 is 15:00 in a column of
+// hours but 00:15 in an hhmm column. Only the whole column can decide, so cells are first stored as negative codes.
 import { Unreadable } from '../table/unreadable.ts'
 
 const MINUTE_MS = 60_000
-/** Added to numbers of three or four digits. */
+/** Added to the code to flag a number of three or four digits. */
 const LONG = 10_000
-/** Fewer long numbers may be stray values in a column of hours. */
+/** A smaller share of long numbers may be outliers in a column of hours. */
 const MIN_LONG_SHARE = 0.1
 
-/** Undefined if it is not a time of day in either form. */
+/** Returns undefined if the number is neither a valid hour nor valid hhmm. */
 export function encodeClockNumber(digits: string): number | undefined {
   const number = Number(digits)
   if (number >= 2500 || number % 100 >= 60) return undefined

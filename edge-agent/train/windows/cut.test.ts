@@ -7,35 +7,40 @@ const cut = (times: readonly number[], form: WindowForm): number[] => [
   ...cutWindows(Float64Array.from(times), form),
 ]
 
-describe('windows', () => {
+describe('cutWindows', () => {
   it.each([
-    { name: 'begin at every row', times: [0, 1, 2, 3], form: { rows: 2, ahead: 0 }, want: [0, 1, 2] },
-    { name: 'leave room for the label', times: [0, 1, 2, 3], form: { rows: 2, ahead: 1 }, want: [0, 1] },
     {
-      name: 'hold no gap, nor does one lie before the label',
+      name: 'starts a window at every row',
+      times: [0, 1, 2, 3],
+      form: { rows: 2, ahead: 0 },
+      want: [0, 1, 2],
+    },
+    { name: 'leaves room for the label', times: [0, 1, 2, 3], form: { rows: 2, ahead: 1 }, want: [0, 1] },
+    {
+      name: 'allows no gap inside a window or before its label',
       times: [0, 1, 2, 9, 10, 11],
       form: { rows: 1, ahead: 1, maximumGap: 2 },
       want: [0, 1, 3, 4],
     },
     {
-      name: 'hold no two rows of the same time',
+      name: 'allows no duplicate timestamps inside a window',
       times: [0, 1, 1, 2, 3],
       form: { rows: 2, ahead: 0 },
       want: [0, 2, 3],
     },
     {
-      name: 'begin with the first row after each fixed time',
+      name: 'starts at the first row after each multiple of the interval',
       times: [0, 4, 11, 15, 20, 29, 41],
       form: { rows: 1, ahead: 0, every: 10 },
       want: [0, 2, 4, 6],
     },
     {
-      name: 'do not begin where nobody knows what came before',
+      name: 'does not start at an unaligned first row',
       times: [4, 5, 10],
       form: { rows: 1, ahead: 0, every: 10 },
       want: [2],
     },
-    { name: 'are not made of too few rows', times: [0, 1], form: { rows: 3, ahead: 0 }, want: [] },
+    { name: 'returns no windows for too few rows', times: [0, 1], form: { rows: 3, ahead: 0 }, want: [] },
   ])('$name', ({ times, form, want }) => {
     expect(cut(times, form)).toEqual(want)
   })
@@ -53,8 +58,8 @@ const forms = fc.record({
   maximumGap: fc.option(fc.integer({ min: 1, max: 30 }), { nil: undefined }),
 })
 
-describe('whatever the rows are', () => {
-  it('neighbours in a window follow one another, no further apart than they may', () => {
+describe('cutWindows on random timestamps', () => {
+  it('keeps rows strictly increasing and within the maximum gap', () => {
     fc.assert(
       fc.property(steps, forms, (distances, form) => {
         const times = timesOf(distances)
@@ -69,7 +74,7 @@ describe('whatever the rows are', () => {
     )
   })
 
-  it('windows stay the same when old rows go and new ones come', () => {
+  it('keeps windows stable when old rows are removed and new ones appended', () => {
     fc.assert(
       fc.property(steps, forms, fc.nat(40), fc.nat(40), (distances, form, gone, later) => {
         const times = timesOf(distances)
@@ -77,7 +82,7 @@ describe('whatever the rows are', () => {
         const before = new Set(cut(times, form))
         const after = cut(rest, form).map((first) => first + gone)
         expect(after.every((first) => before.has(first))).toBe(true)
-        // The oldest row may have begun one: nobody knows any more.
+        // A window that starts at the oldest remaining row may be lost, because that row has no predecessor.
         const kept = [...before].filter(
           (first) => first > gone && first + form.rows + form.ahead <= gone + rest.length,
         )

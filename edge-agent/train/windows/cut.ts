@@ -1,30 +1,30 @@
-// Finds the windows in the rows of one group. Where they begin depends on times alone, so that the same rows give the same windows,
-// whatever came before them.
+// Finds the windows in one group's rows. Start positions depend only on timestamps, so the same rows yield the same
+// windows regardless of earlier rows.
 import type { RowOrder } from './row-order.ts'
 
 export interface WindowForm {
-  /** Of the input. */
+  /** Number of input rows. */
   readonly rows: number
-  /** The label stands so many rows behind the last of them. */
+  /** The label is this many rows after the last input row. */
   readonly ahead: number
-  /** From the beginning of one to that of the next; absent: one begins at every row. */
+  /** Time between window starts. Default: a window starts at every row. */
   readonly every?: number | undefined
-  /** Between neighbours; absent: any. */
+  /** Maximum time between consecutive rows. Default: unlimited. */
   readonly maximumGap?: number | undefined
 }
 
-/** Where each sample begins in the order of the rows. */
+/** The start position of each sample within `order`. */
 export interface Cut {
   readonly order: RowOrder
   readonly begins: Uint32Array
   readonly form: WindowForm
 }
 
-/** What kept rows from being neighbours. */
+/** Counts of the discontinuities that windows cannot span. */
 export interface Breaks {
   gaps: number
   sameTimes: number
-  /** Windows that would span one of these. */
+  /** Windows lost to these discontinuities. */
   lostWindows: number
 }
 
@@ -33,8 +33,8 @@ export function noBreaks(): Breaks {
 }
 
 /**
- * Where the windows begin, the oldest first.
- * @param times of the rows, in order, in the unit of the form  @param breaks counts on
+ * Returns the windows' start rows, oldest first.
+ * @param times sorted, in the same unit as `form`  @param breaks counters to increment
  */
 export function cutWindows(times: Float64Array, form: WindowForm, breaks = noBreaks()): Uint32Array {
   const { rows, ahead, maximumGap = Infinity, every } = form
@@ -43,7 +43,7 @@ export function cutWindows(times: Float64Array, form: WindowForm, breaks = noBre
   let unbroken = 0
   for (let row = 0; row < times.length; row++) {
     const gap = row > 0 ? at(times, row) - at(times, row - 1) : 1
-    // Today's times are exact to a quarter of a microsecond, so regular steps differ by that much.
+    // Current timestamps have a float64 resolution of about 0.25 µs, so regular steps can differ by that much.
     if (gap > maximumGap + 2 * Number.EPSILON * Math.abs(at(times, row)) || gap <= 0) {
       unbroken = row
       breaks[gap > 0 ? 'gaps' : 'sameTimes'] += 1
@@ -56,7 +56,9 @@ export function cutWindows(times: Float64Array, form: WindowForm, breaks = noBre
   return begins.subarray(0, count)
 }
 
-/** The first row since one of the fixed times. What came before row 0 nobody knows, unless it has that time itself. */
+/**
+ * Whether this is the first row at or after a multiple of `every`. Row 0 has no predecessor, so it must match exactly.
+ */
 function isBegin(times: Float64Array, row: number, every: number | undefined): boolean {
   if (row < 0 || every === undefined) return row >= 0
   const step = Math.floor(at(times, row) / every)

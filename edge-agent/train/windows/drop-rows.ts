@@ -1,4 +1,4 @@
-// Removes rows from a table that has been read, and counts them.
+// Removes rows from a table and counts them as skipped.
 import type { SkipReason } from '#federation/wire/skipped.ts'
 
 import type { Rows } from '../table/rows.ts'

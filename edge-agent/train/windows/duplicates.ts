@@ -1,11 +1,11 @@
-// Exports that overlap repeat rows, and each repetition would break the windows around it. Only exact copies are removed: rows that share
-// a time and differ may belong to different devices.
+// Drops duplicate rows from overlapping exports, which would break the surrounding windows. Only exact copies are
+// removed: differing rows with the same timestamp may belong to different devices.
 import type { Rows } from '../table/rows.ts'
 import { dropRows } from './drop-rows.ts'
 import { withReport } from './report.ts'
 import { forEachNeighbour, orderOf } from './row-order.ts'
 
-/** Other causes of rows with the same time. */
+/** Remedies for other causes of duplicate timestamps. */
 export const TIME_REMEDIES =
   'if the times are only dates, set time.timeOfDayColumn; if an hour repeats when clocks go back, set time.timeZone'
 
@@ -20,7 +20,7 @@ export function dropDuplicates(table: Rows): Rows {
       dropped[row] = 1
     else different += 1
   })
-  const note = `${different} rows have the time of another row but other values, and no window spans them; if they belong to different devices, name the column that tells them apart in groupBy; ${TIME_REMEDIES}`
+  const note = `${different} rows have the same time as another row but different values, and no window spans them; if they belong to different devices, name the column that distinguishes them in groupBy; ${TIME_REMEDIES}`
   return withReport(dropRows(table, dropped, 'duplicateTime'), { notes: different > 0 ? [note] : [] })
 }
 

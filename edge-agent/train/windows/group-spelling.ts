@@ -1,10 +1,10 @@
-// Merges groups whose ids are one id in different spellings: 7 and 7.0, as pandas writes it once a column has a gap, or another case or
-// Unicode form. Ids are compared as texts, so 007, 1.10 and long integers keep their digits.
+// Merges groups whose ids differ only in case, Unicode form or a trailing .0, which pandas adds once a column has a
+// missing value. Ids are compared as strings, so 007, 1.10 and long integers keep their digits.
 import type { Rows } from '../table/rows.ts'
 import { withReport } from './report.ts'
 import { forEachNeighbour, orderOf } from './row-order.ts'
 
-/** @param cells of each group, by its number */
+/** @param cells the groupBy cells of each group, indexed by group number */
 export function mergeSpellings(table: Rows, cells: readonly (readonly string[])[]): Rows {
   const { groups } = table
   const targets = firstSpellings(cells)
@@ -17,7 +17,7 @@ export function mergeSpellings(table: Rows, cells: readonly (readonly string[])[
   const notes = [
     ...(merged > 0 ? [`groupBy: ${merged} ids were merged with others from which they ${differ}`] : []),
     ...(simultaneous.size > 0
-      ? [`groupBy: ids that ${differ} were kept apart, as they have rows at the same time`]
+      ? [`groupBy: ids that ${differ} were kept apart because they have rows at the same time`]
       : []),
   ]
   return withReport({ ...table, groups: mergeAll() }, { notes })
@@ -39,7 +39,7 @@ function normalize(text: string): string {
     .replace(/^(-?\d+)\.0+$/, '$1')
 }
 
-/** Merged groups in which two spellings have a row at the same time. Those are two devices. */
+/** Finds merged groups in which two spellings share a timestamp, which indicates two devices. */
 function findSimultaneous(
   { rows, times, groups = new Uint32Array() }: Rows,
   merged: Uint32Array,

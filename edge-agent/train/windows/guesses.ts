@@ -1,9 +1,8 @@
-// What the manifests leave open and only a whole column shows: yyyymmddhh, a time of day beside the dates, and long form. Each guess reads
-// the data again with the setting that a user could have written, and leaves a note that names it.
-import { Mismatch } from '../table/header.ts'
+// Infers settings that only a whole column reveals: yyyymmddhh times, a separate time-of-day column, and long form.
+// Each guess reads the data again with the setting that the user could have written, and adds a note naming it.
 import { withoutSpaces } from '../table/places.ts'
 import type { Rows } from '../table/rows.ts'
-import { Unreadable } from '../table/unreadable.ts'
+import { Mismatch, Unreadable } from '../table/unreadable.ts'
 import { quote } from '../table/wording.ts'
 import { LONG_WIDTH, TAG, UNUSED } from './long-cells.ts'
 import { withReport } from './report.ts'
@@ -13,7 +12,7 @@ import type { RawTable, Source, SourceSettings } from './source.ts'
 import { CLOCK_NUMBERS } from './time-columns.ts'
 import { TimeReader, UNIX_SECONDS } from './time-reader.ts'
 
-/** Names match as those of manifests do: without regard to case, spaces, - and _. */
+/** Matched like manifest names: ignoring case, spaces, - and _. */
 const TIME_OF_DAY_COLUMNS = ['time', 'time of day']
 const TAG_COLUMNS = [
   'tag',
@@ -32,7 +31,7 @@ const TAG_COLUMNS = [
 const VALUE_COLUMNS = ['value', 'val', 'reading', 'state']
 
 const HOUR_MS = 3_600_000
-/** Of Unix times, fewer than one in a hundred look like yyyymmddhh, and none before 2030. */
+/** Fewer than 1 % of Unix times look like yyyymmddhh, and none before 2030. */
 const COMPACT_SHARE = 0.9
 const YEAR_1900_AS_UNIX_MS = 1_900_000_000_000
 /** 30,000 years. */
@@ -65,7 +64,7 @@ async function readWithTimes(
   try {
     raw = await source.read(settings)
   } catch (error) {
-    // Without named inputs, the times of day have been taken for a feature.
+    // If the model names no inputs, a time-of-day column may have been parsed as a feature.
     const mayBeSplit = error instanceof Unreadable && !settings.featureColumns
     const joined = mayBeSplit && (await readWithTimeOfDay(source, settings))
     if (!joined) throw error
@@ -81,13 +80,13 @@ async function checkNumericTimes(source: Source, raw: RawTable, settings: Source
     const compact = await source.read({ ...settings, time: { ...time, format: 'Compact' } })
     return noted(
       compact,
-      `column ${quote(time.column)} is read as yyyymmddhh, not as Unix time; time.format Compact or Seconds settles it`,
+      `column ${quote(time.column)} is read as yyyymmddhh, not as Unix time; set time.format to Compact or Seconds to make this explicit`,
     )
   }
   if (time && raw.table.times?.some((value) => value > IMPLAUSIBLE_MS))
     return noted(
       raw,
-      `column ${quote(time.column)} counts more than 30,000 years; check time.format, which may be Microseconds or Nanoseconds`,
+      `column ${quote(time.column)} has times more than 30,000 years in the future; check time.format, which may be Microseconds or Nanoseconds`,
     )
   return raw
 }
@@ -105,7 +104,7 @@ function looksCompact({ table: { times }, files }: RawTable): boolean {
   return compact > 0 && compact >= all * COMPACT_SHARE
 }
 
-/** Whether some rows of a group share a time, and the others are whole days apart. A local day may have 23 hours. */
+/** Whether some rows of a group share a timestamp and the rest are whole days apart. A local day may have 23 hours. */
 function repeatsDates(table: Rows): boolean {
   const { times } = table
   if (!times?.every((time) => time % (HOUR_MS / 4) === 0)) return false
@@ -127,19 +126,19 @@ async function readWithTimeOfDay(source: Source, settings: SourceSettings): Prom
     ...featureColumns,
   ])
   if (column === undefined) return undefined
-  // If that fails, the guess was wrong, and the first result stands.
+  // If this read fails, the guess was wrong and the first result is kept.
   const raw = await source
     .read({ ...settings, time: { ...time, timeOfDayColumn: column } })
     .catch(ignoreRejection)
   if (!raw || raw.table.timeFormat?.includes(CLOCK_NUMBERS)) return undefined
   return noted(
     raw,
-    `column ${quote(time.column)} has only dates, so the times of day are taken from column ${quote(column)}; time.timeOfDayColumn settles it`,
+    `column ${quote(time.column)} has only dates, so the times of day are taken from column ${quote(column)}; set time.timeOfDayColumn to make this explicit`,
     [column],
   )
 }
 
-/** @param mismatch why the data cannot be read as they are */
+/** @param mismatch the error from reading the data in wide form */
 async function readAsLong(
   source: Source,
   settings: SourceSettings,
@@ -158,14 +157,14 @@ async function readAsLong(
     if (raw.table.features.some((tag, at) => at % LONG_WIDTH === TAG && tag !== UNUSED))
       return noted(
         raw,
-        `it is read in long form, with tags in column ${quote(tagColumn)} and values in column ${quote(valueColumn)}; longForm settles it`,
+        `it is read in long form, with tags in column ${quote(tagColumn)} and values in column ${quote(valueColumn)}; set longForm to make this explicit`,
         [tagColumn, valueColumn],
       )
   }
   return undefined
 }
 
-/** Those of the candidates that the file has, and that the manifests do not use otherwise. */
+/** Returns the candidates that exist in the file and are not already used by the manifests. */
 async function findColumns(
   source: Source,
   candidates: readonly string[],
@@ -184,7 +183,7 @@ function ignoreRejection(error: unknown): undefined {
   throw error
 }
 
-/** @param guessed names that no user wrote, so that another spelling of them needs no note */
+/** @param guessed inferred column names; notes about their inexact matches are removed */
 function noted(raw: RawTable, note: string, guessed: readonly string[] = []): RawTable {
   const notes = (raw.table.notes ?? []).filter(
     (other) => !guessed.some((name) => other.includes(`is read as ${quote(name)}, although its name`)),

@@ -1,4 +1,4 @@
-// A column that is read beside the model's numbers, such as a time or a group: one float64 for each row.
+// A column that is stored apart from features and labels, such as a time or group, with one float64 per row.
 import type { Trouble } from '../table/wording.ts'
 
 const FIRST_ROWS = 2 ** 12
@@ -8,7 +8,7 @@ export class KeyColumn {
   readonly #numberOf: (text: string) => number | undefined
   readonly troubleWith: (text: string) => Trouble
   #values = new Float64Array(FIRST_ROWS)
-  /** Neighbours are often alike. */
+  /** Caches the last result, because consecutive cells are often equal. */
   #last: { readonly text?: string; readonly number?: number | undefined } = {}
 
   constructor(
@@ -21,14 +21,14 @@ export class KeyColumn {
     this.troubleWith = troubleWith
   }
 
-  /** Undefined where the cell cannot be read. */
+  /** Returns undefined if the cell is invalid. */
   read(cell: string): number | undefined {
     const text = cell.trim()
     if (text !== this.#last.text) this.#last = { text, number: this.#numberOf(text) }
     return this.#last.number
   }
 
-  /** Keeps what the cell means for a row, which may be read twice; gives back whether it means anything. */
+  /** Parses and stores a row's cell, and returns whether it is valid. A row may be written more than once. */
   put(row: number, cell: string): boolean {
     const value = this.read(cell)
     if (value === undefined) return false
@@ -37,7 +37,7 @@ export class KeyColumn {
     return true
   }
 
-  /** Those of the first rows. */
+  /** Returns the values of the first `rows` rows. */
   values(rows: number): Float64Array {
     if (rows > this.#values.length) this.#resize(rows)
     return this.#values.subarray(0, rows)

@@ -1,16 +1,16 @@
-// Labels that come later: the first row counts that is about the same device and comes in time after a sample has ended. The newest
-// row tells whether the time is over, not a clock. So labels that a node missed while it was off may still come, and a pod that restarts
-// finds the same ones.
+// Matches delayed labels to samples: a sample takes its device's first label within the deadline after the sample ends.
+// Expiry is measured against the newest row, not the wall clock, so labels missed while a node was off can still arrive
+// and a restarted pod computes the same result.
 import type { Rows } from '../table/rows.ts'
 import { orderOf } from './row-order.ts'
 
 export interface LaterSettings {
   readonly withinMs: number
-  /** The label when the time is over and none came. */
+  /** The label to use if none arrives before the deadline. */
   readonly otherwise?: number | undefined
 }
 
-/** The oldest first. */
+/** Sorted by time. */
 interface Labels {
   readonly times: Float64Array
   readonly values: Float32Array
@@ -23,7 +23,7 @@ export class LaterLabels {
   readonly #groups: readonly Labels[]
   readonly #newest: number
 
-  /** @param rows with one label each and the same groups as the samples; NaN is none */
+  /** @param rows one label each, NaN if missing, with the same group numbers as the samples */
   constructor(rows: Pick<Rows, 'rows' | 'labels' | 'times' | 'groups'>, settings: LaterSettings) {
     const { rows: numbers, times, ends } = orderOf(rows.rows, rows)
     this.#settings = settings
@@ -39,8 +39,8 @@ export class LaterLabels {
   }
 
   /**
-   * NaN where a sample has none, or none yet.
-   * @param groups of the samples  @param ends when each of them ended  @param newest when the newest row was measured
+   * Returns each sample's label, or NaN if it has none yet.
+   * @param groups per sample  @param ends end time per sample  @param newest timestamp of the newest row
    */
   of(groups: Uint32Array, ends: Float64Array, newest: number): Float32Array {
     const { withinMs, otherwise = NaN } = this.#settings
@@ -62,7 +62,7 @@ function numbered(start: number, end: number): Uint32Array {
   return new Uint32Array(end - start).map((_, place) => start + place)
 }
 
-/** The place of the first time that is not before the given one. */
+/** Binary search for the first index whose time is at or after `time`. */
 function firstFrom(time: number, times: Float64Array): number {
   let [low, high] = [0, times.length]
   while (low < high) {

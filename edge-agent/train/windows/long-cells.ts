@@ -1,6 +1,6 @@
-// Reads one file in long form, where a row holds one value of one tag. Which tag a value belongs to may be read after it, and tags that the
-// model does not use may hold any text. So tags and values are read as keys, and interpreted once the file is read.
-// Messages name only the tags that manifests name.
+// Reads one file in long form, where each row holds one value of one tag. A value may be read before its tag, and
+// unused tags may hold any text, so tags and values are stored as key columns and interpreted after the file is read.
+// Messages quote only tags that the manifests name.
 import { numberIn } from '../table/cells.ts'
 import { Classes } from '../table/classes.ts'
 import { type CellForm, type Role, readCell } from '../table/columns.ts'
@@ -18,16 +18,16 @@ import { withReport } from './report.ts'
 export interface LongForm {
   readonly tagColumn: string
   readonly valueColumn: string
-  /** Values within one step make a row; absent: those of exactly the same time do. */
+  /** Values within one step form a row. Default: only values with identical timestamps do. */
   readonly stepSeconds?: number | undefined
 }
 
-/** The features of a row in long form: the index of its tag in `tagsOf`, or UNUSED, and its value as an input and as a label. */
+/** Layout of a long-form row: the tag's index in `listTags` or UNUSED, then its value as an input and as a label. */
 export const [TAG, INPUT, LABEL, LONG_WIDTH] = [0, 1, 2, 3]
 export const UNUSED = -1
 
 const MAX_TAGS = 1_000_000
-/** Beyond float32. A multiple of it is the number of a text. */
+/** Beyond float32 range. Strings are encoded as multiples of this value. */
 const TEXT = 2 ** 200
 const NOT_A_NUMBER = Infinity
 
@@ -45,10 +45,10 @@ export class LongCells {
   readonly #tag: KeyColumn
   readonly #value: KeyColumn
   readonly #tags = new Map<string, number>()
-  /** Values that are a class or a category of some tag. */
+  /** Values that match a class or category of some tag. */
   readonly #texts = new Map<string, number>()
   readonly #marks = new DecimalMarks()
-  /** By the index of the tag. */
+  /** Indexed by tag. */
   readonly #roles: readonly { readonly input: Role | undefined; readonly label: Role | undefined }[]
   readonly #classes: readonly ReadonlyMap<string, number>[]
 
@@ -67,7 +67,7 @@ export class LongCells {
     return [this.#tag, this.#value]
   }
 
-  /** @param file as it was read with `columns` as extra keys */
+  /** @param file the rows read with `columns` as extra keys */
   interpret(file: Rows): Rows {
     const { indices, notes } = this.#matchTags()
     const [tags, codes] = [this.#tag.values(file.rows), this.#value.values(file.rows)]
@@ -98,7 +98,7 @@ export class LongCells {
     return number
   }
 
-  /** NaN if the value is missing. */
+  /** Returns NaN if the value is missing. */
   #encode(text: string): number {
     if (this.#texts.has(text) || this.#classes.some((classes) => classes.get(text) !== undefined)) {
       if (!this.#texts.has(text)) this.#texts.set(text, this.#texts.size + 1)
@@ -109,7 +109,7 @@ export class LongCells {
     if (!reading) return isMissing(text) ? NaN : NOT_A_NUMBER
     if (reading.mark) this.#marks.note(reading.mark, reading.use, 0, 0)
     else this.#marks.noteWhole(reading.value, 0)
-    // With all its digits, to see what float32 loses.
+    // Keep full precision for the float32 precision check.
     const exact = Number(text)
     return Math.fround(exact) === reading.value ? exact : reading.value
   }
@@ -124,7 +124,7 @@ export class LongCells {
     throw new Unreadable([`row ${row + 1}, ${role.title} ${what}`, ...remedies.slice(0, 2)].join('; '))
   }
 
-  /** Tags are matched as the names of columns are. */
+  /** Tags are matched like column names. */
   #matchTags(): { indices: Int32Array; notes: string[] } {
     const names = tagsOf(this.#settings)
     const written = renamed([...this.#tags.keys()], this.#settings.rename)
@@ -194,7 +194,7 @@ function rolesOf(settings: TableSettings): { input: Role | undefined; label: Rol
       input: inputs.has(name)
         ? { ...tag, classes: categories.get(name), isOptional: optional.has(name) }
         : undefined,
-      // A sample without a label is counted later.
+      // Unlabeled samples are counted later.
       label: labels.has(name) ? { ...tag, classes, isOptional: true } : undefined,
     }
   })

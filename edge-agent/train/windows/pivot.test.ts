@@ -6,10 +6,9 @@ import { join } from 'node:path'
 import fc from 'fast-check'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 
-import { readDataset } from '../dataset.ts'
+import { type Extent, readDataset } from '../dataset.ts'
 import { DatasetConfiguration } from '../dataset-configuration.ts'
 import { FORMATS } from '../formats/testing/files.ts'
-import type { Extent } from '../sample-record.ts'
 
 const LONG = { tagColumn: 'tag', valueColumn: 'value' }
 
@@ -46,7 +45,7 @@ const TWO_TIMES = '1,a,10 1,b,11 1,y,0 2,y,1 2,b,21 2,a,20'
 const BOTH = { x: [10, 11, 20, 21], y: [0, 1], rowsRead: 2 }
 
 describe.each(Object.entries(FORMATS))('%s in long form', (name, writeAs) => {
-  it.each([LONG, undefined])('has one column for each tag, with longForm %j', async (longForm) => {
+  it.each([LONG, undefined])('pivots tags into columns with longForm %j', async (longForm) => {
     writeAs(join(folder, name), {
       time: [2, 1, 1, 1, 1, 2, 2],
       tag: ['a', 'a', 'operator', 'b', 'y', 'y', 'b'],
@@ -59,7 +58,7 @@ describe.each(Object.entries(FORMATS))('%s in long form', (name, writeAs) => {
 })
 
 describe('long form', () => {
-  it('has groups and windows, and tags in different files', async () => {
+  it('builds grouped windows from tags in different files', async () => {
     await write('1.csv', '1,p,a,1 1,q,a,5 2,p,a,2 2,q,a,6 3,p,a,3', 'time,id,tag,value')
     await write('2.csv', 'q;Temp;1;50 p;Temp;1;10 p;Temp;2;20,5 q;Temp;2;60', 'id;tag;time;value')
     const model = { labelColumns: ['a'], ahead: 1, window: { rows: 2, order: 'ColumnsFirst' } }
@@ -69,7 +68,7 @@ describe('long form', () => {
     })
   })
 
-  it('has classes and categories', async () => {
+  it('maps classes and categories', async () => {
     const model = { featureCategories: { b: ['None', '1'] }, labelClasses: ['ok', 'bad'] }
     expect(await readRows('1,a,1 1,b,none 1,y,BAD 2,a,7 2,b,1.0 2,y,ok', model)).toMatchObject({
       x: [1, 0, 7, 1],
@@ -77,23 +76,23 @@ describe('long form', () => {
     })
   })
 
-  it('may have its label in a column', async () => {
+  it('reads the label from a separate column', async () => {
     expect(await readRows('1,a,10,0 1,b,11,0 2,a,20,1 2,b,21,1', {}, 'time,tag,value,y')).toMatchObject(BOTH)
   })
 
-  it('counts times that lack an input or the label, unless the model fills the input', async () => {
+  it('skips times that lack a required input or the label', async () => {
     const rows = `${TWO_TIMES} 3,a,30 3,y,0 4,a,40 4,b,41 4,y,`
     expect(await readRows(rows)).toMatchObject({ x: BOTH.x, skipped: { missingValue: 1, noLabel: 1 } })
     expect((await readRows(rows, { optionalColumns: ['b'] })).x).toEqual([...BOTH.x, 30, NaN])
   })
 
-  it('counts duplicates, and takes the last of two values', async () => {
+  it('counts duplicates and keeps the last value', async () => {
     const { x, skipped, notes } = await readRows(`${TWO_TIMES} 1,a,10 2,a,25`)
     expect([x, skipped]).toEqual([[10, 11, 25, 21], { duplicateTime: 2 }])
     expect(notes).toContain('1 of its 8 values')
   })
 
-  it('aligns tags in steps', async () => {
+  it('aligns tags by stepSeconds', async () => {
     const rows = '11,a,9 13,a,10 12,b,11 19,y,0 20,a,20 21,b,21 22,y,1'
     await expect(readRows(rows)).rejects.toThrow('set longForm.stepSeconds')
     expect(await readRows(rows, { longForm: { ...LONG, stepSeconds: 10 } })).toMatchObject({
@@ -112,14 +111,17 @@ describe('long form', () => {
   })
 
   it.each([
-    { rows: '1,a,1772323200 1,b,1 1,y,0 2,a,1772323201 2,b,1 2,y,0', want: 'tag "a" counts in steps' },
+    {
+      rows: '1,a,1772323200 1,b,1 1,y,0 2,a,1772323201 2,b,1 2,y,0',
+      want: 'tag "a" changes in steps too small',
+    },
     { rows: `${TWO_TIMES} 3,A,1`, want: 'a tag that differs from "a" only in case' },
     {
       rows: '1,a,1,0 1,b,2,1',
       header: 'time,tag,value,y',
-      want: '1 rows have the time of another row but another label',
+      want: '1 rows have the same time as another row but a different label',
     },
-  ])('notes that $want', async ({ rows, header, want }) => {
+  ])('adds the note: $want', async ({ rows, header, want }) => {
     expect((await readRows(rows, {}, header)).notes).toContain(want)
   })
 
@@ -127,7 +129,7 @@ describe('long form', () => {
     await expect(readRows('1;a;1.234 1;b;2.345 1;y;0', {}, 'time;tag;value')).rejects.toThrow('csv.decimal')
   })
 
-  it('follows each tag through the hour that repeats', async () => {
+  it('resolves the repeated daylight saving hour for each tag', async () => {
     const clocks = ['01:00', '02:00', '02:00', '03:00']
     const rows = ['a', 'b', 'y'].flatMap((tag) =>
       clocks.map((clock, at) => `2026-10-25T${clock},${tag},${at}`),
@@ -136,13 +138,13 @@ describe('long form', () => {
     expect((await readRows(rows.join(' '), { time })).x).toEqual([0, 0, 1, 1, 2, 2, 3, 3])
   })
 
-  it('gives the same samples again after the file has grown', async () => {
+  it('reproduces an earlier read after the file has grown', async () => {
     const first = await readRows(TWO_TIMES, { reread: 'EachRound' })
     await write('long.csv', `${TWO_TIMES} 3,a,30 3,b,31 3,y,0`)
     expect(await read('long.csv', { reread: 'EachRound' }, first.extent)).toMatchObject(BOTH)
   })
 
-  it('gives the samples of the wide table, in any order of its rows', async () => {
+  it('yields the same samples as the wide table for any row order', async () => {
     const tables = fc.array(fc.tuple(fc.nat(99), fc.nat(99), fc.nat(99)), { minLength: 1, maxLength: 12 })
     const property = fc.asyncProperty(tables, fc.gen(), async (wide, generate) => {
       const cells = wide.flatMap((row, time) =>
@@ -160,7 +162,7 @@ describe('long form', () => {
   })
 })
 
-it('detects the column that has the tags among several', async () => {
+it('detects the tag column among several candidates', async () => {
   const rows = TWO_TIMES.replaceAll(/(\d),([aby])/g, '$1,boiler,$2')
   expect(await readRows(rows, { longForm: undefined }, 'time,tag,name,value')).toMatchObject(BOTH)
 })
@@ -169,45 +171,45 @@ it.each([
   {
     name: 'a tag is absent',
     rows: '1,a,1 1,secret,2 1,y,0',
-    want: 'column "tag" has no tag "b"; the data set\'s rename',
+    want: 'column "tag" has no tag "b"; use the data set\'s rename',
   },
   { name: 'an input is text', rows: '1,a,secret 1,b,2 1,y,0', want: 'row 1, tag "a" is not a number' },
   {
     name: 'an input is empty',
     rows: '1,a,1 1,b, 1,y,0',
-    want: 'row 2, tag "b" is not a number but stands for a missing one',
+    want: 'row 2, tag "b" is a missing-value marker, not a number',
   },
   {
-    name: 'a label is no class',
+    name: 'a label is not a declared class',
     rows: '1,a,1 1,b,2 1,y,secret',
     settings: { labelClasses: ['0', '1'] },
-    want: 'tag "y" is none of the 2 texts',
+    want: 'tag "y" is not one of the 2 values',
   },
   { name: 'a number is ambiguous', rows: '1,a,"1,234" 1,b,2 1,y,0', want: 'csv.decimal' },
   {
     name: 'groupBy is missing',
     rows: `${TWO_TIMES} 1,a,5 1,b,6 2,a,7`,
-    want: 'tells devices apart in groupBy',
+    want: 'name the device id column in groupBy',
   },
   {
-    name: 'no inputs are named',
+    name: 'the model names no inputs',
     rows: TWO_TIMES,
     settings: { featureColumns: undefined },
     want: "in the EdgeModel's inputs",
   },
   {
-    name: 'no time is named',
+    name: 'the time column is not set',
     rows: TWO_TIMES,
     settings: { longForm: undefined, time: undefined },
     want: "set the data set's time and longForm",
   },
   {
-    name: 'no tag is known',
+    name: 'no tag matches',
     rows: '1,secret,1',
     settings: { longForm: undefined },
     want: 'columns "y", "a", "b" are not in the header',
   },
-])('is rejected, without quoting a cell, if $name', async ({ rows, settings, want }) => {
+])('rejects long-form data without quoting a cell if $name', async ({ rows, settings, want }) => {
   const message = await readRows(rows, settings).then(() => 'read', String)
   expect(message).toContain(want)
   expect(message).not.toContain('secret')

@@ -1,9 +1,8 @@
-// Turns rows in long form (time, tag, value) into a table with one row for each group and time, and one column for each tag. A tag
-// without a value at some time leaves a NaN: nothing is interpolated or carried forward.
-import { Mismatch } from '../table/header.ts'
+// Pivots long form (time, tag, value) into one row per group and time and one column per tag. A tag without a value at
+// some time is NaN: nothing is interpolated or carried forward.
 import type { Rows } from '../table/rows.ts'
 import type { TableSettings } from '../table/settings.ts'
-import { Unreadable } from '../table/unreadable.ts'
+import { Mismatch, Unreadable } from '../table/unreadable.ts'
 import { quote } from '../table/wording.ts'
 import { areEqual } from './duplicates.ts'
 import { INPUT, LABEL, LONG_WIDTH, type LongForm, tagAt, tagsOf } from './long-cells.ts'
@@ -17,11 +16,11 @@ export interface PivotSettings extends TableSettings {
   readonly ahead?: number | undefined
 }
 
-/** Rows of the long table in order, and the row of the wide table that each goes to. */
+/** The sorted long-form rows, and the wide row that each maps to. */
 interface Placement {
   readonly sources: Uint32Array
   readonly targets: Uint32Array
-  /** Of the wide table. */
+  /** One per wide row. */
   readonly times: Float64Array
   readonly groups: Uint32Array
 }
@@ -30,9 +29,9 @@ const TOLERATED_SHARE = 0.1
 const MAX_NAMES = 10
 const ALIGN =
   'if tags are recorded at different moments, set longForm.stepSeconds to the interval in which each has a value'
-const GROUP = 'name the column that tells devices apart in groupBy'
+const GROUP = 'name the device id column in groupBy'
 
-/** @param long without rows of unused tags. It has labels if they are in columns of their own. */
+/** @param long must not contain unused tags. Has labels only if they are separate columns. */
 export function pivot(long: Rows, settings: PivotSettings): Rows {
   const { featureColumns = [], labelColumns, longForm, maximumBytes } = settings
   checkTags(long, settings)
@@ -55,7 +54,7 @@ export function pivot(long: Rows, settings: PivotSettings): Rows {
     ...(long.groups && { groups: placement.groups }),
   }
   const { replaced, conflicts } = countReplaced(long, placement, width)
-  const conflict = `${conflicts} of its ${long.rows} values have the time and tag of another row but differ from it`
+  const conflict = `${conflicts} of its ${long.rows} values conflict with another row that has the same time and tag`
   if (conflicts > Math.ceil(long.rows * TOLERATED_SHARE)) throw new Unreadable(`${conflict}; ${GROUP}`)
   const notes = [
     ...(conflicts > 0 ? [`${conflict}, and the last one is used`] : []),
@@ -68,14 +67,14 @@ export function pivot(long: Rows, settings: PivotSettings): Rows {
 function checkTags(long: Rows, settings: PivotSettings): void {
   const found = new Set<number>()
   for (let row = 0; row < long.rows; row++) found.add(tagAt(long, row))
-  // A device may lack a sensor whose values the model fills in.
+  // A device may lack a sensor whose values the model imputes.
   const optional = new Set(found.size > 0 ? settings.optionalColumns : [])
   const tags = tagsOf(long.labels.length > 0 ? { ...settings, labelColumns: [] } : settings)
   const absent = tags.filter((name, index) => !found.has(index) && !optional.has(name))
   if (absent.length === 0) return
   const more = absent.length > MAX_NAMES ? ` and ${absent.length - MAX_NAMES} more` : ''
   const names = absent.slice(0, MAX_NAMES).map(quote).join(', ')
-  const message = `column ${quote(settings.longForm.tagColumn)} has no tag ${names}${more}; the data set's rename gives tags the names of the manifests`
+  const message = `column ${quote(settings.longForm.tagColumn)} has no tag ${names}${more}; use the data set's rename to map tags to the expected names`
   throw new Mismatch(message)
 }
 
@@ -102,7 +101,7 @@ function place(long: Rows, { stepSeconds }: LongForm): Placement {
   return { sources: order.rows, targets, times: times.slice(0, last + 1), groups: groups.slice(0, last + 1) }
 }
 
-/** A time at the start of a step may have been rounded down, as 2.01 s is. */
+/** The epsilon keeps a time that float64 rounds down, such as 2.01 s, in its own step. */
 function startOfStep(time: number, step: number): number {
   return Math.floor((time + 2 * Number.EPSILON * Math.abs(time)) / step) * step
 }
@@ -133,7 +132,7 @@ function lastLabels({ labels, rows }: Rows, { sources, targets, times }: Placeme
   return values
 }
 
-/** Of labels in columns of their own. Within a step they may well change. */
+/** Notes conflicting values in label columns at identical timestamps. Changes within a step are normal. */
 function noteOtherLabels({ labels, rows, times }: Rows, { sources, targets }: Placement): string[] {
   const width = labels.length / rows
   let count = 0
@@ -143,11 +142,11 @@ function noteOtherLabels({ labels, rows, times }: Rows, { sources, targets }: Pl
     if (isSameTime && !areEqual(labels, width, before, row)) count += 1
   }
   return count > 0
-    ? [`${count} rows have the time of another row but another label, and the last one is used`]
+    ? [`${count} rows have the same time as another row but a different label, and the last one is used`]
     : []
 }
 
-/** Values that a later one of their tag replaces, and those of them that have the very same time and differ. */
+/** Counts values overwritten by a later one of the same tag, and those among them that differ at an identical time. */
 function countReplaced(
   long: Rows,
   { sources, targets }: Placement,
@@ -171,7 +170,7 @@ function countReplaced(
   return counts
 }
 
-/** Throws if the tags never meet, and returns a note if they often miss each other. */
+/** Throws if no row has all required tags, and returns a note if many rows are incomplete. */
 function checkAlignment(
   { rows, features, labels, featureColumns }: Rows,
   { optionalColumns, ahead }: PivotSettings,
@@ -194,7 +193,7 @@ function checkAlignment(
     : []
 }
 
-/** The inputs that a row has, and the required ones that it lacks. */
+/** Counts a row's present inputs and its missing required inputs. */
 function countValues(
   features: Float32Array,
   row: number,

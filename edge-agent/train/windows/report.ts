@@ -1,4 +1,4 @@
-// Adds what one step of reading skipped, guessed and detected to what the table already reports.
+// Merges the skip counts, notes and detected formats of one reading step into a table's report.
 import { type Skipped, sumSkipped } from '#federation/wire/skipped.ts'
 
 import type { Detected } from '../table/detected.ts'

@@ -15,8 +15,8 @@ async function read(
   return await reader.end()
 }
 
-describe('times and groups', () => {
-  it('stand beside the numbers, and are no features', async () => {
+describe('time and group columns', () => {
+  it('reads times and groups separately from the features', async () => {
     const text =
       'time,road,x,y\n2026-03-04T12:00Z,A1,5,0\n2026-03-04T12:01Z,A2,6,1\n2026-03-04T12:02Z,"A1",7,1\n'
     const { times = [], groups = [], ...table } = await read(text, { time: TIME, groupBy: ['road'] })
@@ -26,13 +26,13 @@ describe('times and groups', () => {
     expect([...groups]).toEqual([0, 1, 0])
   })
 
-  it('hold a row together that differs in any of several columns', async () => {
+  it('groups rows by the combination of several columns', async () => {
     const text = 'day,road,x,y\n1,A,0,0\n1,B,0,0\n2,A,0,0\n1,B,0,0\n2,B,0,0\n'
     const { groups = [] } = await read(text, { groupBy: ['day', 'road'] })
     expect([...groups]).toEqual([0, 1, 2, 1, 3])
   })
 
-  it('are those of their rows, however many there are and however a line is written', async () => {
+  it('keeps keys aligned with rows across the fast and slow paths', async () => {
     const lines = Array.from({ length: 20_000 }, (_, row) => {
       const value = row % 7 === 0 ? `"${row}"` : `${row} `
       return row % 1000 === 999
@@ -46,7 +46,7 @@ describe('times and groups', () => {
     expect([...labels].every((row, at) => times[at] === row * 60_000 && groups[at] === row % 3)).toBe(true)
   })
 
-  it('may be features, too, where the model names them', async () => {
+  it('uses a key column as a feature if the model names it', async () => {
     const time = { column: 'minute', format: 'Minutes', timeZone: 'UTC' } as const
     const table = await read('minute,y\n7,0\n8,1\n', { time, featureColumns: ['minute'] })
     expect([...table.features]).toEqual([7, 8])
@@ -56,29 +56,29 @@ describe('times and groups', () => {
 
 it.each([
   {
-    name: 'a date that may be two',
+    name: 'an ambiguous date',
     text: 'time,x,y\n03/04/2026,1,0\n04/04/2026,1,0\n',
     keys: { time: TIME },
     want: 'line 2, column "time" may begin with the day or with the month (and 1 more line like it); set time.format of the DeviceProfile\'s data set to DayFirst or MonthFirst',
   },
   {
-    name: 'a row that is nobody’s',
+    name: 'an empty group',
     text: 'road,x,y\n,1,0\n',
     keys: { groupBy: ['road'] },
-    want: 'line 2, column "road" is empty, so that nobody knows whose the row is',
+    want: 'line 2, column "road" is empty, so the row has no group',
   },
   {
-    name: 'a column that is not there',
+    name: 'a missing column',
     text: 'road,x,y\nA,1,0\n',
     keys: { groupBy: ['street'] },
     want: 'column "street" is not in the header',
   },
   {
-    name: 'a zone that is not there',
+    name: 'an unknown time zone',
     text: 'time,x,y\n2026-01-01,1,0\n',
     keys: { time: { ...TIME, timeZone: 'Europe/Atlantis' } },
-    want: 'there is no time zone "Europe/Atlantis"; write time.timeZone as in Europe/Berlin',
+    want: 'unknown time zone "Europe/Atlantis"; write time.timeZone as in Europe/Berlin',
   },
-])('says what is wrong with $name', async ({ text, keys, want }) => {
+])('reports $name', async ({ text, keys, want }) => {
   await expect(read(text, keys)).rejects.toThrow(want)
 })

@@ -1,5 +1,5 @@
-// When each row of a table was measured, and whose it is. They are read beside the numbers, as float32 has no room for a time, and texts
-// that name groups stay here: a group is a number.
+// Reads each row's timestamp and group. They are stored apart from the features because float32 cannot hold a
+// timestamp. Group names are replaced by numbers.
 import { KeyColumn } from './key-column.ts'
 import { TimeColumns, type TimeKeys } from './time-columns.ts'
 import type { TimeSettings } from './time-reader.ts'
@@ -8,18 +8,18 @@ export type { KeyColumn }
 
 export interface RowKeySettings {
   readonly time?: TimeSettings | undefined
-  /** Columns that say whose a row is. */
+  /** Columns that identify a row's group, such as a device id. */
   readonly groupBy?: readonly string[] | undefined
-  /** Shared by the files of a data set, so that a group has one number in all of them. */
+  /** Shared by all files of a data set, so that a group has the same number in each. */
   readonly groupNumbers?: GroupNumbers | undefined
-  /** Further columns to fill. The caller takes their values once the file is read. */
+  /** Additional key columns to fill. The caller collects their values after the file is read. */
   readonly extraKeys?: readonly KeyColumn[] | undefined
-  /** Cells that the file's key=value folders give to every row, by the manifests' names. */
+  /** The file's key=value partition values, which apply to every row. Keyed by manifest name. */
   readonly folderValues?: ReadonlyMap<string, string> | undefined
 }
 
 export interface RowKeys extends Partial<TimeKeys> {
-  /** Numbers of the rows' groups. */
+  /** Group number of each row. */
   readonly groups?: Uint32Array
 }
 
@@ -28,7 +28,7 @@ export function keyNamesOf({ time, groupBy = [], extraKeys = [], folderValues }:
   return names.filter((name) => name !== undefined).filter((name) => !folderValues?.has(name))
 }
 
-/** Numbers of texts, or of what else tells groups apart, for each column. */
+/** Assigns consecutive numbers to the distinct values of each column. */
 export class GroupNumbers {
   readonly #columns = new Map<string, Map<string, number>>()
 
@@ -40,7 +40,7 @@ export class GroupNumbers {
     return number
   }
 
-  /** The cells of each group, by its number. */
+  /** Returns the groupBy cells of each group, indexed by group number. */
   cellsOf([first = '', ...others]: readonly string[]): string[][] {
     const textsOf = (column: string): string[] => [...(this.#columns.get(column)?.keys() ?? [])]
     let groups = textsOf(first).map((text) => [text])
@@ -76,7 +76,7 @@ export class RowKeyReader {
     this.#groups = groupBy.map((name) => groupColumn(name, groupNumbers))
   }
 
-  /** Those that are read from the file. */
+  /** The key columns that come from the file, not from partitions. */
   get columns(): readonly KeyColumn[] {
     return this.#all.filter(({ name }) => !this.#folderValues?.has(name))
   }
@@ -100,12 +100,12 @@ export class RowKeyReader {
 function groupColumn(name: string, numbers: GroupNumbers): KeyColumn {
   const numberOf = (text: string): number | undefined => (text === '' ? undefined : numbers.of(name, text))
   return new KeyColumn(name, numberOf, () => ({
-    what: 'is empty, so that nobody knows whose the row is',
+    what: 'is empty, so the row has no group',
     remedies: [],
   }))
 }
 
-/** One number for each row that differs in any column. */
+/** Assigns one group number to each distinct combination of the columns' values. */
 function together(columns: readonly KeyColumn[], rows: number, numbers: GroupNumbers): Uint32Array {
   const [first, ...others] = columns
   let groups = Uint32Array.from(first?.values(rows) ?? [])

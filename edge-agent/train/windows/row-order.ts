@@ -1,12 +1,12 @@
-// Puts the rows of a table in order: group after group, the oldest first. The numbers themselves stay where they are.
+// Computes the row order by group, then by time, without moving the table's data.
 import type { RowKeys } from './row-keys.ts'
 
 export interface RowOrder {
-  /** Numbers of the rows. */
+  /** Row indices. */
   readonly rows: Uint32Array
-  /** Of these rows, in milliseconds; without a column of times the rows of a group are a second apart. */
+  /** Timestamps of `rows` in milliseconds. Without a time column, a group's rows are one second apart. */
   readonly times: Float64Array
-  /** Where each group ends. */
+  /** End offset of each group in `rows`. */
   readonly ends: Uint32Array
 }
 
@@ -32,12 +32,12 @@ function numbered(count: number): Uint32Array {
   return rows
 }
 
-/** The rows of each group in the order of the file. */
+/** Counting sort by group; keeps file order within a group. */
 function together(groups: Uint32Array): Omit<RowOrder, 'times'> {
   const sizes: number[] = []
   for (const group of groups) sizes[group] = (sizes[group] ?? 0) + 1
   let before = 0
-  // A group may have none: its number was given for a line that is no row.
+  // A group may be empty if its number was assigned for a skipped line.
   const next = Uint32Array.from(sizes, (size = 0) => (before += size) - size)
   const rows = new Uint32Array(groups.length)
   for (let row = 0; row < groups.length; row++) {
@@ -48,14 +48,14 @@ function together(groups: Uint32Array): Omit<RowOrder, 'times'> {
   return { rows, ends: next }
 }
 
-/** Those of the same time stay in their order. */
+/** Stable: rows with equal timestamps keep their order. */
 function sortByTime(rows: Uint32Array, times: Float64Array): void {
   const at = (row: number): number => times[row] as number
   const isInOrder = rows.every((row, place) => place === 0 || at(rows[place - 1] as number) <= at(row))
   if (!isInOrder) rows.sort((one, other) => at(one) - at(other) || one - other)
 }
 
-/** Visits each row with the one before it in its group. */
+/** Visits each pair of consecutive rows within a group. */
 export function forEachNeighbour(
   { rows, ends }: RowOrder,
   visit: (before: number, row: number) => void,

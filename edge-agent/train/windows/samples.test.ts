@@ -4,7 +4,7 @@ import { type SampleSettings, samplesOf } from './samples.ts'
 
 const MINUTE = 60_000
 
-/** Two roads, minute by minute; of the second one a minute is missing, and the last two rows have changed places. */
+/** Two roads, one row per minute. The second road misses a minute, and the last two rows are swapped. */
 const rows = [
   { time: 0, road: 0, speed: 10, cars: 1 },
   { time: 0, road: 1, speed: 20, cars: 2 },
@@ -36,40 +36,40 @@ function samples(settings: SampleSettings, changes: Partial<typeof table> = {}) 
   }
 }
 
-describe('samples', () => {
+describe('buildSamples', () => {
   const window = { rows: 2, maximumGapSeconds: 60 }
 
   it.each([
     { order: 'RowsFirst', x: [10, 1, 11, 1], names: ['speed[-1]', 'cars[-1]', 'speed[0]', 'cars[0]'] },
     { order: 'ColumnsFirst', x: [10, 11, 1, 1], names: ['speed[-1]', 'speed[0]', 'cars[-1]', 'cars[0]'] },
-  ] as const)('are windows, $order', ({ order, x, names }) => {
+  ] as const)('builds windows in $order order', ({ order, x, names }) => {
     const found = samples({ window: { ...window, order } })
     expect(found.x[0]).toEqual(x)
     expect(found.featureColumns).toEqual(names)
   })
 
-  it('are ordered by time, each of one group, without gaps', () => {
+  it('orders windows by time and never spans groups or gaps', () => {
     const { x, y, spans } = samples({ window: { ...window, order: 'RowsFirst' }, ahead: 1 })
     expect(x.map(([first]) => first)).toEqual([10, 11, 12])
     expect(y).toEqual([12, 13, 14])
     expect([...(spans ?? [])].map((time) => time / MINUTE)).toEqual([0, 2, 1, 3, 2, 4])
   })
 
-  it('are single rows, the oldest first, where there is no window', () => {
+  it('returns single rows, oldest first, if no window is set', () => {
     const { x, y } = samples({})
     expect(y).toEqual([10, 20, 11, 21, 12, 13, 23, 14])
     expect(x[7]).toEqual([14, 1])
   })
 
-  it('have classes that limits make of numbers', () => {
+  it('bins labels into classes by labelLimits', () => {
     expect(samples({ labelLimits: [20, 12.5] }).y).toEqual([2, 0, 2, 0, 2, 1, 0, 1])
   })
 
-  it('are the rows of the file where nothing is said', () => {
+  it('returns the rows unchanged without times, groups or windows', () => {
     expect(samplesOf(plain, {})).toEqual(plain)
   })
 
-  it('are ordered by the places of rows where these have no times', () => {
+  it('uses row positions as times if there is no time column', () => {
     const { rows: count, spans } = samplesOf(plain, {
       window: { rows: 3, order: 'RowsFirst', everySeconds: 4 },
     })
@@ -78,22 +78,22 @@ describe('samples', () => {
   })
 })
 
-describe('rows that make no sample', () => {
+describe('buildSamples without any usable window', () => {
   it.each([
-    { name: 'too few', changes: {}, rows: 9, want: 'there are 5 rows in the longest of 2 groups' },
+    { name: 'too few rows', changes: {}, rows: 9, want: 'there are 5 rows in the longest of 2 groups' },
     {
-      name: 'those of several roads that nobody tells apart',
+      name: 'several roads without groupBy',
       changes: { groups: new Uint32Array(8) },
       rows: 4,
-      want: '3 rows have the time of another one: name the columns that tell them apart in groupBy',
+      want: '3 rows have the same time as another row: name the columns that distinguish them in groupBy',
     },
     {
-      name: 'those with gaps',
+      name: 'gaps between rows',
       changes: { times: table.times.map((time) => time * 2) },
       rows: 2,
       want: '6 gaps are longer than window.maximumGapSeconds',
     },
-  ])('are refused with the reason: $name', ({ changes, rows: count, want }) => {
+  ])('explains the failure for $name', ({ changes, rows: count, want }) => {
     const window = { rows: count, order: 'RowsFirst', maximumGapSeconds: 60 } as const
     expect(() => samples({ window }, changes)).toThrow(want)
   })

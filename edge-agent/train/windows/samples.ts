@@ -1,9 +1,9 @@
-// Makes samples of the rows of a table: windows of several rows, or single ones, the oldest first, each with its label. No more is
-// copied than the samples hold.
+// Builds labeled samples from a table's rows, oldest first: windows of several rows, or single rows. Copies only the
+// values that the samples contain.
 import { type WindowShape, valueName, valuesOf } from '#training/data/windows.ts'
 
-import { Mismatch } from '../table/header.ts'
 import type { Rows } from '../table/rows.ts'
+import { Mismatch } from '../table/unreadable.ts'
 import { type Breaks, type Cut, type WindowForm, cutWindows, noBreaks } from './cut.ts'
 import { TIME_REMEDIES } from './duplicates.ts'
 import { type LaterLabels, latest } from './later-labels.ts'
@@ -13,38 +13,38 @@ import { checkSize } from './size.ts'
 import { withAllValues, withLabels } from './usable.ts'
 
 interface Window extends WindowShape {
-  /** From the beginning of one to that of the next. */
+  /** Time between window starts. */
   readonly everySeconds?: number | undefined
   readonly maximumGapSeconds?: number | undefined
 }
 
 export interface SampleSettings {
-  /** Absent: a row is a sample. */
+  /** Default: each row is one sample. */
   readonly window?: Window | undefined
-  /** The label is that of so many rows after the last of the input. */
+  /** Forecast horizon: the label is taken this many rows after the last input row. */
   readonly ahead?: number | undefined
-  /** Make classes of numbers: 0 from the first limit on, 1 below it, and so on. */
+  /** Thresholds that bin numeric labels: class 0 at or above the first, class 1 below it, and so on. */
   readonly labelLimits?: readonly number[] | undefined
-  /** As rows of a sensor may, and rows that were in long form. */
+  /** True for sensor readings and pivoted rows, which may have NaN in required columns. */
   readonly mayLackValues?: boolean | undefined
-  /** See size.ts. */
+  /** See size-limit.ts. */
   readonly maximumBytes?: number
-  /** A row stands for so long from its time on. */
+  /** The interval that each row covers, starting at its timestamp. */
   readonly stepSeconds?: number | undefined
   readonly optionalColumns?: readonly string[] | undefined
 }
 
-/** What a model can learn from: a row is a sample. */
+/** A table in which each row is one sample. */
 export interface SampleRows extends Omit<Rows, 'times' | 'groups' | 'lastRow' | 'clockChanges'> {
-  /** When what a sample was made of began and ended, in milliseconds: two a sample. Absent where they are the rows of the file. */
+  /** Start and end time of each sample in milliseconds. Absent if samples are plain rows in file order. */
   readonly spans?: Float64Array
-  /** Absent where samples are single rows. */
+  /** Absent if samples are single rows. */
   readonly window?: WindowShape
 }
 
 const SECOND_MS = 1000
 
-/** @param later labels that are not in the table */
+/** @param later delayed labels from a separate file */
 export function samplesOf(table: Rows, settings: SampleSettings, later?: LaterLabels): SampleRows {
   const { times, groups, lastRow: _lastRow, ...content } = table
   const { window, ahead = 0, labelLimits } = settings
@@ -94,7 +94,7 @@ function checkWindows(
 }
 
 function formOf({ window, ahead = 0, stepSeconds }: SampleSettings): WindowForm {
-  // A step without a row is a gap, which no sample spans.
+  // A step without a row is a gap, and no sample spans a gap.
   const { rows = 1, everySeconds, maximumGapSeconds = stepSeconds } = window ?? {}
   return {
     rows,
@@ -131,12 +131,12 @@ function withoutSamples({ ends }: RowOrder, { rows, ahead }: WindowForm, breaks:
   const count = new Set([0, ...ends]).size - 1
   const groups = count === 1 ? '' : ` in the longest of ${count} groups`
   return [
-    `no ${rows + ahead} rows follow one another, which make a sample (${rows} of the window, ${ahead} ahead)`,
+    `a sample needs ${rows + ahead} consecutive rows (${rows} in the window, ${ahead} ahead), but none were found`,
     `there are ${longest} rows${groups}`,
     ...(gaps > 0 ? [`${gaps} gaps are longer than window.maximumGapSeconds`] : []),
     ...(sameTimes > 0
       ? [
-          `${sameTimes} rows have the time of another one: name the columns that tell them apart in groupBy`,
+          `${sameTimes} rows have the same time as another row: name the columns that distinguish them in groupBy`,
           TIME_REMEDIES,
         ]
       : []),
@@ -176,7 +176,7 @@ function windowsOf(
   }
 }
 
-/** Of each sample; NaN where one has none. */
+/** Returns each sample's labels, NaN if missing. */
 function labelsOf(
   cut: Cut,
   table: Rows,
@@ -197,7 +197,7 @@ function labelRows({ order, begins, form: { rows, ahead } }: Cut): Uint32Array {
   return begins.map((begin) => order.rows[begin + rows + ahead - 1] as number)
 }
 
-/** What a sample needs lies between these two times. */
+/** Returns each sample's time range, from its first input row to its label row. */
 function spansOf({ order: { times }, begins, form: { rows, ahead } }: Cut): Float64Array {
   const spans = new Float64Array(begins.length * 2)
   for (const [sample, begin] of begins.entries()) {
@@ -207,7 +207,7 @@ function spansOf({ order: { times }, begins, form: { rows, ahead } }: Cut): Floa
   return spans
 }
 
-/** The same values where the rows are all there, in their order. */
+/** Returns `values` without copying if all rows are selected in order. */
 function rowsAt(values: Float32Array, count: number, rows: Uint32Array): Float32Array {
   if (rows.length === count && rows.every((row, place) => row === place)) return values
   const width = values.length / count

@@ -23,7 +23,7 @@ afterEach(async () => {
   await rm(folder, { recursive: true })
 })
 
-/** @param files the lines of each, with its header */
+/** @param files the lines of each file, including its header */
 async function read(settings: object, ...files: (readonly string[])[]) {
   for (const [index, lines] of files.entries())
     await writeFile(join(folder, `${index}.csv`), `${lines.join('\n')}\n`)
@@ -36,7 +36,7 @@ async function read(settings: object, ...files: (readonly string[])[]) {
   return { ...table, x, skipped: table.skipped ?? {}, notes: (table.notes ?? []).join('\n') }
 }
 
-/** The feature of each row is its number. */
+/** Each row's feature is its index. */
 const numbered = (times: readonly (string | number)[]): string[] => [
   'time,x,y',
   ...times.map((time, x) => `${time},${x},0`),
@@ -48,12 +48,15 @@ describe('when the clocks go back', () => {
   const pairs = { time: BERLIN, window: windowOf(2) }
 
   it.each([
-    { name: 'both hours', clocks: '01:40:02 02:00:03 02:20:04 02:40:05 02:00:06 02:20:07 02:40:08 03:00:09' },
+    {
+      name: 'rows in both hours',
+      clocks: '01:40:02 02:00:03 02:20:04 02:40:05 02:00:06 02:20:07 02:40:08 03:00:09',
+    },
     { name: 'hourly rows', clocks: '01:00 02:00 02:00 03:00' },
     { name: 'rows that end in the first hour', clocks: '01:40 02:00 02:20' },
     { name: 'rows that end in the second hour', clocks: '01:30 02:00 02:30 02:00' },
     { name: 'rows that begin in the second hour', clocks: '02:20 02:40 03:00' },
-  ])('the order of the file places $name', async ({ clocks }) => {
+  ])('uses file order to resolve $name', async ({ clocks }) => {
     const lines = night(clocks)
     const maximumGapSeconds = clocks.startsWith('01:00') ? 3600 : 1800
     const { x, skipped, notes } = await read({ ...pairs, window: windowOf(2, { maximumGapSeconds }) }, lines)
@@ -65,8 +68,8 @@ describe('when the clocks go back', () => {
   it.each([
     { name: 'sorted by local time', clocks: '01:40 02:00:03 02:00:06 02:30:04 02:30:07 03:00' },
     { name: 'sorted, with equal times', clocks: '01:40 02:00 02:00 02:30 02:30 03:00' },
-    { name: 'in no order', clocks: '01:40 02:30 02:10 02:40 02:00 03:00' },
-  ])('rows that are $name are skipped, unless each is a sample', async ({ clocks }) => {
+    { name: 'unordered', clocks: '01:40 02:30 02:10 02:40 02:00 03:00' },
+  ])('skips rows that are $name, unless each row is a sample', async ({ clocks }) => {
     expect(await read(pairs, night(clocks))).toMatchObject({
       x: ['0 5'],
       rowsRead: 2,
@@ -75,16 +78,16 @@ describe('when the clocks go back', () => {
     expect((await read({ time: BERLIN }, night(clocks))).rows).toBe(6)
   })
 
-  it('rows that have the hour once, at regular steps, stay', async () => {
+  it('keeps rows that cover the hour once at regular steps', async () => {
     expect((await read(pairs, night('01:30 02:00 02:30 03:00'))).x).toEqual(['0 1', '1 2', '2 3'])
   })
 
-  it('times with an offset are left alone', async () => {
+  it('leaves times with an offset unchanged', async () => {
     const { x, notes } = await read(pairs, night('02:10+01:00 02:50+02:00 02:20+02:00'))
     expect([x, notes]).toEqual([['2 1', '1 0'], ''])
   })
 
-  it('local times give the samples of UTC, with any step, groups, files and direction', async () => {
+  it('yields the same samples as UTC for any step, grouping, file split and direction', async () => {
     const local = new Intl.DateTimeFormat('sv', {
       timeZone: BERLIN.timeZone,
       dateStyle: 'short',
@@ -123,19 +126,24 @@ describe('when the clocks go back', () => {
 
 it.each([
   {
-    name: 'are skipped if they overlap later ones',
+    name: 'are skipped if they overlap later rows',
     last: '03:00 03:30',
     x: ['0 3', '3 4'],
     skipped: { invalidTime: 2 },
   },
-  { name: 'stay if the clock was put forward late', last: '04:00', x: ['0 1', '1 2', '2 3'], skipped: {} },
-])('times that the clocks skip in spring $name', async ({ last, x, skipped }) => {
+  {
+    name: 'are kept if the clock was set forward late',
+    last: '04:00',
+    x: ['0 1', '1 2', '2 3'],
+    skipped: {},
+  },
+])('nonexistent local times in spring $name', async ({ last, x, skipped }) => {
   const lines = numbered(`01:30 02:00 02:30 ${last}`.split(' ').map((clock) => `2026-03-29 ${clock}`))
   const table = await read({ time: BERLIN, window: windowOf(2) }, lines)
   expect([table.x, table.skipped]).toEqual([x, skipped])
 })
 
-describe('times of ten digits', () => {
+describe('ten-digit times', () => {
   const hours = range(70).filter((hour) => hour < 30 || hour >= 40)
   const lines = numbered(
     hours.map((hour) =>
@@ -144,13 +152,13 @@ describe('times of ten digits', () => {
   )
   const forecast = { ahead: 1, window: windowOf(3, { maximumGapSeconds: 3600 }) }
 
-  it('are yyyymmddhh if the column fits', async () => {
+  it('reads them as yyyymmddhh if the column fits that format', async () => {
     const table = await read(forecast, lines)
     expect(table).toMatchObject({ rows: 54, timeFormat: 'yyyymmddhh', skipped: { gap: 3 } })
     expect(table.notes).toContain('is read as yyyymmddhh')
   })
 
-  it('stay yyyymmddhh although one is invalid', async () => {
+  it('keeps yyyymmddhh despite one invalid value', async () => {
     expect(await read(forecast, [...lines, '2026023199,0,0'])).toMatchObject({
       rows: 54,
       skipped: { invalidTime: 1 },
@@ -158,9 +166,9 @@ describe('times of ten digits', () => {
   })
 
   it.each([
-    { name: 'of today', first: 1_772_625_600 },
-    { name: 'of which the first look like dates', first: 2_026_030_100 },
-  ])('are Unix times $name', async ({ first }) => {
+    { name: 'current values', first: 1_772_625_600 },
+    { name: 'values of which only the first look like dates', first: 2_026_030_100 },
+  ])('reads $name as Unix seconds', async ({ first }) => {
     const { spans, timeFormat, notes } = await read({}, numbered(range(60).map((second) => first + second)))
     expect([spans?.[0], timeFormat, notes]).toEqual([first * 1000, 'Unix seconds', ''])
   })
@@ -168,7 +176,7 @@ describe('times of ten digits', () => {
   it.each([
     { format: 'Compact', rows: 54 },
     { format: 'Seconds', rows: 57 },
-  ])('are not guessed with the format $format', async ({ format, rows }) => {
+  ])('does not guess if the format is $format', async ({ format, rows }) => {
     expect(await read({ ...forecast, time: { column: 'time', format } }, lines)).toMatchObject({
       rows,
       notes: '',
@@ -176,27 +184,27 @@ describe('times of ten digits', () => {
   })
 })
 
-describe('times below a millisecond', () => {
+describe('sub-millisecond times', () => {
   const lines = numbered(range(100).map((row) => String(1_772_323_800_000_000_000n + BigInt(row) * 100_000n)))
 
-  it('are regular, although float64 rounds them', async () => {
+  it('treats steps as regular despite float64 rounding', async () => {
     const table = await read({ window: windowOf(32, { maximumGapSeconds: 0.0001 }) }, lines)
     expect(table).toMatchObject({ rows: 69, timeFormat: 'Unix nanoseconds' })
   })
 
-  it('give a warning if they are declared as seconds', async () => {
+  it('warns if nanoseconds are declared as seconds', async () => {
     expect((await read({ time: { column: 'time', format: 'Seconds' } }, lines)).notes).toContain(
       'Nanoseconds',
     )
   })
 })
 
-describe('rows that share a time', () => {
+describe('rows with the same timestamp', () => {
   const hours = [...range(24), ...range(24).slice(8)]
   const rowAt = (hour: number, x: number): string => `${new Date(hour * HOUR).toISOString()},${x},0`
   const copies = ['time,x,y', ...hours.map((hour) => rowAt(hour, hour))]
 
-  it('are dropped and counted if they are copies', async () => {
+  it('drops and counts exact duplicates', async () => {
     expect(await read({ window: windowOf(6) }, copies)).toMatchObject({
       rows: 19,
       rowsRead: 24,
@@ -205,14 +213,14 @@ describe('rows that share a time', () => {
     })
   })
 
-  it('are all samples without windows', async () => {
+  it('keeps duplicates if there are no windows', async () => {
     expect((await read({}, copies)).rows).toBe(40)
   })
 
-  it('are kept if they differ, and the windows that they cost are counted', async () => {
+  it('keeps differing rows and counts the lost windows', async () => {
     const table = await read({ window: windowOf(6) }, ['time,x,y', ...hours.map(rowAt)])
     expect(table).toMatchObject({ rows: 4, rowsRead: 40, skipped: { gap: 31 } })
-    expect(table.notes).toMatch(/^16 rows have the time of another row.*groupBy/)
+    expect(table.notes).toMatch(/^16 rows have the same time as another row.*groupBy/)
   })
 })
 
@@ -232,7 +240,7 @@ describe('a date and a time of day in two columns', () => {
     '600 1200 1800',
     '6 12 18',
     '6am 12pm 6pm',
-  ])('may have the times %s', async (clocks) => {
+  ])('reads the times of day %s', async (clocks) => {
     const { rows, spans, notes } = await read(both, linesWith(clocks.split(' ')))
     expect([rows, spans?.[0], spans?.at(-1), notes]).toEqual([
       8,
@@ -242,34 +250,37 @@ describe('a date and a time of day in two columns', () => {
     ])
   })
 
-  it.each([{ featureColumns: ['x'] }, {}])('are detected with a note: %j', async (inputs) => {
-    const { rows, x, notes } = await read({ ...dates, ...inputs }, lines)
-    expect([rows, x[0]]).toEqual([8, '10 11'])
-    expect(notes).toContain('time.timeOfDayColumn')
-    expect(notes).not.toContain('its name differs')
-  })
+  it.each([{ featureColumns: ['x'] }, {}])(
+    'detects the time-of-day column and adds a note: %j',
+    async (inputs) => {
+      const { rows, x, notes } = await read({ ...dates, ...inputs }, lines)
+      expect([rows, x[0]]).toEqual([8, '10 11'])
+      expect(notes).toContain('time.timeOfDayColumn')
+      expect(notes).not.toContain('its name differs')
+    },
+  )
 
-  it('may be hhmm without leading zeros', async () => {
+  it('reads hhmm without leading zeros', async () => {
     const { spans } = await read(both, linesWith(['15', '45', '945']))
     expect([spans?.[0], spans?.[1]]).toEqual([Date.UTC(2026, 1, 28, 23, 15), Date.UTC(2026, 1, 28, 23, 45)])
   })
 
-  it('are rejected if numbers are neither hours nor hhmm', async () => {
+  it('rejects numbers that are neither hours nor hhmm', async () => {
     await expect(read(both, linesWith(['6', '12', '45']))).rejects.toThrow('may be hours or hhmm')
   })
 
-  it('are not guessed from plain numbers, which may be durations', async () => {
+  it('does not guess from plain numbers, which may be durations', async () => {
     expect((await read({ ...dates, featureColumns: ['x'] }, linesWith(['6', '12', '18']))).rows).toBe(2)
   })
 
-  it('are not guessed if each row is a sample', async () => {
+  it('does not guess if each row is a sample', async () => {
     expect(await read({ time: dates.time, featureColumns: ['x'] }, lines)).toMatchObject({
       rows: 9,
       notes: '',
     })
   })
 
-  it('count a row without a time of day', async () => {
+  it('skips and counts a row without a time of day', async () => {
     expect(await read(both, [...lines, '2026/03/04,,40,0'])).toMatchObject({
       rows: 8,
       skipped: { invalidTime: 1 },
@@ -277,7 +288,7 @@ describe('a date and a time of day in two columns', () => {
   })
 })
 
-describe('ids of groups', () => {
+describe('group ids', () => {
   const pairs = { groupBy: ['site', 'id'], window: windowOf(2), time: { column: 'time', format: 'Seconds' } }
   const linesOf = (one: string, other: string, times = [1, 2, 3, 4]): string[] => [
     'time,site,id,x,y',
@@ -288,7 +299,7 @@ describe('ids of groups', () => {
     ['7', '7.0'],
     ['Pump', 'PUMP'],
     ['S\u00FCd', 'Su\u0308d'],
-  ])('%s and %s are merged, with a note', async (one, other) => {
+  ])('merges %s and %s and adds a note', async (one, other) => {
     for (const time of [pairs.time, undefined]) {
       const { rows, notes } = await read({ ...pairs, time }, linesOf(one, other))
       expect([rows, notes]).toEqual([3, expect.stringContaining('1 ids were merged')])
@@ -300,17 +311,17 @@ describe('ids of groups', () => {
     ['1.1', '1.10'],
     ['1e3', '1000'],
     ['12345678901234567890', '12345678901234567891'],
-  ])('%s and %s differ', async (one, other) => {
+  ])('keeps %s and %s apart', async (one, other) => {
     expect(await read(pairs, linesOf(one, other))).toMatchObject({ rows: 2, notes: '' })
   })
 
-  it('are two devices if both have a row at the same time', async () => {
+  it('keeps two spellings apart if they share a timestamp', async () => {
     const { x, notes } = await read(pairs, linesOf('a', 'A', [1, 2, 2, 3]))
     expect([x, notes]).toEqual([['0 1', '2 3'], expect.stringContaining('kept apart')])
   })
 })
 
-it('windows that cannot fit into memory are rejected with their size', () => {
+it('rejects windows that exceed memory and reports their size', () => {
   const columns = range(400).map((column) => `c${column}`)
   const table = {
     rows: 109_999,

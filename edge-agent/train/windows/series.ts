@@ -1,7 +1,7 @@
-// Makes the rows of the files into the rows that samples are cut from. Where each row is a sample by itself, none is dropped and no group
-// is merged: their order hardly matters.
-import { Mismatch } from '../table/header.ts'
+// Reads and cleans the time series that samples are built from. If each row is its own sample, order hardly matters, so
+// no row is dropped and no group is merged.
 import type { Rows } from '../table/rows.ts'
+import { Mismatch } from '../table/unreadable.ts'
 import { resolveClockChanges } from './clock-changes.ts'
 import { dropRows } from './drop-rows.ts'
 import { dropDuplicates } from './duplicates.ts'
@@ -20,14 +20,14 @@ export interface Series {
 }
 
 export async function readSeries(source: Source, settings: SeriesSettings): Promise<Series> {
-  // A collector writes one row for each device and time, in UTC.
+  // A collector writes one row per device and time, in UTC, so no cleaning is needed.
   if (settings.collected) return { rows: (await source.read(settings)).table, isPivoted: false }
   checkLongForm(settings)
   const hasWindows = (settings.window?.rows ?? 1) + (settings.ahead ?? 0) > 1
   const raw = await readWithGuesses(source, settings, hasWindows)
   const { longForm, groupNumbers, groupBy = [] } = raw.settings
   const needsOrder = hasWindows || longForm !== undefined
-  // Labels that come later share the numbers of the groups.
+  // Delayed labels share the group numbers, so groups must not be merged then.
   const mayMerge = needsOrder && !settings.groupNumbers
   const grouped = mayMerge ? mergeSpellings(raw.table, groupNumbers.cellsOf(groupBy)) : raw.table
   const seriesOf = longForm ? seriesOfTags(grouped, settings) : (row: number) => grouped.groups?.[row] ?? 0
@@ -44,7 +44,7 @@ function checkLongForm({ longForm, featureColumns, time }: SeriesSettings): void
   if (longForm && !featureColumns)
     throw new Mismatch("it is in long form; name the tags that the model takes in the EdgeModel's inputs")
   if (longForm && !time)
-    throw new Mismatch("it is in long form; name the column of the times in the data set's time")
+    throw new Mismatch("it is in long form; name the timestamp column in the data set's time")
 }
 
 function seriesOfTags(long: Rows, settings: SeriesSettings): (row: number) => number {

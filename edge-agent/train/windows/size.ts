@@ -1,4 +1,4 @@
-// Windows and pivots can be a thousand times larger than their file. They are rejected before the kernel kills the pod for them.
+// Windows and pivots can be 1000 times larger than their file. Reject them before the pod is OOM-killed.
 import { totalmem } from 'node:os'
 
 import { memoryLimit } from '#federation/process/memory.ts'
@@ -6,8 +6,8 @@ import { memoryLimit } from '#federation/process/memory.ts'
 import { Unreadable } from '../table/unreadable.ts'
 
 /**
- * A container's memory limit decides, so that a user can raise it. Without one, nobody has granted more than `maximumBytes`.
- * @param values how many float32 are to be allocated  @param describe makes the message from "7.4 GB, more than …"
+ * The container's memory limit applies, so that a user can raise it. Without a limit, `maximumBytes` applies.
+ * @param values number of float32 values to allocate  @param describe builds the message from "7.4 GB, more than …"
  */
 export function checkSize(values: number, maximumBytes: number, describe: (size: string) => string): void {
   const bytes = values * Float32Array.BYTES_PER_ELEMENT
@@ -15,7 +15,7 @@ export function checkSize(values: number, maximumBytes: number, describe: (size:
   const isMemory = memory < totalmem() || memory < maximumBytes
   const limit = isMemory ? memory : maximumBytes
   if (bytes <= limit) return
-  const what = isMemory ? 'of memory that the pod has' : 'that a data set may take without a memory limit'
+  const what = isMemory ? 'memory limit of the pod' : 'allowed for a data set without a memory limit'
   throw new Unreadable(describe(`${formatBytes(bytes)}, more than the ${formatBytes(limit)} ${what}`))
 }
 

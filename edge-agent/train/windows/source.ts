@@ -1,10 +1,9 @@
-// Reads the files of a data set with given settings, and keeps what joining them would lose: how each file writes its times.
+// Reads a data set's files with given settings, keeping each file's time format, which concatenation would lose.
 import { readRows } from '../formats/format.ts'
-import { Mismatch } from '../table/header.ts'
-import type { Rows } from '../table/rows.ts'
-import type { TableSettings } from '../table/settings.ts'
-import { type Limits, type ReadFile, readTogether } from '../table/together.ts'
-import { Unreadable } from '../table/unreadable.ts'
+import type { ReadFile, Rows } from '../table/rows.ts'
+import type { Limits, TableSettings } from '../table/settings.ts'
+import { readTogether } from '../table/together.ts'
+import { Mismatch, Unreadable } from '../table/unreadable.ts'
 import { KeyColumn } from './key-column.ts'
 import { LongCells, type LongForm } from './long-cells.ts'
 import { GroupNumbers } from './row-keys.ts'
@@ -14,7 +13,7 @@ export interface SourceSettings extends TableSettings {
   readonly longForm?: LongForm | undefined
 }
 
-/** The rows of one file in the joined table. */
+/** The row range of one file in the combined table. */
 interface FilePart {
   readonly start: number
   readonly end: number
@@ -23,7 +22,7 @@ interface FilePart {
 
 export interface RawTable {
   readonly table: Rows
-  /** Those that it was read with. */
+  /** The settings that the table was read with. */
   readonly settings: SourceSettings & { readonly groupNumbers: GroupNumbers }
   readonly files: readonly FilePart[]
   readonly clockChanges: readonly ClockChange[]
@@ -63,19 +62,19 @@ export class Source {
     return { table: { ...table, ...(timeFormat && { timeFormat }) }, settings, files, clockChanges }
   }
 
-  /** One look at the file for all names. */
+  /** Checks all names in a single read. */
   async hasAnyColumn([first = '', ...others]: readonly string[]): Promise<boolean> {
     return await this.hasColumns([first], Object.fromEntries(others.map((name) => [name, first])))
   }
 
-  /** Whether the first file has these columns. It stops at their first cell. Call it after `read`. */
+  /** Whether the first file has these columns. Stops reading at their first cell. Call it after `read`. */
   async hasColumns(names: readonly string[], aliases: TableSettings['rename'] = {}): Promise<boolean> {
     if (!this.#first) return false
     const { path, settings } = this.#first
     const stop = (): never => {
-      throw new Unreadable('the columns are there')
+      throw new Unreadable('probe found the columns')
     }
-    // The time stays, as it keeps a title line from passing for the header.
+    // Keep the time column, so that a title line is not mistaken for the header.
     const probe = {
       ...{ ...settings, ...NO_COLUMNS, groupNumbers: undefined },
       extraKeys: names.map((name) => new KeyColumn(name, stop, stop)),
@@ -91,7 +90,7 @@ export class Source {
     const { longForm, labelColumns } = settings
     if (!longForm) return await readRows(path, settings, limits)
     const cells = new LongCells(settings, longForm)
-    // Labels may be tags, or columns beside them.
+    // Labels may be tags or separate columns.
     const own = (await this.hasColumns([longForm.tagColumn, ...labelColumns])) ? labelColumns : []
     const keys = { ...settings, ...NO_COLUMNS, labelColumns: own, extraKeys: cells.columns }
     return cells.interpret(await readRows(path, keys, limits))

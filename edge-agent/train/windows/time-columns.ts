@@ -1,4 +1,4 @@
-// Reads the times of one file, from one column or from a date and a time of day, and marks the rows that fall into a clock change.
+// Reads a file's timestamps from one column, or from date and time-of-day columns, and flags rows in a clock change.
 import { Unreadable } from '../table/unreadable.ts'
 import { type Trouble, quote } from '../table/wording.ts'
 import { decodeClockNumbers, encodeClockNumber } from './clock-numbers.ts'
@@ -13,23 +13,25 @@ export interface ClockChange {
 }
 
 export interface TimeKeys {
-  /** Milliseconds, from any origin. */
+  /** Milliseconds since an arbitrary origin. */
   readonly times: Float64Array
-  /** How the times were written, such as `ISO 8601` or `Unix seconds`. */
+  /** The detected format, such as `ISO 8601` or `Unix seconds`. */
   readonly timeFormat: string
   /** Rows whose local time occurred twice or never. Absent if there are none. */
   readonly clockChanges?: readonly ClockChange[]
 }
 
-/** In `timeFormat`: times of day that could be ordinary numbers. */
+/** Appears in `timeFormat` if the times of day could also be ordinary numbers. */
 export const CLOCK_NUMBERS = 'times of day as numbers'
 
 const DAY_MS = 86_400_000
-/** Readers move a row's values while they skip rows. So the value itself marks a clock change: a multiple of this is its number. */
+/**
+ * Row indices shift when rows are skipped, so a clock change is encoded in the value: (index in #marked + 1) × MARK.
+ */
 const MARK = 2 ** 60
 
 const NO_DATE: Trouble = {
-  what: 'has a time of day of its own',
+  what: 'already includes a time of day',
   remedies: ['remove time.timeOfDayColumn'],
 }
 const NO_TIME_OF_DAY: Trouble = { what: 'is not a time of day', remedies: ['write it as in 23:59:00'] }
@@ -52,7 +54,7 @@ export class TimeColumns {
     return this.#timeOfDay ? [this.#time, this.#timeOfDay] : [this.#time]
   }
 
-  /** Call it once. */
+  /** Call it only once: it converts the stored values in place. */
   keys(rows: number): TimeKeys {
     const times = this.#time.values(rows)
     const timesOfDay = this.#timeOfDay?.values(rows)
@@ -116,6 +118,6 @@ function zoneOf(name: string): TimeZone {
     return new TimeZone(name)
   } catch (error) {
     if (!(error instanceof RangeError)) throw error
-    throw new Unreadable(`there is no time zone ${quote(name)}; write time.timeZone as in Europe/Berlin`)
+    throw new Unreadable(`unknown time zone ${quote(name)}; write time.timeZone as in Europe/Berlin`)
   }
 }

@@ -6,7 +6,7 @@ const reader = (changes: Partial<TimeSettings> = {}): TimeReader =>
   new TimeReader({ column: 'time', format: 'Auto', timeZone: 'UTC', ...changes })
 const NOON = Date.UTC(2026, 2, 4, 12)
 
-describe('a time without settings', () => {
+describe('TimeParser with format Auto', () => {
   it.each([
     '2026-03-04T12:00:00Z',
     '2026-03-04T12:00:00.000+00:00',
@@ -29,11 +29,11 @@ describe('a time without settings', () => {
     '1772625600000000000',
     '202603041200',
     '20260304120000',
-  ])('may be written %s', (text) => {
+  ])('parses %s', (text) => {
     expect(reader().read(text)).toBe(NOON)
   })
 
-  it('may be in the year 1', () => {
+  it('parses the year 1', () => {
     expect(reader().read('0001-01-01T00:00:00Z')).toBe(Date.parse('0001-01-01T00:00:00Z'))
   })
 
@@ -49,7 +49,7 @@ describe('a time without settings', () => {
     },
   )
 
-  it('is a midnight where there is a date alone', () => {
+  it('parses a bare date as midnight', () => {
     expect(reader().read('2026-03-04')).toBe(NOON - 12 * 3_600_000)
   })
 
@@ -66,7 +66,7 @@ describe('a time without settings', () => {
     { text: '2026-03-04 13:00 CEST', remedy: 'zone names' },
     { text: '12:00', remedy: 'time.timeOfDayColumn' },
     { text: '', remedy: '2026-12-31T23:59:00Z' },
-  ])('is refused where it has no one meaning: $text', ({ text, remedy }) => {
+  ])('rejects the invalid or ambiguous time $text with a remedy', ({ text, remedy }) => {
     expect(reader().read(text)).toBeUndefined()
     expect(reader().troubleWith(text).remedies.join()).toContain(remedy)
   })
@@ -82,25 +82,37 @@ it.each([
   { format: 'Minutes', text: '540', want: 540 * 60_000 },
   { format: 'Seconds', text: '0.25', want: 250 },
   { format: 'Milliseconds', text: '-5', want: -5 },
-] as const)('$format reads $text', ({ format, text, want }) => {
+] as const)('format $format parses $text', ({ format, text, want }) => {
   expect(reader({ format }).read(text)).toBe(want)
 })
 
-it('refuses a text where numbers are to count', () => {
+it('rejects a time of day if the format is numeric', () => {
   expect(reader({ format: 'Minutes' }).read('12:00')).toBeUndefined()
 })
 
-describe('the clocks of a time zone', () => {
+describe('TimeParser with a time zone', () => {
   it.each([
     { name: 'winter', shown: '2026-01-15 12:00', want: '2026-01-15T11:00:00.000Z' },
     { name: 'summer', shown: '2026-07-15 12:00', want: '2026-07-15T10:00:00.000Z' },
-    { name: 'before they leap', shown: '2026-03-29 01:59', want: '2026-03-29T00:59:00.000Z' },
-    { name: 'what they leap over', shown: '2026-03-29 02:30', want: '2026-03-29T01:30:00.000Z' },
-    { name: 'after they leap', shown: '2026-03-29 03:00', want: '2026-03-29T01:00:00.000Z' },
-    { name: 'what they show twice', shown: '2026-10-25 02:30', want: '2026-10-25T00:30:00.000Z' },
-    { name: 'after that', shown: '2026-10-25 03:00', want: '2026-10-25T02:00:00.000Z' },
-    { name: 'a time that says its own', shown: '2026-07-15 12:00Z', want: '2026-07-15T12:00:00.000Z' },
-  ])('$name', ({ shown, want }) => {
+    {
+      name: 'the minute before the spring change',
+      shown: '2026-03-29 01:59',
+      want: '2026-03-29T00:59:00.000Z',
+    },
+    { name: 'a time skipped in spring', shown: '2026-03-29 02:30', want: '2026-03-29T01:30:00.000Z' },
+    {
+      name: 'the minute after the spring change',
+      shown: '2026-03-29 03:00',
+      want: '2026-03-29T01:00:00.000Z',
+    },
+    { name: 'a time repeated in fall', shown: '2026-10-25 02:30', want: '2026-10-25T00:30:00.000Z' },
+    {
+      name: 'the minute after the repeated hour',
+      shown: '2026-10-25 03:00',
+      want: '2026-10-25T02:00:00.000Z',
+    },
+    { name: 'a time with an explicit offset', shown: '2026-07-15 12:00Z', want: '2026-07-15T12:00:00.000Z' },
+  ])('converts $name to UTC', ({ shown, want }) => {
     const time = reader({ timeZone: 'Europe/Berlin' }).read(shown)
     expect(new Date(time ?? NaN).toISOString()).toBe(want)
   })

@@ -1,5 +1,5 @@
-// Reads when a row was measured, from any form that has one meaning. What may mean two times is refused with the setting that decides.
-import type { Trouble } from '../table/wording.ts'
+// Parses timestamps in CSV and all other formats. Accepts any unambiguous notation; an ambiguous one is rejected with
+// the setting that resolves it.
 import { type LocalTime, TimeZone } from './time-zone.ts'
 
 export const TIME_FORMATS = [
@@ -16,21 +16,21 @@ export const TIME_FORMATS = [
 
 export interface TimeSettings {
   readonly column: string
-  /** With it, `column` holds only dates. */
+  /** If set, `column` holds only dates. */
   readonly timeOfDayColumn?: string | undefined
   readonly format: (typeof TIME_FORMATS)[number]
   readonly timeZone: string
 }
 
 export interface ParsedTime extends LocalTime {
-  /** How it was written. */
+  /** The detected notation. */
   readonly format: string
 }
 
 export const UNIX_SECONDS = 'Unix seconds'
 
 const SETTING = "time.format of the DeviceProfile's data set"
-/** From the text of a number to milliseconds. */
+/** Converts a numeric string in each unit to milliseconds. */
 const UNITS: Readonly<Record<string, (text: string) => number>> = {
   Nanoseconds: (text) => scaledDown(text, 6),
   Microseconds: (text) => scaledDown(text, 3),
@@ -40,7 +40,7 @@ const UNITS: Readonly<Record<string, (text: string) => number>> = {
 }
 const NUMBER = /^[+-]?\d+(?:[.,]\d+)?(?:[eE][+-]?\d+)?$/
 const DIGITS = /^(\d{10,19})(?:[.,]\d+)?$/
-/** By the number of digits that Unix time has from 2001 to 2286. */
+/** Keyed by the number of digits that Unix time has between 2001 and 2286. */
 const UNIX_UNITS: Readonly<Record<number, string>> = {
   10: 'Seconds',
   13: 'Milliseconds',
@@ -84,7 +84,7 @@ export class TimeReader {
   readonly #zone: TimeZone
   readonly #forms = new Map(DATE_FORMS)
 
-  /** Throws a RangeError for a zone that Node.js does not know. */
+  /** Throws a RangeError for an unknown time zone. */
   constructor(settings: TimeSettings) {
     this.#settings = settings
     this.#zone = new TimeZone(settings.timeZone)
@@ -92,7 +92,7 @@ export class TimeReader {
     if (settings.format === 'MonthFirst') this.#forms.set(NUMBERS, 'mm/dd/yyyy')
   }
 
-  /** Milliseconds; undefined where it is no time, or may be two. */
+  /** Returns milliseconds, or undefined if the text is invalid or ambiguous. */
   read(text: string): number | undefined {
     return this.parse(text)?.time
   }
@@ -110,15 +110,18 @@ export class TimeReader {
     return found && { ...found, format: 'yyyymmddhhmmss'.slice(0, digits) }
   }
 
-  troubleWith(text: string): Trouble {
+  troubleWith(text: string): { readonly what: string; readonly remedies: readonly string[] } {
     const { format } = this.#settings
     if (format in UNITS)
-      return { what: `is no number, as ${SETTING} says`, remedies: [`set ${SETTING} to Auto or to its form`] }
+      return {
+        what: `is not a number, which ${SETTING} requires`,
+        remedies: [`set ${SETTING} to Auto or to the matching format`],
+      }
     if (COMPACT.test(text))
       return { what: 'is not a valid date and time', remedies: ['write times as in 20261231235900'] }
     if (NUMBER.test(text))
       return {
-        what: 'is a number of an unknown unit',
+        what: 'is a number with an unknown time unit',
         remedies: [`set ${SETTING} to Seconds or Minutes, or to Milliseconds, Microseconds or Nanoseconds`],
       }
     if (NUMBERS.test(text) && !this.#forms.has(NUMBERS))
@@ -134,7 +137,7 @@ export class TimeReader {
     const zone = ZONE_NAME.test(text)
       ? ['zone names such as CEST are not read; write the offset, or set time.timeZone']
       : []
-    return { what: 'is no time', remedies: ['write times as in 2026-12-31T23:59:00Z', ...zone] }
+    return { what: 'is not a valid time', remedies: ['write times as in 2026-12-31T23:59:00Z', ...zone] }
   }
 
   #dateAndClockIn(text: string): ParsedTime | undefined {
@@ -163,7 +166,10 @@ export class TimeReader {
   }
 }
 
-/** Milliseconds since midnight, of 18:05, 18.05.00, 6:05 PM, 1805 or 18. Three digits are rejected: they may be minutes. */
+/**
+ * Parses 18:05, 18.05.00, 6:05 PM, 1805 or 18 as milliseconds since midnight. Rejects three digits, which may be
+ * minutes.
+ */
 export function readTimeOfDay(text: string): number | undefined {
   if (text.length > MAX_LENGTH || /^\d{3}$|^\d{5}$/.test(text)) return undefined
   const clock = CLOCK.exec(text.replace(/^(\d\d?)\.(\d\d)\.(?=\d\d$)/, '$1:$2:'))?.groups
@@ -172,7 +178,7 @@ export function readTimeOfDay(text: string): number | undefined {
   return Number.isNaN(time) ? undefined : time
 }
 
-/** NaN if there is no such day. */
+/** Returns NaN for an invalid date. */
 function midnightOf({ year, month, day }: WrittenDate): number {
   // Date.UTC would read the year 1, which .NET writes for an unset time, as 1901.
   const date = new Date(0)
@@ -180,7 +186,7 @@ function midnightOf({ year, month, day }: WrittenDate): number {
   return date.getUTCMonth() === month - 1 && date.getUTCDate() === day ? date.getTime() : NaN
 }
 
-/** NaN if no clock shows it. */
+/** Returns NaN for an invalid time of day. */
 function afterMidnight(midnight: number, clock: Parts): number {
   const { minute = 0, second = 0, fraction = '0', half } = clock
   const hour = hourOf(Number(clock['hour'] ?? 0), half)
@@ -194,7 +200,7 @@ function countOf(text: string, unit: string, prefix: string): ParsedTime | undef
   return Number.isFinite(time) ? { time, format: prefix + unit.toLowerCase() } : undefined
 }
 
-/** Rounds once, so that whole milliseconds stay whole although float64 cannot hold 19 digits. */
+/** Rounds only once, so that whole milliseconds stay exact although float64 cannot hold 19 digits. */
 function scaledDown(text: string, digits: number): number {
   const [mantissa = '', exponent = 0] = text.split(/e/i)
   return numberIn(`${mantissa}e${Number(exponent) - digits}`)
@@ -207,12 +213,12 @@ function numberIn(text: string): number {
 function hourOf(hour: number, half: string | undefined): number {
   if (half === undefined) return hour
   const isAfternoon = half.toLowerCase().startsWith('p')
-  // 13:00 PM has one meaning, 13:00 AM has none.
+  // 13:00 PM is unambiguous; 13:00 AM is invalid.
   if (hour > 24 || (hour > 12 && hour < 24 && !isAfternoon)) return NaN
   return (hour % 12) + (isAfternoon ? 12 : 0)
 }
 
-/** Of +01:00, +0100, +01, Z. */
+/** Parses +01:00, +0100, +01 or Z as minutes. */
 function minutesIn(offset: string): number {
   const [, sign, hours, minutes = 0] = /^([+-])(\d\d):?(\d\d)?$/.exec(offset) ?? []
   const size = Number(hours ?? 0) * 60 + Number(minutes)

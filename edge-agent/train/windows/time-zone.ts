@@ -1,15 +1,18 @@
-// What the clocks of a time zone show: Node.js 24 has no Temporal yet, and its Intl knows the zones.
+// Converts wall-clock times to UTC. Uses Intl for zone data because Node.js 24 has no Temporal.
 
 const MINUTE_MS = 60_000
-/** Clocks change at full quarters of an hour. */
+/** Offsets change only at multiples of 15 minutes. */
 const QUARTER_MS = 15 * MINUTE_MS
 const DAY_MS = 96 * QUARTER_MS
 const OFFSET = /GMT(?:([+-])(\d\d):(\d\d)(?::(\d\d))?)?$/
 
 export interface LocalTime {
-  /** During a clock change: as if the clocks had not changed yet. */
+  /** UTC milliseconds. During a clock change, uses the offset from before the change. */
   readonly time: number
-  /** Set during a clock change. Positive: the clocks showed the same again so much later. Negative: they never showed it. */
+  /**
+   * Set during a clock change. Positive: the wall-clock time repeats this many milliseconds later. Negative: it was
+   * skipped.
+   */
   readonly shift?: number
 }
 
@@ -17,12 +20,12 @@ export class TimeZone {
   readonly #format: Intl.DateTimeFormat
   readonly #offsets = new Map<number, number>()
 
-  /** Throws a RangeError for a zone that Node.js does not know. */
+  /** Throws a RangeError for an unknown time zone. */
   constructor(name: string) {
     this.#format = new Intl.DateTimeFormat('en', { timeZone: name, timeZoneName: 'longOffset' })
   }
 
-  /** @param shown what the clocks showed, as if it were UTC */
+  /** @param shown wall-clock time, expressed as if it were UTC */
   whenShown(shown: number): LocalTime {
     const [before, after] = [this.#offsetAt(shown - DAY_MS), this.#offsetAt(shown + DAY_MS)]
     if (before === after) return { time: shown - before }
@@ -32,7 +35,7 @@ export class TimeZone {
     return { time: shown - (fitsBefore ? before : after) }
   }
 
-  /** Milliseconds that the clocks are ahead of UTC. */
+  /** Returns the zone's offset from UTC in milliseconds. */
   #offsetAt(time: number): number {
     const quarter = Math.floor(time / QUARTER_MS)
     const known = this.#offsets.get(quarter)

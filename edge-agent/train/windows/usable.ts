@@ -1,12 +1,12 @@
-// Which samples a model can learn from, of those that a sensor gave. Nobody can mend what a device did not send: a sample that lacks a
-// value or its label is left out, and the others count. Agents do not answer samples that lack a value either.
-import { Mismatch } from '../table/header.ts'
+// Drops samples that lack a required value or a label, since missing sensor readings cannot be recovered. Agents
+// likewise make no prediction for a sample with a missing value.
 import type { Rows } from '../table/rows.ts'
+import { Mismatch } from '../table/unreadable.ts'
 import { quote } from '../table/wording.ts'
 import type { Cut } from './cut.ts'
 
 const REMEDY =
-  "let the EdgeModel's inputs fill in what is missing, give the sensor's properties a default, or name fewer columns in inputs"
+  "let the EdgeModel's inputs fill in missing values, give the sensor's properties a default, or name fewer columns in inputs"
 
 /** @param optional columns whose values may be missing */
 export function withAllValues(cut: Cut, table: Rows, optional: readonly string[] = []): Cut {
@@ -18,7 +18,7 @@ export function withAllValues(cut: Cut, table: Rows, optional: readonly string[]
     (column) => !optional.includes(featureColumns[column] ?? ''),
   )
   const lacks = (row: number, column: number): boolean => Number.isNaN(features[row * width + column])
-  /** Before each place, in how many rows something is missing. */
+  /** Prefix sums of the number of incomplete rows. */
   const before = new Uint32Array(order.rows.length + 1)
   for (const [place, row] of order.rows.entries())
     before[place + 1] = (before[place] as number) + (needed.some((column) => lacks(row, column)) ? 1 : 0)
@@ -31,7 +31,7 @@ export function withAllValues(cut: Cut, table: Rows, optional: readonly string[]
   throw new Mismatch(`none of its ${begins.length} samples has all values: ${counts.join(', ')}; ${REMEDY}`)
 }
 
-/** @param labels of the samples; NaN where one has none */
+/** @param labels per sample, NaN if missing */
 export function withLabels(cut: Cut, labels: Float32Array): { cut: Cut; labels: Float32Array } {
   if (!labels.includes(NaN)) return { cut, labels }
   const count = cut.begins.length

@@ -1,4 +1,4 @@
-// Writes the same columns in every format that data come in.
+// Writes the same columns in every supported file format.
 import { rmSync, writeFileSync } from 'node:fs'
 import { DatabaseSync } from 'node:sqlite'
 
@@ -8,7 +8,7 @@ import { parquetWriteBuffer } from 'hyparquet-writer'
 import { zip } from './zip.ts'
 
 export type Cell = number | string | boolean | null
-/** By their names; all have a cell for each row. */
+/** Keyed by column name. All columns have the same length. */
 export type Columns = Readonly<Record<string, readonly Cell[]>>
 
 export const FORMATS: Readonly<Record<string, (path: string, columns: Columns) => void>> = {
@@ -73,7 +73,7 @@ function quoted(cell: Cell): string {
   return cell === null ? '' : `"${String(cell).replaceAll('"', '""')}"`
 }
 
-/** @param shape as Python writes it */
+/** @param shape a Python tuple literal */
 export function npy(descr: string, shape: string, elements: Buffer, isFortran = false): Buffer {
   const order = isFortran ? 'True' : 'False'
   const header = Buffer.from(`{'descr': ${descr}, 'fortran_order': ${order}, 'shape': ${shape}, }\n`)
@@ -84,7 +84,7 @@ export function npy(descr: string, shape: string, elements: Buffer, isFortran = 
   return Buffer.concat([Buffer.from('\u0093NUMPY', 'latin1'), version, length, header, elements])
 }
 
-/** What people get from records: a type for each column. */
+/** Encodes a NumPy structured array, with one dtype per column. */
 function structuredArray(columns: Columns): Buffer {
   const fields = Object.entries(columns).map(([name, cells]) => ({ name, ...encode(cells) }))
   const rows = Object.values(columns)[0]?.length ?? 0
@@ -96,7 +96,7 @@ function structuredArray(columns: Columns): Buffer {
   return npy(`[${descr}]`, `(${rows},)`, elements)
 }
 
-/** As float64, or as text if any cell is one. */
+/** Encodes a column as float64, or as strings if any cell is a string. */
 function encode(cells: readonly Cell[]): { type: string; size: number; bytes: Buffer } {
   if (!cells.some((cell) => typeof cell === 'string')) {
     const numbers = Float64Array.from(cells, (cell) => (cell === null ? NaN : Number(cell)))
