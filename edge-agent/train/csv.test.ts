@@ -230,11 +230,11 @@ describe('readTable', () => {
   it.each([
     { name: 'a word', cell: 'fast', want: 'line 3, column 1 is not a number' },
     { name: 'nothing', cell: '', want: 'line 3, column 1 is empty' },
-    { name: 'NaN', cell: 'NaN', want: 'is not a number' },
-    { name: 'Infinity', cell: 'Infinity', want: 'is not a number' },
+    { name: 'NaN', cell: 'NaN', want: 'is a missing-value marker' },
+    { name: 'Infinity', cell: 'Infinity', want: 'is infinite' },
     { name: 'a number beyond float32', cell: '1e39', want: 'is not a number' },
     { name: 'a hexadecimal number', cell: '0x10', want: 'is not a number' },
-    { name: 'two numbers', cell: '1 2', want: 'is not a number' },
+    { name: 'two numbers', cell: '1 2', want: 'is not a plain number' },
   ])('rejects a cell containing $name and reports its location and a remedy', async ({ cell, want }) => {
     const error = await failure(`speed,y\n1,2\n${cell},4\n`)
     expect(error.reason).toBe('DatasetUnreadable')

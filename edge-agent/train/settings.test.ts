@@ -162,7 +162,7 @@ describe('data set settings', () => {
       name: 'a decimal mark other than the declared one',
       content: 'a;b;y\n1.5;2;0\n',
       settings: { csv: { decimal: ',' } },
-      says: 'line 2, column 1 is not a number',
+      says: 'line 2, column 1 is not a plain number',
     },
     {
       name: 'rows whose width differs from csv.header',

@@ -376,7 +376,7 @@ describe('CSV rejection', () => {
     {
       name: 'with a cell of 100,000 digits',
       content: `a,y\n${'1'.repeat(1e5)}x,0\n`,
-      want: 'line 2, column 1 is not a number',
+      want: 'line 2, column 1 is not a plain number',
     },
   ])('rejects a file $name', async ({ content, want }) => {
     await expect(read(content)).rejects.toThrow(want)
