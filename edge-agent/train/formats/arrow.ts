@@ -178,9 +178,7 @@ function decodeBytes(cell: unknown): unknown {
   return isUtf8(bytes) ? bytes.toString() : `0x${bytes.toString('hex')}`
 }
 
-/**
- * Converts numeric lists, which the library returns as typed arrays, to plain arrays. Typed arrays count as one value.
- */
+/** Converts the library's typed-array lists to plain arrays, because a typed array counts as one value. */
 function toPlain(cell: unknown): unknown {
   if (typeof cell !== 'object' || cell === null) return cell
   if (Array.isArray(cell) || ArrayBuffer.isView(cell)) return Array.from(cell as unknown[], toPlain)

@@ -18,10 +18,7 @@ const LINE_FEED = 0x0a
 const MAXIMUM_LINE_BYTES = 4 * 1024 * 1024
 /** Lines sampled to infer the columns. */
 const FIRST_LINES = 1000
-/**
- * Python's non-JSON NaN and Infinity. Also matches strings, to skip them; the optional closing quote keeps the search
- * linear.
- */
+/** Python's NaN and Infinity. Also matches strings, to skip them; the optional last quote keeps it linear. */
 const WORDS = /"[^"\\]*(?:\\.[^"\\]*)*"?|NaN|Infinity/g
 
 /** A JavaScript number holds 15 digits, but an id such as a SIM card's has 20. */

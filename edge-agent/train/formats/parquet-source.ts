@@ -145,9 +145,7 @@ export class ParquetSource {
     return pagesOf(bytes, { ...chunk, ...form, parsers: PARSERS, compressors: COMPRESSORS }, group.rows)
   }
 
-  /**
-   * Reads a nested column. Passes the library only this column and row group, or each call would scan the whole footer.
-   */
+  /** Reads a nested column. The metadata is trimmed to it, or each library call would scan the whole footer. */
   async #assemble(column: string, { chunks, rows }: Group, rowEnd: number): Promise<ArrayLike<unknown>[]> {
     const columns = (chunks.get(column) ?? []).map((meta_data) => ({ meta_data, file_offset: 0n }))
     const metadata = {

@@ -1,5 +1,4 @@
-// The format version of a readings database is SQLite's user_version. The default 0 means version 1, so writers do not
-// set it.
+// A readings database's format version is SQLite's user_version. The default 0 means 1, so writers leave it unset.
 import type { DatabaseSync } from 'node:sqlite'
 
 import { describeNewerFormat } from '#federation/format-version.ts'

@@ -93,9 +93,7 @@ function hasObjectInSecondLine(text: string): boolean {
   return !looksLikeJson(Buffer.from(first, 'latin1')) && /^\{\s*".*\}$/.test(second.trim())
 }
 
-/**
- * `paste` leaves a CR before the comma when it joins CRLF files. The CR is then whitespace, and only LF ends a line.
- */
+/** `paste` leaves a CR before the comma when it joins CRLF files. Only LF ends a line in that case. */
 function hasReturnsInLines(text: string): boolean {
   return text.includes('\n') && /\r[^\n]/.test(text)
 }

@@ -1,5 +1,4 @@
-// Classifies each line below the header that is not a usable row: it is counted under one skip reason or rejects the
-// file.
+// Classifies each unusable line below the header: it is counted under one skip reason or rejects the file.
 import { type SkipReason, type Skipped, countSkipped } from '#federation/wire/skipped.ts'
 
 import type { CellReader } from './cell-reader.ts'

@@ -99,9 +99,7 @@ async function* unzstd(file: FileHandle): AsyncGenerator<Buffer> {
   if (unpack.bytesWritten < size) throw new Unreadable(fault)
 }
 
-/**
- * Ends once the decompressor leaves input unused. The pipeline requests a chunk only after processing the previous one.
- */
+/** Ends once the decompressor leaves input unused. The pipeline requests a chunk only after processing the last. */
 async function* chunksFor(unpack: Zlib, file: FileHandle, start: number): AsyncGenerator<Buffer> {
   let written = 0
   for await (const chunk of plain(file, start)) {

@@ -54,10 +54,7 @@ export async function listFiles(path: string): Promise<DataFiles | undefined> {
   return { files: [...files.values()], skipped, notes }
 }
 
-/**
- * Returns the pattern's base directory. A hostPath cannot contain `=`, so key=value directories are part of the
- * pattern.
- */
+/** Returns the base directory. A hostPath has no `=`, so key=value directories are part of the pattern. */
 async function findFolder(path: string): Promise<string> {
   let folder = dirname(path)
   // In the path of a local campaign, a wildcard character may be literal.

@@ -40,9 +40,7 @@ export class FolderWalk {
   readonly #home: string
   readonly #pattern: readonly string[]
   readonly #visited = new Set<string>()
-  /**
-   * Symlinked directories are visited last, so that each is read under its real name, which may hold a partition value.
-   */
+  /** Symlinks are visited last, so that a directory is read under its real name, which may hold a partition value. */
   readonly #linked: Folder[] = []
 
   private constructor(home: string, pattern: readonly string[]) {

@@ -111,10 +111,7 @@ export class HeaderSearch {
     return undefined
   }
 
-  /**
-   * A numeric line may be a title or a row of a headerless file. Below it, only a line without numbers can be the
-   * header.
-   */
+  /** A numeric line may be a title or a headerless row. Below it, a header must contain no numbers. */
   #takeBelowData({ text, line }: Line): Found | undefined {
     const candidates = this.#delimiters.flatMap((delimiter) => {
       const cells = splitCells(text, delimiter) ?? []
@@ -175,10 +172,7 @@ export class HeaderSearch {
     return missing.length === 0 && (featureColumns !== undefined || columns.length > labelColumns.length)
   }
 
-  /**
-   * A header must be wider than the titles above it and not look like data, or a row containing a name could pass for
-   * it.
-   */
+  /** A header is wider than the titles above it and not numeric; otherwise a row containing a name could match. */
   #isBelowTitles(header: Candidate): boolean {
     return !isData(header) && written(header.columns) > (this.#cells.get(header.delimiter) ?? 0)
   }

@@ -31,9 +31,7 @@ function withoutMark(cell: string, column: number): string {
   return column === 0 ? cell.replace(COMMENT, '') : cell
 }
 
-/**
- * After a power failure, a repeated header may be truncated, lose its start to NUL bytes, or follow a partial value.
- */
+/** After a power failure, a repeated header may be truncated at either end or follow a partial value. */
 function isTorn({ cells, afterZeros }: SplitLine, header: Header): boolean {
   const [text, whole] = [cells.join().trim(), header.cells.join().trim()]
   if (whole.startsWith(text) || (afterZeros && whole.endsWith(text))) return true

@@ -1,5 +1,4 @@
-// Reader settings from the manifests: the columns that the model uses, and file properties that cannot be
-// auto-detected.
+// Reader settings from the manifests: the model's columns, and file properties that cannot be auto-detected.
 import type { Delimiter } from './cells.ts'
 import type { ModelColumns } from './columns.ts'
 import type { Mark } from './decimal-marks.ts'

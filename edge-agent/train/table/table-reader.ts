@@ -191,9 +191,7 @@ export class TableReader {
     this.#rows.skipBrokenLine(ZEROS, line)
   }
 
-  /**
-   * Strips a byte-order mark. Falls back to Windows-1252, which affects only names since digits are the same in both.
-   */
+  /** Strips a byte-order mark. Falls back to Windows-1252 for invalid UTF-8; digits are the same in both. */
   #decode(bytes: Buffer, line: number): string {
     const text = bytes.toString('utf8')
     if (!text.includes('\uFFFD')) return text.replace(/^\uFEFF/, '')

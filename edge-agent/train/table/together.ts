@@ -95,9 +95,7 @@ function mergeNotes(parts: readonly Part[]): string[] {
   })
 }
 
-/**
- * Truncates the table to `lastRow`, since files only grow at the end. Readers that set `lastRow` have already done so.
- */
+/** Truncates the table to `lastRow`, since files only grow at the end, unless the reader already did. */
 function firstOf(table: Rows, { lastRow = Infinity }: TableSettings): Rows {
   if (table.lastRow !== undefined) return table
   const { times, groups, features, labels } = table

@@ -5,10 +5,7 @@ export class Unreadable extends Error {
   override readonly name: string = 'Unreadable'
 }
 
-/**
- * The file ends before its first usable row, as after a power failure or right after creation. Skipped if other files
- * have rows.
- */
+/** The file ends before its first usable row, as after a power failure. Skipped if other files have rows. */
 export class NoRows extends Unreadable {
   /** Counts at most one row. */
   readonly skipped: Skipped

@@ -1,5 +1,4 @@
-// Error texts for invalid cells. They leave the node, so they describe a cell's kind and quote only names from the
-// manifests.
+// Error texts for invalid cells. They leave the node, so they quote no cell and only names from the manifests.
 import { STANDS_FOR_MISSING } from './missing.ts'
 
 /** In all messages, "the data set" is the data set entry of the DeviceProfile. */

@@ -136,9 +136,7 @@ function findTurn(steps: readonly number[], isHourly: boolean): number | undefin
   return first >= 0 && first === steps.findLastIndex((step) => step < 0) ? first + 1 : undefined
 }
 
-/**
- * Handles times that never jump back: the data starts or ends here, has the hour only once, or is sorted by local time.
- */
+/** For times that never jump back: the data starts or ends here, has the hour once, or is sorted by local time. */
 function singlePassOf({ rows, shift, before, after }: Run, own: readonly number[]): number[] | undefined {
   if (after === undefined) return []
   if (before === undefined) return rows

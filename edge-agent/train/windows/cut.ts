@@ -56,9 +56,7 @@ export function cutWindows(times: Float64Array, form: WindowForm, breaks = noBre
   return begins.subarray(0, count)
 }
 
-/**
- * Whether this is the first row at or after a multiple of `every`. Row 0 has no predecessor, so it must match exactly.
- */
+/** Whether this is the first row at or after a multiple of `every`. Row 0 must match a multiple exactly. */
 function isBegin(times: Float64Array, row: number, every: number | undefined): boolean {
   if (row < 0 || every === undefined) return row >= 0
   const step = Math.floor(at(times, row) / every)

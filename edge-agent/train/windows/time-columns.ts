@@ -25,9 +25,7 @@ export interface TimeKeys {
 export const CLOCK_NUMBERS = 'times of day as numbers'
 
 const DAY_MS = 86_400_000
-/**
- * Row indices shift when rows are skipped, so a clock change is encoded in the value: (index in #marked + 1) × MARK.
- */
+/** Skipping rows shifts indices, so a clock change is encoded in the value: (index in #marked + 1) × MARK. */
 const MARK = 2 ** 60
 
 const NO_DATE: Trouble = {

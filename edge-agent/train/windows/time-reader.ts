@@ -1,5 +1,4 @@
-// Parses timestamps in CSV and all other formats. Accepts any unambiguous notation; an ambiguous one is rejected with
-// the setting that resolves it.
+// Parses timestamps in CSV and all other formats. Rejects an ambiguous notation and names the setting that resolves it.
 import { type LocalTime, TimeZone } from './time-zone.ts'
 
 export const TIME_FORMATS = [
@@ -166,10 +165,7 @@ export class TimeReader {
   }
 }
 
-/**
- * Parses 18:05, 18.05.00, 6:05 PM, 1805 or 18 as milliseconds since midnight. Rejects three digits, which may be
- * minutes.
- */
+/** Parses 18:05, 18.05.00, 6:05 PM, 1805 or 18 as ms since midnight. Rejects three digits (maybe minutes). */
 export function readTimeOfDay(text: string): number | undefined {
   if (text.length > MAX_LENGTH || /^\d{3}$|^\d{5}$/.test(text)) return undefined
   const clock = CLOCK.exec(text.replace(/^(\d\d?)\.(\d\d)\.(?=\d\d$)/, '$1:$2:'))?.groups

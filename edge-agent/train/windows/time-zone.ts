@@ -9,10 +9,7 @@ const OFFSET = /GMT(?:([+-])(\d\d):(\d\d)(?::(\d\d))?)?$/
 export interface LocalTime {
   /** UTC milliseconds. During a clock change, uses the offset from before the change. */
   readonly time: number
-  /**
-   * Set during a clock change. Positive: the wall-clock time repeats this many milliseconds later. Negative: it was
-   * skipped.
-   */
+  /** Set during a clock change. Positive: the time repeats this many ms later. Negative: it was skipped. */
   readonly shift?: number
 }
 
