@@ -1,22 +1,22 @@
-// Choices with parameters, such as losses and codecs: a table each, with a row for each type. A row says all that a person may
-// write. The schema of configurations and plans follows from it here, that of manifests in crds/members.ts.
+// Tagged unions such as losses and codecs, each defined by a table with one row per type. This file derives the schema
+// for configurations and plans from a table; crds/members.ts derives the schema for Kubernetes manifests.
 import { z } from 'zod'
 
 type Shape = z.core.$ZodShape
 
-/** What bounds cannot say. A plan is checked by `holds`, a manifest by the API server, in CEL. */
+/** A constraint that bounds cannot express. Plans are checked with `holds`, manifests by the API server with `cel`. */
 export interface Rule {
   readonly cel: string
   readonly holds: (value: never) => boolean
   readonly message: string
-  /** The parameter that is wrong; absent: the value itself. */
+  /** The invalid parameter. If absent, the error refers to the whole value. */
   readonly field?: string
 }
 
 export interface Row<Parameters extends Shape = Shape> {
-  /** Ends the description of the manifest's field `type`. Types that follow each other with the same words are described together. */
+  /** Appended to the description of the manifest's `type` field. Adjacent types with equal text are grouped. */
   readonly meaning?: string
-  /** With their bounds, defaults and descriptions. */
+  /** Parameter schemas, including bounds, defaults and descriptions. */
   readonly parameters: Parameters
   readonly rule?: Rule
 }
@@ -37,8 +37,8 @@ type Input<T extends Table, Common> = {
 }[TypeIn<T>]
 
 /**
- * A choice as configurations and plans write it: the parameters stand beside the type.
- * @param common parameters that every type has
+ * Builds the schema used in configurations and plans, where the parameters are siblings of `type`.
+ * @param common parameters shared by all types
  */
 export function configurationOf<T extends Table, Common = unknown>(
   table: T,
@@ -52,7 +52,7 @@ export function configurationOf<T extends Table, Common = unknown>(
   return union as z.ZodType<Output<T, Common>, Input<T, Common>>
 }
 
-/** The schema with a rule, which it also carries for manifests. */
+/** Adds the rule to the schema, both as a zod refinement and as CEL metadata for the CRD. */
 export function ruled<S extends z.ZodType>(schema: S, { cel, holds, message, field }: Rule): S {
   const fieldPath = field === undefined ? {} : { fieldPath: `.${field}` }
   return schema

@@ -1,27 +1,27 @@
 /*
- * What a person says about how a model is trained. Everything here is compiled into the training-step graph;
- * what may change from round to round (learning rate, epochs, seed) is given to the trainer instead.
+ * The user's training configuration. Everything here is compiled into the training step graph. Settings that may change
+ * between rounds (learning rate, epochs, seed) are passed to the trainer instead.
  */
 import { z } from 'zod'
 
 import { configurationOf, type Row, type Table, typesIn } from './choice.ts'
 import { ModelError } from './errors.ts'
 
-/** The losses. Their graphs are in compiler/losses.ts. */
+/** Supported losses. compiler/step/losses.ts builds their graphs. */
 export const LOSSES = {
   SoftmaxCrossEntropy: {
-    meaning: 'one integer class a sample, the model gives logits or a Softmax of them',
+    meaning: 'one integer class per sample; the model outputs logits or their Softmax',
     parameters: {},
     activation: 'Softmax',
   },
   BinaryCrossEntropy: {
-    meaning: 'labels 0 or 1, the model gives logits or a Sigmoid of them',
+    meaning: 'labels 0 or 1; the model outputs logits or their Sigmoid',
     parameters: {},
     activation: 'Sigmoid',
   },
-  MeanSquaredError: { meaning: 'float labels of the shape of the output', parameters: {} },
+  MeanSquaredError: { meaning: 'float labels with the shape of the output', parameters: {} },
   Huber: {
-    meaning: 'float labels of the shape of the output',
+    meaning: 'float labels with the shape of the output',
     parameters: {
       delta: z.number().gt(0).max(1e6).default(1).describe('Residual above which the loss is linear.'),
     },
@@ -29,18 +29,18 @@ export const LOSSES = {
 } as const satisfies Readonly<Record<string, LossRow>>
 
 interface LossRow extends Row {
-  /** What makes probabilities of the logits that the loss takes; only losses of classes have one. */
+  /** The activation that turns this loss's logits into probabilities. Only classification losses have one. */
   readonly activation?: 'Softmax' | 'Sigmoid'
 }
 
 export const Loss = configurationOf(LOSSES)
 export type Loss = z.infer<typeof Loss>
 
-/** Undefined for losses of numbers. */
+/** Returns undefined for regression losses. */
 export const activationOf = ({ type }: Pick<Loss, 'type'>): LossRow['activation'] =>
   (LOSSES[type] as LossRow).activation
 
-/** Losses of classes, or those of numbers. */
+/** Lists the classification losses ('Classes') or the regression losses ('Numbers'). */
 export const lossesOf = (what: 'Classes' | 'Numbers'): Loss['type'][] =>
   typesIn(LOSSES).filter((type) => (activationOf({ type }) !== undefined) === (what === 'Classes'))
 
@@ -53,12 +53,12 @@ const weightDecay = z.number().min(0).max(1).default(0).describe('L2 penalty add
 const initialAccumulator = (value: number, what: string) =>
   z.number().min(0).max(1e6).default(value).describe(what)
 
-/** The update rules are those of torch.optim, with its defaults; Yogi is that of Zaheer et al. (2018). */
+/** Update rules and defaults follow torch.optim. Yogi follows Zaheer et al. (2018). */
 export const OPTIMIZERS = {
   SGD: {
     parameters: {
       momentum: decay(0, 'Momentum; 0 is plain SGD.'),
-      nesterov: z.boolean().default(false).describe('Looks one step of the momentum ahead.'),
+      nesterov: z.boolean().default(false).describe('Enables Nesterov momentum.'),
       weightDecay,
     },
     rule: {
@@ -85,13 +85,13 @@ export const OPTIMIZERS = {
   Adagrad: {
     parameters: {
       epsilon: epsilon(1e-10),
-      initialAccumulator: initialAccumulator(0, 'The sum of squares before the first step.'),
+      initialAccumulator: initialAccumulator(0, 'Initial value of the sum of squared gradients.'),
       weightDecay,
     },
   },
   RMSProp: {
     parameters: {
-      alpha: decay(0.99, 'Decay of the mean of squares.'),
+      alpha: decay(0.99, 'Decay of the moving average of squared gradients.'),
       epsilon: epsilon(1e-8),
       momentum: decay(0, 'Momentum.'),
       centered: z
@@ -107,7 +107,7 @@ export const OPTIMIZERS = {
       beta1,
       beta2,
       epsilon: epsilon(1e-3),
-      initialAccumulator: initialAccumulator(1e-6, 'The second moment before the first step.'),
+      initialAccumulator: initialAccumulator(1e-6, 'Initial value of the second moment.'),
       weightDecay,
     },
   },
@@ -116,7 +116,7 @@ export const OPTIMIZERS = {
 export const Optimizer = configurationOf(OPTIMIZERS)
 export type Optimizer = z.infer<typeof Optimizer>
 
-/** What belongs to each node alone. compiler/personalization.ts carries it out. */
+/** Per-node personalization methods, implemented in compiler/personalization.ts. */
 export const PERSONALIZATIONS = {
   LocalParameters: {
     meaning: 'some parameters stay on each node and are not merged (FedPer, FedBN)',
@@ -127,19 +127,19 @@ export const PERSONALIZATIONS = {
         .max(256)
         .meta({ uniqueItems: true })
         .describe(
-          'Names of initializers or those in the framework, or patterns in which * stands for any characters, such as head.* for a layer. Running statistics may be named too. Each must match; some parameter that learns must be left.',
+          'Initializer names, framework parameter names, or patterns in which * matches any characters, such as head.* for a layer. Running statistics may be listed too. Every entry must match, and at least one trainable parameter must remain shared.',
         ),
     },
   },
   Ditto: {
-    meaning: 'each node trains a second model of its own, drawn to the global one',
+    meaning: 'each node also trains a personal model that is regularized toward the global model',
     parameters: {
       lambda: z
         .number()
         .gt(0)
         .max(1e6)
         .describe(
-          "How strongly a node's own model is drawn to the global one: lambda / 2 times the squared distance.",
+          "Regularization strength: the personal model's penalty is lambda / 2 times its squared distance from the global model.",
         ),
     },
   },
@@ -148,42 +148,41 @@ export const PERSONALIZATIONS = {
 export const Personalization = configurationOf(PERSONALIZATIONS)
 export type Personalization = z.infer<typeof Personalization>
 
-/** What computes. Auto: each node tries both, and takes the faster. */
+/** The accelerator to train on. With Auto, each node benchmarks both and picks the faster. */
 export const Device = z.enum(['CPU', 'GPU', 'Auto'])
 export type Device = z.infer<typeof Device>
 
-/** Of one training. */
+/** Thread count for one training run. */
 export const Threads = z.int().min(1).max(64)
 
 /**
- * Who takes the optimiser's step. Graph: the training graph, which gives new parameters. Host: whoever runs it, from the
- * gradients that it gives (host-step.ts); one pass over memory instead of many, for steps that are made one a call.
+ * Where the optimizer step runs. Graph: in the training graph, which outputs new parameters. Host: in the runtime
+ * (host-step.ts), from the gradients that the graph outputs. Host makes a single memory pass but needs a call per step.
  */
 export const Update = z.enum(['Graph', 'Host'])
 
-/** What a client minimises: the loss alone, or the loss and a term that a federated strategy adds. */
+/** The local objective: the plain loss, or the loss plus a term added by a federated strategy. */
 export const Objective = z.discriminatedUnion('type', [
   z.strictObject({ type: z.literal('Plain') }),
-  /** FedProx, with the received global model as the reference; Ditto's personal model, with mu = lambda. */
+  /** FedProx, with the received global model as the reference. Also Ditto's personal model, with mu = lambda. */
   z.strictObject({ type: z.literal('Proximal'), mu: z.number().positive() }),
   z.strictObject({ type: z.literal('Scaffold') }),
   z.strictObject({ type: z.literal('FedDyn'), alpha: z.number().positive() }),
 ])
 export type Objective = z.infer<typeof Objective>
 
-/** Of the whole objective's gradient. */
+/** Applies to the gradient of the whole objective, including the strategy's term. */
 export const GradientClipping = z.strictObject({
   type: z
     .enum(['Norm', 'Value'])
-    .describe('Norm: scales the gradient of all parameters together. Value: cuts each element.'),
-  maximum: z.number().gt(0).max(1e9).describe('Largest norm, or largest absolute value of an element.'),
+    .describe('Norm: rescales all gradients by their global norm. Value: clamps each element.'),
+  maximum: z.number().gt(0).max(1e9).describe('Maximum norm, or maximum absolute value of an element.'),
 })
 export type GradientClipping = z.infer<typeof GradientClipping>
 
 /**
- * DP-SGD (Abadi et al., 2016): the gradient of each example is scaled down to a norm of `clippingNorm` at most, and noise
- * of standard deviation noiseMultiplier · clippingNorm is added to every element of their sum. Keeping account of what many
- * steps cost together is up to the user.
+ * DP-SGD (Abadi et al., 2016): each per-example gradient is clipped to norm `clippingNorm`, and noise with standard
+ * deviation noiseMultiplier · clippingNorm is added to each element of the sum. Privacy accounting is left to the user.
  */
 export const Privacy = z.strictObject({
   clippingNorm: z.number().positive(),
@@ -191,36 +190,41 @@ export const Privacy = z.strictObject({
 })
 export type Privacy = z.infer<typeof Privacy>
 
-/** What the samples of a class count in the loss, for each class. */
+/** The loss weight of each class. */
 export const ClassWeights = z.array(z.number().positive()).min(2).max(1024)
 
 const patterns = z.array(z.string().min(1).max(256)).min(1).max(256).meta({ 'x-kubernetes-list-type': 'set' })
 
-/** What a person writes of adapters. The folder adapters/ carries it out. */
+/** User-facing adapter settings, implemented in compiler/adapters/. */
 export const ADAPTER_FIELDS = {
-  type: z.enum(['LoRA']).describe('LoRA: two thin matrices beside a weight, whose product is added to it.'),
-  rank: z.int().min(1).max(256).default(8).describe('Width of the thin matrices. Updates grow with it.'),
+  type: z.enum(['LoRA']).describe('LoRA: adds the product of two low-rank matrices to a frozen weight.'),
+  rank: z
+    .int()
+    .min(1)
+    .max(256)
+    .default(8)
+    .describe('Rank of the adapter matrices. Update size grows with the rank.'),
   alpha: z
     .number()
     .gt(0)
     .max(1e6)
     .optional()
-    .describe('Their product counts alpha / rank times. Default: rank.'),
+    .describe('The product of the adapter matrices is scaled by alpha / rank. Default: rank.'),
   targets: patterns
     .optional()
     .describe(
-      'Weights that get an adapter: names, or patterns in which * stands for any characters, such as *.query.*. Default: all weights of MatMul, Gemm and Conv of 1×1.',
+      'Weights that get an adapter: names, or patterns in which * matches any characters, such as *.query.*. Default: all weights of MatMul, Gemm and 1×1 Conv.',
     ),
   alsoTrain: patterns
     .optional()
     .describe(
-      'Parameters that learn as a whole, such as classifier.* for a new last layer. They get no adapter.',
+      'Parameters that are trained in full, such as classifier.* for a new last layer. They get no adapter.',
     ),
   baseWeights: z
     .enum(['Float32', 'Int8'])
     .default('Float32')
     .describe(
-      'How nodes fetch and hold the matrices that do not learn. Int8 takes a quarter of the bytes. Published versions have the exact ones.',
+      'Precision in which nodes download and store the frozen matrices. Int8 needs a quarter of the bytes. Published versions keep the exact weights.',
     ),
 }
 
@@ -236,27 +240,27 @@ const fields = z.strictObject({
   gradientClipping: GradientClipping.optional(),
   privacy: Privacy.optional(),
   batchSize,
-  /** Rows of the evaluation graph's batch; the training batch size when absent. */
+  /** Batch size of the evaluation graph. Defaults to the training batch size. */
   evaluationBatchSize: batchSize.optional(),
-  /** Steps of one run of the training graph, at most; chosen by what a step costs when absent. */
+  /** Maximum steps per run of the training graph. The default depends on the estimated step cost. */
   stepsPerCall: z.int().min(1).max(1024).optional(),
-  /** Chosen by what a step costs when absent. Host goes with one step a call. */
+  /** The default depends on the estimated step cost. Host requires one step per call. */
   update: Update.optional(),
-  /** Processor threads that training computes with, at most; what they share out, the compiler decides. */
+  /** Maximum CPU threads for training. The compiler decides how to split the work. */
   threads: Threads.default(1),
   /**
-   * Bytes that training may take beside the samples, the process and the runtime's code: the compiler chooses a plan
-   * whose estimate stays below (memory-plan.ts), or refuses.
+   * Memory budget for training, excluding the samples, the process and the runtime's code. The compiler picks a plan
+   * whose estimate fits (memory-plan.ts) or rejects the model.
    */
   memoryLimitBytes: z.int().min(1).optional(),
-  /** The model's output that is trained; may be left out where there is one. */
+  /** The model output to train. Optional if the model has only one. */
   output: z.string().min(1).max(512).optional(),
-  /** What the samples of each class count; Balanced: set from their numbers before the model is compiled. */
+  /** Loss weight per class. Balanced must be resolved from the class counts before compiling. */
   classWeights: z.union([z.literal('Balanced'), ClassWeights]).optional(),
-  /** Initializers that keep their value: exact names, or patterns in which `*` stands for any characters. */
+  /** Initializers that are not trained: exact names, or patterns in which `*` matches any characters. */
   frozen: z.array(z.string().min(1).max(256)).max(256).optional(),
   adapters: Adapters.optional(),
-  /** Unless it is the CPU, a second step is compiled, for GPUs. */
+  /** Any value other than CPU also compiles a training step for GPUs. */
   device: Device.optional(),
 })
 
@@ -274,7 +278,7 @@ export const TrainingConfiguration = fields
     error: 'update Host needs stepsPerCall 1: the host takes a step after each call',
   })
 export type TrainingConfiguration = z.infer<typeof TrainingConfiguration>
-/** What may be written: fields with a default may be left out. */
+/** The configuration before defaults are applied. */
 export type TrainingConfigurationInput = z.input<typeof TrainingConfiguration>
 
 export function readConfiguration(value: unknown): TrainingConfiguration {

@@ -1,7 +1,7 @@
 /*
- * The errors of this folder. A ModelError means that the bytes or the configuration are at fault and says
- * which field or operator, with what value, and what would be right: it can be shown to a person as it is.
- * TrainingDiverged means that training itself went wrong on otherwise good input.
+ * Errors thrown by training/. ModelError means that the model file or the configuration is invalid. Its message names
+ * the field or operator, the value and the remedy, and can be shown to the user as is. TrainingDiverged means that
+ * training failed numerically on valid input.
  */
 
 export class ModelError extends Error {

@@ -1,8 +1,7 @@
 /*
- * Training compiled from ONNX: read a plain model, compile it into a training step and an evaluation graph of
- * standard operators, run them, and write the result back as a plain model.
- *
- *   readModel → compileTraining → LocalTrainer.load → trainEpochs, evaluate → publishModel
+ * Public API of the ONNX training compiler: reads an inference model, compiles it into a training step and an
+ * evaluation graph of standard operators, runs them, and writes the result back as an inference model.
+ * readModel → compileTraining → LocalTrainer.load → trainEpochs, evaluate → publishModel
  */
 export { compileTraining, type CompiledModel } from './compiler/compile.ts'
 export {

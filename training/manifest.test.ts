@@ -5,7 +5,7 @@ import { readManifest, type TrainingManifest } from './manifest.ts'
 import { readModel } from './model/model.ts'
 import { MLP, modelBytes } from './testdata/models.ts'
 
-describe('a manifest', () => {
+describe('readManifest', () => {
   let manifest: TrainingManifest
 
   beforeAll(async () => {
@@ -17,31 +17,31 @@ describe('a manifest', () => {
     manifest = compiled.manifest
   })
 
-  it('is read as it was written', () => {
+  it('round-trips through JSON', () => {
     expect(readManifest(JSON.parse(JSON.stringify(manifest)))).toEqual(manifest)
   })
 
-  it('is refused when its parameters do not follow one another', () => {
+  it('rejects parameters whose offsets are not contiguous', () => {
     const parameters = manifest.parameters.map((parameter, index) =>
       index === 1 ? { ...parameter, offset: 13 } : parameter,
     )
     expect(() => readManifest({ ...manifest, parameters })).toThrow(/parameter b1 has offset 13, expected 12/)
   })
 
-  it('is refused when its parameters are not as many as it says', () => {
+  it('rejects a parameterCount that does not match the parameters', () => {
     expect(() => readManifest({ ...manifest, parameterCount: 27 })).toThrow(
       /parameterCount is 27, its parameters have 26 elements/,
     )
   })
 
-  it('is refused when several steps a call have no input for their number', () => {
+  it('requires the steps input if and only if stepsPerCall is above 1', () => {
     expect(() => readManifest({ ...manifest, steps: undefined })).toThrow(
       /stepsPerCall is 64 and steps absent; steps names an input where stepsPerCall is above 1/,
     )
     expect(() => readManifest({ ...manifest, stepsPerCall: 1 })).toThrow(/stepsPerCall is 1 and steps steps/)
   })
 
-  it('is refused when the graph updates without a learning rate, or has one that it does not need', () => {
+  it('requires the learningRate input if and only if update is Graph', () => {
     expect(() => readManifest({ ...manifest, learningRate: undefined })).toThrow(
       /update is Graph and learningRate absent; learningRate names an input where the graph updates/,
     )
@@ -50,7 +50,7 @@ describe('a manifest', () => {
     )
   })
 
-  it('of a version without updates on the host is read as one whose graph updates', () => {
+  it('defaults update to Graph for descriptors from older versions', () => {
     expect(readManifest({ ...manifest, update: undefined })).toEqual(manifest)
   })
 
@@ -58,7 +58,7 @@ describe('a manifest', () => {
     { change: { version: 2 }, want: /version/ },
     { change: { parameters: [] }, want: /parameters/ },
     { change: { unknown: 1 }, want: /unknown/ },
-  ])('is refused with $change', ({ change, want }) => {
+  ])('rejects a descriptor with $change', ({ change, want }) => {
     expect(() => readManifest({ ...manifest, ...change })).toThrow(want)
   })
 })

@@ -1,6 +1,6 @@
 /*
- * The manifest of a compiled model: everything a program needs to drive the two graphs without looking into
- * them, and everything that is needed to write trained parameters back into the user's model. Plain JSON.
+ * The graph descriptor (TrainingManifest) of a compiled model. It is plain JSON and contains everything needed to run
+ * both graphs without parsing them and to write trained parameters back into the user's model.
  */
 import { z } from 'zod'
 
@@ -22,30 +22,30 @@ const shape = z.array(dimension).max(8)
 
 /** A tensor of the flat parameter vector: elements [offset, offset + product of shape). */
 export const Parameter = z.strictObject({
-  /** Name in the manifest and of the graphs' input. */
+  /** The parameter's name, which is also the name of its input in both graphs. */
   name,
   shape,
-  /** First element in the flat vector. */
+  /** Index of the first element in the flat vector. */
   offset: z.int().min(0),
-  /** True: learns by gradient. False: running state, such as BatchNormalization's mean and variance. */
+  /** True if trained by gradient descent. False for running state, such as BatchNormalization's mean and variance. */
   trainable: z.boolean(),
-  /** The training step's output that holds the new value; where the host updates and it learns, its gradient. */
+  /** The training step output with the new value, or with the gradient if trainable and `update` is Host. */
   output: name,
-  /** The initializer of the user's model that holds it. */
+  /** The initializer in the user's model that stores this parameter. */
   initializer: name,
   /**
-   * Present where the exporter merged equal initializers and the compiler separated them again: the uses
-   * (node index, input index, in the user's graph) that get an initializer of their own on publication.
+   * Set if the exporter deduplicated equal initializers and the compiler split them again. Lists the uses (node index
+   * and input index in the user's graph) that get their own initializer when the model is published.
    */
   uses: z.array(z.strictObject({ node: z.int().min(0), input: z.int().min(0) })).optional(),
-  /** Its values stay on the node that trained them (personalization.ts). */
+  /** The values never leave the node that trained them (see personalization.ts). */
   local: z.literal(true).optional(),
 })
 export type Parameter = z.infer<typeof Parameter>
 
-/** A weight of the user's model that is published as itself + scale · up · down. These two name parameters. */
+/** A weight that is published as weight + scale · up · down. `up` and `down` are parameter names. */
 const AdaptedWeight = Parameter.pick({ name: true, initializer: true, uses: true, shape: true }).extend({
-  /** True if it lies as [inputs, outputs], so that the product is transposed first. */
+  /** True if stored as [inputs, outputs], so the product must be transposed before it is added. */
   transposed: z.boolean(),
   scale: z.number(),
   down: name,
@@ -53,7 +53,9 @@ const AdaptedWeight = Parameter.pick({ name: true, initializer: true, uses: true
 })
 export type AdaptedWeight = z.infer<typeof AdaptedWeight>
 
-/** The file of the weights that do not learn beside adapters. Each tensor is an input of all graphs; offsets are bytes. */
+/**
+ * Layout of the file of frozen weights used with adapters. Each tensor is an input of all graphs. Offsets are in bytes.
+ */
 const Base = z.strictObject({
   bytes: z.int().min(0),
   tensors: z.array(
@@ -62,30 +64,30 @@ const Base = z.strictObject({
 })
 export type Base = z.infer<typeof Base>
 
-/** State of the optimiser, in the shape of the parameter that it belongs to. */
+/** An optimizer state tensor, with the shape of its parameter. */
 export const StateTensor = z.strictObject({
   name,
   output: name,
   shape,
-  /** Every element before the first step. */
+  /** Initial value of every element. */
   initial: z.number(),
 })
 export type StateTensor = z.infer<typeof StateTensor>
 
 /**
- * What a constant of the local objective holds: the parameters that the round started from; SCAFFOLD's control
- * variates; FedDyn's gradient of the client.
+ * The meaning of a constant in the local objective: the parameters at the start of the round, SCAFFOLD's control
+ * variates, or FedDyn's client gradient.
  */
 export const ConstantRole = z.enum(['reference', 'serverControl', 'clientControl', 'dynamicGradient'])
 export type ConstantRole = z.infer<typeof ConstantRole>
 
-/** A graph input that stays the same during a round: a parameter's part of the vector of this role. */
+/** A graph input that is constant during a round: one parameter's slice of the vector with this role. */
 export const Constant = z.strictObject({ name, role: ConstantRole, parameter: name, shape })
 export type Constant = z.infer<typeof Constant>
 
 export const Label = z.strictObject({
   name,
-  /** Batch first. */
+  /** The first axis is the batch. */
   shape,
   type: z.enum(['float32', 'int32']),
   /** With SoftmaxCrossEntropy: labels are the integers 0 … classes - 1. */
@@ -94,14 +96,14 @@ export const Label = z.strictObject({
 export type Label = z.infer<typeof Label>
 
 /**
- * The graphs' input for samples; batch first, with the rows that the training graph takes. The evaluation graph's differs only
- * there; the training graph's has all samples instead, and so has its label. A model with several inputs gets them from one row of numbers, one after another.
+ * The sample input. `shape` starts with the training batch size. The evaluation graph differs only in that axis; the
+ * training graph takes all samples and labels there. A model with several inputs reads them concatenated from one row.
  */
 const Input = z.strictObject({
   name,
   shape,
   type: z.literal('float32'),
-  /** Elements [first, first + count) of a sample are whole numbers from minimum to maximum, such as tokens. */
+  /** Elements [first, first + count) of a sample are integers in [minimum, maximum], such as token IDs. */
   integers: z
     .array(
       z.strictObject({
@@ -126,51 +128,51 @@ const Common = z.strictObject({
   privacy: Privacy.optional(),
   metrics: z.array(Metric).min(1),
   batchSize: z.int().min(1),
-  /** Processor threads to compute with. */
+  /** Number of CPU threads. */
   threads: Threads.default(1),
   /**
-   * Shards that the threads compute gradients of at the same time. Above 1 the training graph takes a shard's rows, which is
-   * batchSize divided by it, rounded up, and the host updates.
+   * Number of batch shards whose gradients are computed in parallel. Above 1, the training graph takes ceil(batchSize /
+   * shards) rows and the host applies the update.
    */
   shards: Threads.default(1),
-  /** Steps that one run of the training graph takes at most; 1: exactly one, without a loop. */
+  /** Maximum steps per run of the training graph. With 1, the graph has no loop. */
   stepsPerCall: z.int().min(1),
   evaluationBatchSize: z.int().min(1),
   input: Input,
   label: Label,
-  /** In training; evaluation counts every sample the same. Absent: training does, too. */
+  /** Used only in training; evaluation weights all samples equally. If absent, training does too. */
   classWeights: ClassWeights.optional(),
-  /** Training graph's input [stepsPerCall, batch], int32: the samples of each step's batch. */
+  /** Training graph input [stepsPerCall, batch], int32: the sample indices of each step's batch. */
   rows: name,
-  /** Training graph's input [], int64: the number of steps to take. Absent where stepsPerCall is 1. */
+  /** Training graph input [], int64: the number of steps to run. Absent if stepsPerCall is 1. */
   steps: name.optional(),
   /**
-   * Graph input [batch], in training [stepsPerCall, batch]: a sample's weight in the loss; 0 marks padding, which
-   * may repeat any sample.
+   * Graph input [batch], or [stepsPerCall, batch] in training: each sample's loss weight. Weight 0 marks a padding row,
+   * which may repeat any sample.
    */
   sampleWeight: name,
-  /** Graph input [stepsPerCall]. Absent where the host updates. */
+  /** Graph input [stepsPerCall]. Absent if `update` is Host. */
   learningRate: name.optional(),
   /** Adam and AdamW: graph inputs [stepsPerCall], 1/(1 - beta1^t) and 1/(1 - beta2^t) for step t = 1, 2, … */
   corrections: z.strictObject({ first: name, second: name }).optional(),
   /**
-   * Graph inputs [stepsPerCall, …shape], to fill step after step with numbers drawn uniformly from [0, 1): one for
-   * each Dropout.
+   * Graph inputs [stepsPerCall, …shape] to fill, in step order, with uniform random numbers in [0, 1). Each Dropout has
+   * one.
    */
   uniforms: z.array(z.strictObject({ name, shape })),
-  /** With privacy: graph inputs [stepsPerCall, …shape] to fill with standard normal numbers, step after step. */
+  /** DP-SGD noise: graph inputs [stepsPerCall, …shape] to fill, in step order, with standard normal numbers. */
   normals: z.array(z.strictObject({ name, shape })),
   parameters: z.array(Parameter).min(1),
-  /** Both are present with adapters, and absent without. */
+  /** `adapted` and `base` are present if and only if the model has adapters. */
   adapted: z.array(AdaptedWeight).optional(),
   base: Base.optional(),
   /** Length of the flat parameter vector in elements. */
   parameterCount: z.int().min(1),
-  /** Elements of it that learn by gradient; they come first. */
+  /** Number of trainable elements. They come first in the vector. */
   trainableCount: z.int().min(1),
-  /** Empty where the host updates. */
+  /** Optimizer state. Empty if `update` is Host. */
   state: z.array(StateTensor),
-  /** What the local objective needs beside the parameters. */
+  /** Extra inputs of the local objective. */
   constants: z.array(Constant),
   /** The training graph's output [steps]: the mean loss of each step's batch. */
   training: z.strictObject({ loss: name }),
@@ -185,8 +187,8 @@ const Common = z.strictObject({
 })
 
 /**
- * The step for GPUs. It takes one batch, so its inputs have no axis of steps, and it takes the optimiser's step itself.
- * `outputs` hold the new parameters, in their order.
+ * The GPU training step. It takes a single batch, so its inputs have no step axis, and it includes the optimizer step.
+ * `outputs` names the new parameters, in parameter order.
  */
 const GpuStep = Common.pick({
   input: true,
@@ -203,12 +205,12 @@ const GpuStep = Common.pick({
 export type GpuStep = z.infer<typeof GpuStep>
 
 export const TrainingManifest = Common.extend({
-  /** Absent: nodes train on the CPU. */
+  /** If absent, nodes train on the CPU. */
   gpu: z.strictObject({ device: Device.exclude(['CPU']), step: GpuStep }).optional(),
 })
 export type TrainingManifest = z.infer<typeof TrainingManifest>
 
-/** Reads a manifest from parsed JSON, and checks that its offsets tile the parameter vector. */
+/** Validates a parsed graph descriptor and checks that its offsets cover the parameter vector without gaps. */
 export function readManifest(value: unknown): TrainingManifest {
   const result = TrainingManifest.safeParse(value)
   if (!result.success) throw new ModelError(`training manifest: ${z.prettifyError(result.error)}`)
@@ -247,7 +249,7 @@ export function readManifest(value: unknown): TrainingManifest {
   return manifest
 }
 
-/** Rows of a batch that the training graph takes: all, or those of a shard. */
+/** Rows that the training graph takes: the whole batch, or one shard of it. */
 export function rowsAShard({ batchSize, shards }: Pick<TrainingManifest, 'batchSize' | 'shards'>): number {
   return Math.ceil(batchSize / shards)
 }

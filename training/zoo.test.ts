@@ -1,7 +1,6 @@
 /*
- * Common model families, from the files that their exporters wrote (zoo/make_*.py). The same parameters learn as in the
- * framework, each step has the framework's loss, and the published model predicts what the framework's trained model
- * predicts.
+ * Trains common model families from real exporter output (zoo/make_*.py). The trainable parameters, the loss at each
+ * step and the published model's predictions must all match the original framework.
  */
 import { describe, expect, it } from 'vitest'
 
@@ -12,24 +11,24 @@ import { publishModel } from './model/publish.ts'
 import { LocalTrainer } from './runtime/session.ts'
 import { type Golden, predictions, requestFor, worst, ZOO, zooFile } from './testing/zoo.ts'
 
-describe('a model as its exporter wrote it', () => {
-  it.each(ZOO)('$file trains as in its framework', async ({ file, frozen, golden }) => {
+describe('exported models', () => {
+  it.each(ZOO)('trains $file with the same results as its framework', async ({ file, frozen, golden }) => {
     const bytes = zooFile(file)
     const { losses, published, trainableCount } = await trained(bytes, golden, frozen)
     await assertTrainable(readModel(bytes))
     const outputs = await predictions(published, golden)
 
     expect(trainableCount).toBe(golden.learning)
-    // Frameworks computed in float64; float32 rounds each loss, of about 1, by 6e-8. Only logits of about 8 are further apart.
+    // The reference is float64. float32 rounds a loss near 1 by 6e-8; only logits near 8 differ by more.
     expect(losses.length).toBe(golden.losses.length)
     expect(worst(losses, golden.losses)).toBeLessThan(5e-7)
     expect(worst(outputs, golden.outputs)).toBeLessThan(2e-5)
   })
 })
 
-describe("scikit-learn's linear models", () => {
+describe('scikit-learn linear models', () => {
   it.each(['linear', 'logistic', 'pipeline'])(
-    '%s is refused: it is of operators for inference only',
+    'rejects %s because it uses inference-only operators',
     async (name) => {
       const bytes = zooFile(`sklearn/${name}.onnx`)
       await expect(assertTrainable(readModel(bytes))).rejects.toThrow(

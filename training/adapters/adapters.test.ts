@@ -37,7 +37,7 @@ async function lossOf(compiled: CompiledModel, samples: Samples, given?: Float32
   return metrics.loss ?? NaN
 }
 
-/** Losses with adapters before and after training, and those of the user's file and of the published one. */
+/** Returns the adapted model's loss before and after training, and the loss of the original and published files. */
 async function roundTrip(
   file: Uint8Array,
   configuration: TrainingConfigurationInput,
@@ -89,7 +89,7 @@ const LAYERS: Record<string, ModelParts> = {
     ],
     initializers: { w: weight(5, 3), b: weight(5) },
   },
-  'a square weight behind a Transpose': {
+  'a square weight read through a Transpose': {
     nodes: [node('Transpose', ['w'], 't'), node('MatMul', ['x', 't'], 'y')],
     initializers: { w: weight(3, 3) },
   },
@@ -101,17 +101,17 @@ const LAYERS: Record<string, ModelParts> = {
     nodes: [node('MatMul', ['x', 'w'], 'h'), node('Gemm', ['h', 'w'], 'y', { transB: int(1) })],
     initializers: { w: weight(3, 5) },
   },
-  'a weight on the left': {
+  'a weight used as the left operand': {
     nodes: [node('MatMul', ['w', 'x'], 'y')],
     initializers: { w: weight(5, 3) },
     inputs: [x('batch', 3, 2)],
   },
-  'a Conv of 1×1 with strides and padding': {
+  'a 1×1 Conv with strides and padding': {
     nodes: [node('Conv', ['x', 'w', 'b'], 'y', { strides: ints([2, 2]), pads: ints([1, 0, 1, 0]) })],
     initializers: { w: weight(5, 3, 1, 1), b: weight(5) },
     inputs: [x('batch', 3, 4, 4)],
   },
-  'a Conv of 1×1 in groups': {
+  'a grouped 1×1 Conv': {
     nodes: [node('Conv', ['x', 'w'], 'y', { group: int(2) })],
     initializers: { w: weight(6, 2, 1) },
     inputs: [x('batch', 4, 3)],
@@ -129,27 +129,30 @@ const EXPORTS = [
   'paddle/transformer.onnx',
 ]
 
-describe('adapters start as the model is, learn, and are published as what they learned', () => {
-  it.each([...Object.keys(LAYERS), ...EXPORTS])('%s', async (name) => {
-    const parts = LAYERS[name]
-    const { before, after, given, published } = await (parts
-      ? roundTrip(modelBytes(parts), PLAIN, someRequest)
-      : roundTrip(
-          zooFile(name),
-          { ...goldenOf(name).configuration, optimizer: { type: 'Adam' } },
-          (compiled) => requestFor(compiled, goldenOf(name)),
-        ))
-    expect(before / given).toBeCloseTo(1, 5)
-    expect(after / before).toBeLessThan(0.999)
-    expect(published / after).toBeCloseTo(1, 5)
-  })
+describe('adapter round trip', () => {
+  it.each([...Object.keys(LAYERS), ...EXPORTS])(
+    'starts at the original loss, trains, and publishes the trained result for %s',
+    async (name) => {
+      const parts = LAYERS[name]
+      const { before, after, given, published } = await (parts
+        ? roundTrip(modelBytes(parts), PLAIN, someRequest)
+        : roundTrip(
+            zooFile(name),
+            { ...goldenOf(name).configuration, optimizer: { type: 'Adam' } },
+            (compiled) => requestFor(compiled, goldenOf(name)),
+          ))
+      expect(before / given).toBeCloseTo(1, 5)
+      expect(after / before).toBeLessThan(0.999)
+      expect(published / after).toBeCloseTo(1, 5)
+    },
+  )
 })
 
-describe('what learns beside adapters', () => {
+describe('adapter configuration', () => {
   const compile = async (settings: Settings, parts = MLP) =>
     compileTraining(readModel(modelBytes(parts)), { ...PLAIN, ...settings })
 
-  it('is what alsoTrain names, and the published file differs in nothing else', async () => {
+  it('trains only the adapters and alsoTrain parameters, and publishes no other change', async () => {
     const compiled = await compile({ adapters: { ...LORA, targets: ['w1'], alsoTrain: ['b2'] } })
     expect(compiled.manifest.parameters.map(({ name, shape }) => [name, shape])).toEqual([
       ['w1.lora_A', [2, 3]],
@@ -168,13 +171,13 @@ describe('what learns beside adapters', () => {
     expect(next.nodes).toEqual(given.nodes)
   })
 
-  it('starts from the seed', async () => {
+  it('initializes adapters deterministically from the seed', async () => {
     const start = async (seed: number) => (await compile({ adapters: { ...LORA, seed } })).initialParameters
     expect(await start(1)).toEqual(await start(1))
     expect(await start(1)).not.toEqual(await start(2))
   })
 
-  it('may stay on each node', async () => {
+  it('allows adapter matrices to be local parameters', async () => {
     const local = { type: 'LocalParameters' as const, names: ['*.lora_B'] }
     const { shared } = await compilePersonalized(
       readModel(modelBytes(MLP)),
@@ -195,18 +198,18 @@ describe('what learns beside adapters', () => {
     [
       { adapters: { ...LORA, targets: ['b1'] } },
       MLP,
-      'adapters.targets: "b1" matches no weight of a MatMul, a Gemm or a Conv of 1×1; choose among "w1", "w2"',
+      'adapters.targets: "b1" matches no weight of a MatMul, Gemm or 1×1 Conv; choose among "w1", "w2"',
     ],
     [{ adapters: { ...LORA, targets: ['query'] } }, NAMED, 'write "*.query.*"'],
     [{ adapters: { ...LORA, alsoTrain: ['head'] } }, MLP, 'adapters.alsoTrain: "head" matches no parameter'],
     [{ adapters: { ...LORA, alsoTrain: ['*'] } }, MLP, 'train it without adapters'],
     [{ adapters: LORA, frozen: ['w1'] }, MLP, 'leave frozen out'],
-  ])('is refused with a remedy: %j', async (settings, parts, message) => {
+  ])('rejects %j and suggests a remedy', async (settings, parts, message) => {
     await expect(compile(settings, parts)).rejects.toThrow(message)
   })
 })
 
-describe.each(['Float32', 'Int8'] as const)('a base of %s', (baseWeights) => {
+describe.each(['Float32', 'Int8'] as const)('%s base weights', (baseWeights) => {
   const file = 'torch/tokens-script.onnx'
   const golden = goldenOf(file)
   const compile = async (settings: Settings = {}) =>
@@ -218,19 +221,19 @@ describe.each(['Float32', 'Int8'] as const)('a base of %s', (baseWeights) => {
   const losses = async (compiled: CompiledModel) =>
     (await trained(compiled, { ...requestFor(compiled, golden), epochs: 5 })).epochLosses
 
-  it('gives about the losses of the exact one', async () => {
+  it('yields nearly the same losses as exact base weights', async () => {
     const apart = worst(await losses(await compile()), await losses(await compile({ adapters: LORA })))
     expect(apart).toBeLessThan(5e-3)
     expect(apart > 0).toBe(baseWeights === 'Int8')
   })
 
-  it('is read by threads that divide the batch', async () => {
+  it('yields the same losses when the batch is sharded across threads', async () => {
     const divided = await compile({ threads: 2, update: 'Host' })
     expect(divided.manifest.shards).toBe(2)
     expect(worst(await losses(divided), await losses(await compile()))).toBeLessThan(2e-6)
   })
 
-  it('is read by the parts of a batch under a memory limit, and is in no graph', async () => {
+  it('works with micro-batches and keeps the base weights out of the graphs', async () => {
     const wide = {
       ...MLP,
       initializers: { w1: weight(3, 4096), b1: weight(4096), w2: weight(4096, 16), b2: weight(16) },
@@ -251,7 +254,7 @@ describe.each(['Float32', 'Int8'] as const)('a base of %s', (baseWeights) => {
     expect(free.trainingStep.length + free.evaluation.length).toBeLessThan(30_000)
   })
 
-  it('is refused when it is cut short', async () => {
+  it('rejects a truncated base weights file', async () => {
     const compiled = await compile()
     await expect(LocalTrainer.load({ ...compiled, base: new Uint8Array(4) })).rejects.toThrow(
       'base has 4 bytes, expected',

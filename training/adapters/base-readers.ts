@@ -1,6 +1,7 @@
 /*
- * Lets a compiled graph read the base as its file has it. Each node that reads a weight of 8 bits gets a float32 copy
- * of its own, which lives only while that node runs. Of a table, only the rows that are picked become float32.
+ * Rewrites a compiled graph to read base weights in their stored format. Each consumer of an int8 weight gets its own
+ * dequantized copy, which lives only while that node runs. For embedding tables, only the gathered rows are
+ * dequantized.
  */
 import { GraphBuilder } from '../compiler/builder.ts'
 import { withoutDead } from '../compiler/passes/dead.ts'
@@ -44,7 +45,7 @@ function withReaders(graph: Graph, weights: Weights, names: GraphBuilder): Graph
       },
     )
   }
-  // Of a node's inputs, ONNX Runtime computes last the one that stands first in the file.
+  // Among a node's inputs, ONNX Runtime computes last the one that appears first in the file.
   const nodes = [...copies.nodes, ...others.nodes]
   return withoutDead({
     ...graph,
@@ -53,7 +54,7 @@ function withReaders(graph: Graph, weights: Weights, names: GraphBuilder): Graph
   })
 }
 
-/** What takes the place of a Gather from a table of 8 bits. Undefined for other nodes. */
+/** Returns the replacement for a Gather from an int8 table, or undefined for any other node. */
 function pickedRows(builder: GraphBuilder, node: Node, weights: Weights): Node | undefined {
   const [table = '', indices = ''] = node.inputs
   const weight = weights.get(table)

@@ -1,17 +1,17 @@
 /*
- * The base of a model with adapters: the weights that do not learn. They travel once, in a file of their own, and
- * all graphs and threads of a node read the same copy. The file holds tensors one after another, little-endian.
+ * The frozen base weights of a model with adapters. They are downloaded once as a separate file, and all graphs and
+ * threads on a node share one copy. The file is a sequence of little-endian tensors.
  */
 import type { ModelParameter } from '../compiler/parameters.ts'
 import type { Adapters } from '../configuration.ts'
 import { type Base, elementCount } from '../manifest.ts'
 
 export interface BaseWeight extends ModelParameter {
-  /** Present if it is held in 8 bits: the graph inputs with its whole numbers, and with the step of each row. */
+  /** Set if quantized to int8: the graph inputs for the integer values (`levels`) and per-row scales (`steps`). */
   rounded?: { levels: string; steps: string }
 }
 
-/** Shorter rows save little, as each has a step of four bytes. */
+/** Quantizing shorter rows saves little, because each row needs a 4-byte scale. */
 const SHORTEST_ROUNDED_ROW = 8
 const LARGEST_LEVEL = 127
 /** A cache line. */
@@ -27,7 +27,7 @@ export function baseWeight(
   return { ...parameter, rounded: { levels: fresh(`${name}.levels`), steps: fresh(`${name}.steps`) } }
 }
 
-/** The graph inputs that hold a weight. */
+/** Lists the graph inputs that supply a weight. */
 export function inputsOf({ name, value, rounded }: BaseWeight): Omit<Base['tensors'][number], 'offset'>[] {
   const shape = [...value.shape]
   if (!rounded) return [{ name, type: 'float32', shape }]
@@ -60,7 +60,7 @@ export function writeBase(weights: readonly BaseWeight[]): Uint8Array {
   return file
 }
 
-/** Rounds to the nearest level. Each row has a step of its own, so that one large value spoils one row only. */
+/** Rounds to the nearest level. Scales are per row, so an outlier costs precision in its own row only. */
 function inEightBits(values: Float32Array, rows: number): [Int8Array, Float32Array] {
   const length = values.length / rows
   const levels = new Int8Array(values.length)

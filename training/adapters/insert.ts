@@ -1,7 +1,7 @@
 /*
- * Puts low-rank adapters into a model (LoRA, Hu et al., 2021): a weight W acts as W + alpha / rank · up · down. Only
- * the adapters and what `alsoTrain` names learn. All other parameters become the base, which graphs take as inputs.
- * `up` starts at 0, so the model starts as it is.
+ * Inserts low-rank adapters (LoRA, Hu et al., 2021): a weight W acts as W + alpha / rank · up · down. Only the adapters
+ * and the `alsoTrain` parameters are trainable. All other parameters become base weights, which the graphs take as
+ * inputs. `up` starts at 0, so the adapted model initially equals the original.
  */
 import { GraphBuilder } from '../compiler/builder.ts'
 import { type ModelParameter, namesOf } from '../compiler/parameters.ts'
@@ -22,7 +22,7 @@ interface Adapter extends Target {
   scale: number
 }
 
-/** Of `Random`; training draws from those below. */
+/** Stream number for `Random`. Training uses the lower-numbered streams. */
 const ADAPTER_STREAM = 3
 
 export function withAdapters(plain: Prepared, settings: Adapters, names: FrameworkNames): Prepared {
@@ -50,7 +50,7 @@ export function withAdapters(plain: Prepared, settings: Adapters, names: Framewo
   }
 }
 
-/** Draws `down` as PEFT does: uniformly within ±1/√inputs. */
+/** Initializes `down` as PEFT does: uniformly within ±1/√inputs. */
 function newAdapter(
   target: Target,
   { rank, alpha = rank }: Adapters,
@@ -75,7 +75,7 @@ function newAdapter(
   }
 }
 
-/** Adds the model's nodes and those of the adapters. Returns the nodes that vary with nothing. */
+/** Emits the model's nodes and the adapter nodes. Returns the constant nodes. */
 function emitNodes(builder: GraphBuilder, plain: Prepared, adapters: readonly Adapter[]): Set<Node> {
   const beside = new Map(
     adapters.flatMap((each) => (each.products ?? []).map((node) => [node, each] as const)),
@@ -96,14 +96,14 @@ function emitNodes(builder: GraphBuilder, plain: Prepared, adapters: readonly Ad
   return fixed
 }
 
-/** Adds the adapter to the weight itself. That is right for every use, but needs a gradient as large as the weight. */
+/** Adds the adapter to the weight itself. This is correct for any use, but needs a gradient as large as the weight. */
 function emitSum(builder: GraphBuilder, { weight, down, up, scale, transposed }: Adapter): string {
   const product = builder.add('Gemm', [up.name, down.name], { alpha: float(scale) })
   const change = transposed ? turned(builder, product) : builder.reshape(product, weight.value.shape)
   return builder.add('Add', [weight.name, change])
 }
 
-/** Sends the product's input through the two thin matrices, and adds the result. */
+/** Passes the layer's input through the two low-rank matrices and adds the result to the layer's output. */
 function emitBeside(builder: GraphBuilder, node: Node, adapter: Adapter): void {
   const ofBase = builder.fresh(`${node.outputs[0] ?? ''}.base`)
   builder.append({ ...node, outputs: [ofBase] })

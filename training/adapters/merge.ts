@@ -1,4 +1,4 @@
-/* Adds a trained adapter to its weight, so that a published model has the user's graph and costs no more to serve. */
+/* Merges a trained adapter into its weight, so the published model has the original graph and serving cost. */
 import { type AdaptedWeight, elementCount } from '../manifest.ts'
 
 /** Sums in float64 and rounds once. */

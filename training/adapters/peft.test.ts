@@ -1,4 +1,4 @@
-/* Against what PyTorch's PEFT computes in float64 (testdata/make_adapters.py). */
+/* Compares against float64 results from PyTorch's PEFT (testdata/make_adapters.py). */
 import { readFileSync } from 'node:fs'
 
 import { expect, it } from 'vitest'
@@ -10,7 +10,7 @@ import { type Golden, predictions, requestFor, worst } from '../testing/zoo.ts'
 
 const read = (name: string): Buffer => readFileSync(new URL(`../testdata/${name}`, import.meta.url))
 
-it("adapters have PEFT's losses from the same start, and the published model has its predictions", async () => {
+it("adapters match PEFT's losses and final predictions from the same initial values", async () => {
   const configuration = readConfiguration({
     loss: { type: 'SoftmaxCrossEntropy' },
     optimizer: { type: 'SGD', momentum: 0.9 },

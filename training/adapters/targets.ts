@@ -1,6 +1,6 @@
 /*
- * Decides which weights get an adapter, and which parameters learn as a whole beside them. Every pattern must name
- * something. Looks at the graph only.
+ * Selects, from the graph structure alone, the weights that get an adapter and the parameters that are trained in full.
+ * Every pattern must match at least one parameter.
  */
 import type { ModelParameter } from '../compiler/parameters.ts'
 import type { Prepared } from '../compiler/prepare.ts'
@@ -11,23 +11,23 @@ import { intOf, intsOf, type Node, quoted } from '../model/graph.ts'
 
 export interface Target {
   weight: ModelParameter
-  /** Features that the layer takes and gives. */
+  /** Number of input and output features of the layer. */
   inputs: number
   outputs: number
-  /** True if the weight lies as [inputs, outputs], as that of a MatMul does. */
+  /** True if the weight is stored as [inputs, outputs], as for MatMul. */
   transposed: boolean
   /** The nodes that multiply by the weight. Undefined if the graph also uses it in another way. */
   products: Node[] | undefined
 }
 
-/** One way in which a weight reaches a node that computes with it. */
+/** One use of a weight by a node that computes with it. */
 interface Reading {
   node: Node
-  /** Undefined unless the node multiplies by the whole weight, from the right. */
+  /** Undefined unless the whole weight is the right operand of a product. */
   transposed: boolean | undefined
 }
 
-/** Exporters cut the joined projections of an attention apart with these. */
+/** Exporters use these operators to split the fused projections of an attention layer. */
 const CUTTING = new Set(['Split', 'Slice', 'Reshape', 'Squeeze', 'Unsqueeze'])
 const PRODUCTS = new Set(['MatMul', 'Gemm', 'Einsum'])
 
@@ -43,14 +43,14 @@ export function chooseTargets(
   const possible = parameters.flatMap((weight) => (whole.includes(weight) ? [] : targetOf(weight, nodes)))
   if (possible.length === 0) {
     throw new ModelError(
-      'adapters: the model has no weight of a MatMul, a Gemm or a Conv of 1×1 beside those of alsoTrain; train it without adapters',
+      'adapters: the model has no weight of a MatMul, Gemm or 1×1 Conv outside alsoTrain; train it without adapters',
     )
   }
   const chosen = matching(
     possible.map(({ weight }) => weight),
     adapters.targets ?? ['*'],
     names,
-    { field: 'targets', what: 'weight of a MatMul, a Gemm or a Conv of 1×1' },
+    { field: 'targets', what: 'weight of a MatMul, Gemm or 1×1 Conv' },
   )
   return { targets: possible.filter(({ weight }) => chosen.includes(weight)), whole }
 }
@@ -65,7 +65,7 @@ function matching(
   const idle = patterns.find((pattern) => !isFound(pattern))
   if (idle === undefined)
     return candidates.filter((each) => patterns.some((pattern) => names.matches(pattern, each)))
-  // People who come from PEFT write the name of a module alone.
+  // PEFT users tend to write just the module name, so suggest the matching pattern.
   const wider = [`${idle}.*`, `*.${idle}.*`].find(isFound)
   const remedy =
     wider === undefined
@@ -74,7 +74,7 @@ function matching(
   throw new ModelError(`adapters.${field}: ${quoted(idle)} matches no ${what}; ${remedy}`)
 }
 
-/** Empty if the weight can have no adapter. */
+/** Returns an empty array if the weight cannot have an adapter. */
 function targetOf(weight: ModelParameter, nodes: readonly Node[]): Target[] {
   const [rows, columns, ...kernel] = weight.value.shape
   if (rows === undefined || columns === undefined || kernel.some((size) => size !== 1)) return []
@@ -91,7 +91,7 @@ function targetOf(weight: ModelParameter, nodes: readonly Node[]): Target[] {
   ]
 }
 
-/** @param turned whether the value is the weight's transpose; undefined if it is neither that nor the weight */
+/** @param isTransposed whether the value is the weight's transpose; undefined if it is neither that nor the weight */
 function readingsOf(value: string, nodes: readonly Node[], turned: boolean | undefined): Reading[] {
   return nodes
     .filter(({ inputs }) => inputs.includes(value))

@@ -1,6 +1,6 @@
 /*
- * A Loop adds up what each part of a batch contributes to the gradients and to the loss. Its body is the graph of one
- * part.
+ * Gradient accumulation for a Loop whose body processes one part of a batch and adds its gradients and loss to running
+ * sums.
  */
 import type { GraphBuilder, Shape } from './builder.ts'
 import type { ValueInfo } from '../model/graph.ts'
@@ -11,13 +11,13 @@ export interface Named {
 }
 
 export interface Accumulated {
-  /** Graph inputs: the sums so far. */
+  /** Graph inputs: the running sums. */
   sums: Named[]
-  /** Graph outputs: the sums with this part. */
+  /** Graph outputs: the running sums including this part. */
   outputs: ValueInfo[]
 }
 
-/** Adds what this part contributes to the sums: one for each parameter, the last for the loss. */
+/** Adds this part's contribution to the running sums: one per parameter, then one for the loss. */
 export function addToSums(
   builder: GraphBuilder,
   trainable: readonly Named[],

@@ -1,14 +1,14 @@
 /*
- * Reverse-mode differentiation: walks the forward pass backwards and adds, for every parameter that learns, the
- * gradient of the loss. A value that is used more than once gets the sum of what flows back from its uses.
- * Gradients flow through float32 values only.
+ * Reverse-mode differentiation: walks the forward pass in reverse and emits the gradient of the loss for every
+ * trainable parameter. A value with several uses gets the sum of their gradients. Gradients flow only through float32
+ * values.
  */
 import type { GraphBuilder } from './builder.ts'
 import type { Forward } from './emit.ts'
 import type { Backward, InputGradients } from '../operators/operator.ts'
 import { sumOfGradients } from '../operators/whole.ts'
 
-/** Gradients of `parameters`, given those of some outputs (`seeds`). Leaves out parameters that no gradient reaches. */
+/** Emits the gradients of `parameters` from the output gradients `seeds`. Omits parameters that no gradient reaches. */
 export function emitBackward(
   { builder, steps, types }: Pick<Forward, 'builder' | 'steps' | 'types'>,
   seeds: ReadonlyMap<string, string>,
@@ -38,7 +38,7 @@ function gradientsOf(backward: Backward, dys: readonly (string | undefined)[]): 
   return dys.every((dy) => dy === undefined) ? [] : backward.ofOutputs(dys)
 }
 
-/** For each value, the gradients that have flowed back to it. */
+/** Collects the partial gradients of each value. */
 class Partials {
   private readonly builder: GraphBuilder
   private readonly gradients = new Map<string, string[]>()
@@ -60,7 +60,7 @@ class Partials {
   }
 }
 
-/** The parameters and everything that depends on them: only these need gradients. */
+/** Returns the parameters and all values that depend on them. Only these need gradients. */
 function dependents(
   { steps, types }: Pick<Forward, 'steps' | 'types'>,
   parameters: readonly string[],

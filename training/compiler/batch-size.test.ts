@@ -27,7 +27,7 @@ const CASES: { name: string; size: number; width: number; parts: ModelParts }[] 
     parts: { nodes: [node('Add', ['x', 'w'], 'y')], initializers: { w: weight(8, 3) } },
   },
   {
-    name: 'an LSTM whose states are inputs',
+    name: 'an LSTM whose initial states are inputs',
     size: 1,
     width: 26,
     parts: {
@@ -65,13 +65,16 @@ describe.each(CASES)('a model with $name', ({ size, width, parts }) => {
     expect(after.metrics.loss).toBeLessThan(before.metrics.loss ?? 0)
   })
 
-  it.each(['batchSize', 'evaluationBatchSize'])('names %s and its remedy for another size', async (field) => {
-    await expect(compileTraining(model, { ...SETTINGS, batchSize: size, [field]: 16 })).rejects.toThrow(
-      new RegExp(`^${field} is 16, .*: set ${field} to ${size}, `),
-    )
-  })
+  it.each(['batchSize', 'evaluationBatchSize'])(
+    'rejects another %s and suggests the working size',
+    async (field) => {
+      await expect(compileTraining(model, { ...SETTINGS, batchSize: size, [field]: 16 })).rejects.toThrow(
+        new RegExp(`^${field} is 16, .*: set ${field} to ${size}, `),
+      )
+    },
+  )
 
-  it('is trainable when inspected', async () => {
+  it('reports no problems when inspected', async () => {
     expect((await examine(model)).problems).toEqual([])
   })
 })

@@ -1,6 +1,6 @@
 /*
- * Some models run with one batch size only: it is a constant in their graph, or a recurrent layer takes its state as an
- * input. This module finds that size, so that an error can name it.
+ * Some models run with only one batch size, because it is a constant in the graph or a recurrent layer takes its state
+ * as an input. This file finds that size so that the error message can suggest it.
  */
 import { discover, type Discovered } from './discover.ts'
 import { ModelError } from '../errors.ts'
@@ -18,7 +18,7 @@ const ROW_WISE: ReadonlySet<string> = new Set(['Add', 'Sub', 'Mul', 'Div', 'Conc
 
 type Field = 'batchSize' | 'evaluationBatchSize'
 
-/** The model does not run with the configured batch size, but with another one. */
+/** The model fails with the configured batch size but runs with `workingSize`. */
 export class BatchSizeError extends ModelError {
   readonly workingSize: number
 
@@ -48,7 +48,7 @@ export async function probeBatchSize(prepared: Prepared, size: number, field: Fi
     throw error
   })
   const { failure, mixesRows } = await probeRows(prepared, discovered)
-  // A model that fails at every size may only reject the made-up samples, as indices for example.
+  // A model that fails at every size may just reject the synthetic samples, for example as invalid indices.
   if (failure !== undefined) await assertNoOtherSize(failure)
   return { discovered, mixesRows }
 }
@@ -68,7 +68,7 @@ async function findWorkingSize(prepared: Prepared, failed: number): Promise<numb
   return undefined
 }
 
-/** Most likely first: the size of the export, sizes in constants, and 1. */
+/** Returns candidates, most likely first: the exported batch size, sizes found in constants, then 1. */
 function candidateSizes({ model, inputs }: Prepared): number[] {
   const exported = inputs[0]?.shape[batchAxesOf(inputs)[0] ?? 0]
   const constants = constantsOf(model)

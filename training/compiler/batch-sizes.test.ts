@@ -1,5 +1,5 @@
 /*
- * The same model compiled for several batch sizes: what travels, and what is kept between rounds, has one layout, so
+ * Compiles one model for several batch sizes. Parameters and state kept between rounds must have the same layout, so
  * that clients with different batch sizes can train together.
  */
 import { readFileSync } from 'node:fs'
@@ -21,7 +21,7 @@ const configurations: { name: string; configuration: Omit<TrainingConfigurationI
     configuration: { loss: { type: 'SoftmaxCrossEntropy' }, optimizer: { type: 'SGD', momentum: 0.9 } },
   },
   {
-    name: 'AdamW with a frozen layer, clipping and dynamic regularisation',
+    name: 'AdamW with a frozen layer, clipping and dynamic regularization',
     configuration: {
       loss: { type: 'SoftmaxCrossEntropy' },
       optimizer: { type: 'AdamW' },
@@ -32,8 +32,8 @@ const configurations: { name: string; configuration: Omit<TrainingConfigurationI
   },
 ]
 
-describe('models compiled for several batch sizes', () => {
-  it.each(configurations)('have one layout with $name', async ({ configuration }) => {
+describe('compiling for several batch sizes', () => {
+  it.each(configurations)('produces the same parameter layout with $name', async ({ configuration }) => {
     const [first, ...others] = await Promise.all(
       [1, 7, 32].map((batchSize) => compileTraining(CNN, { ...configuration, batchSize })),
     )
@@ -54,7 +54,7 @@ describe('models compiled for several batch sizes', () => {
     }
   })
 
-  it('go on from what another one has learned', async () => {
+  it('resumes training from parameters trained with another batch size', async () => {
     const { configuration } = configurations[0]!
     const samples = {
       x: Float32Array.from(someNumbers(24 * 64)),

@@ -1,6 +1,6 @@
 /*
- * Gradients under broadcasting, for shapes that nobody chose: against central differences of a plain float64
- * implementation of the operator.
+ * Checks gradients under broadcasting, for random shapes, against central differences of a float64 reference
+ * implementation.
  */
 import fc from 'fast-check'
 import { InferenceSession, Tensor } from '../runtime/onnx-runtime.ts'
@@ -31,7 +31,7 @@ const SCALARS: Record<string, (a: number, b: number) => number> = {
   Div: (a, b) => a / b,
 }
 
-/** Two shapes that broadcast: each drops leading dimensions of a common one, and has 1 in place of some. */
+/** Two broadcastable shapes, each derived from a common shape by dropping leading axes and setting some to 1. */
 const shapePair = fc
   .array(fc.integer({ min: 1, max: 4 }), { minLength: 0, maxLength: 4 })
   .chain((full) => fc.tuple(part(full), part(full)))
@@ -45,7 +45,7 @@ function part(full: readonly number[]): fc.Arbitrary<number[]> {
 }
 
 describe('gradients under broadcasting', () => {
-  it.each(Object.keys(SCALARS))('of %s equal central differences', async (op) => {
+  it.each(Object.keys(SCALARS))('matches central differences for %s', async (op) => {
     const scalar = SCALARS[op] ?? ((a) => a)
     await fc.assert(
       fc.asyncProperty(shapePair, async ([a, b]) => {
@@ -57,7 +57,7 @@ describe('gradients under broadcasting', () => {
     )
   })
 
-  it('of MatMul equal central differences', async () => {
+  it('matches central differences for MatMul', async () => {
     const size = fc.integer({ min: 1, max: 3 })
     await fc.assert(
       fc.asyncProperty(shapePair, fc.tuple(size, size, size), async ([a, b], [rows, inner, columns]) => {
@@ -132,7 +132,7 @@ async function gradientsOf(op: string, operands: [Operand, Operand], dy: number[
   const forward = emitForward(prepared, { shapes, types, constants: new Map() }, 'training')
   const seed = forward.builder.input('dy', y)
   const gradients = emitBackward(forward, new Map([['y', seed]]), ['a', 'b'])
-  // Identity: a gradient may be dy itself, and an output may not be an input.
+  // Wrap in Identity, because a gradient may be dy itself and a graph output cannot be an input.
   const outputs = ['a', 'b'].map((name) => forward.builder.add('Identity', [gradients.get(name) ?? '']))
   const typed = outputs.map((name, index) => ({
     name,
@@ -155,7 +155,7 @@ async function gradientsOf(op: string, operands: [Operand, Operand], dy: number[
 }
 
 function operand(shape: number[], seed: number): Operand {
-  // Away from 0, for division.
+  // Keep values away from 0, because they may be divisors.
   const data = someNumbers(elementCount(shape), seed).map((value) => Math.fround(value + Math.sign(value)))
   return { shape, data }
 }

@@ -1,6 +1,6 @@
 /*
- * Builds a graph node by node. Every name that it makes is new, also beside the names of the user's graph;
- * equal small constants are stored once.
+ * Builds a graph node by node. Generated names are unique and never collide with names in the user's graph. Equal small
+ * constants are stored once.
  */
 import { FreshNames } from '../model/fresh-names.ts'
 import {
@@ -17,14 +17,13 @@ import { elementCount } from '../manifest.ts'
 export type Shape = readonly number[]
 
 /**
- * What the compiler computes together, or in another way, to make a step faster; ONNX Runtime does none of it by itself.
- *
- * - ActivationInLoss: the model's last Softmax, LogSoftmax or Sigmoid within the loss.
- * - UpdateInProduct: a step of the optimiser, or a term of the objective, within the matrix product that makes a gradient.
- * - WinogradConvolution: a convolution with fewer multiplications.
- * - ConvolutionAsProduct: a convolution of few channels, or whose kernel covers an axis, as a matrix product.
- * - ReluAfterPooling: Relu of what MaxPool leaves.
- * - LastStepAsState: the last step of a recurrent layer read from its state.
+ * Fusions and rewrites that speed up a step. ONNX Runtime applies none of them by itself.
+ * - ActivationInLoss: the model's final Softmax, LogSoftmax or Sigmoid is fused into the loss.
+ * - UpdateInProduct: an optimizer step or objective term is fused into the Gemm that produces a gradient.
+ * - WinogradConvolution: a convolution uses Winograd's algorithm to save multiplications.
+ * - ConvolutionAsProduct: a convolution with few channels, or whose kernel spans an axis, becomes a matrix product.
+ * - ReluAfterPooling: Relu is moved after MaxPool.
+ * - LastStepAsState: the last time step of a recurrent layer is read from its final state.
  */
 export type Fusion =
   | 'ActivationInLoss'
@@ -38,25 +37,25 @@ export class GraphBuilder {
   readonly inputs: ValueInfo[] = []
   readonly nodes: Node[] = []
   readonly initializers = new Map<string, TensorValue>()
-  /** How often each was made. */
+  /** How many times each fusion was applied. */
   readonly fusions: Map<Fusion, number>
   private names: FreshNames
   private readonly constants = new Map<string, string>()
   private readonly producers = new Map<string, Node>()
   private readonly shapes = new Map<string, Shape>()
 
-  /** @param fusions counts to go on from */
+  /** @param fusions existing counts to add to */
   constructor(taken: Iterable<string>, fusions = new Map<Fusion, number>()) {
     this.names = new FreshNames(taken)
     this.fusions = fusions
   }
 
-  /** For the report. */
+  /** Counts an applied fusion for the compile report. */
   fused(fusion: Fusion, count = 1): void {
     if (count > 0) this.fusions.set(fusion, (this.fusions.get(fusion) ?? 0) + count)
   }
 
-  /** A builder for the body of a Loop or Scan in this graph: a name that is new in one is new in the other. */
+  /** Returns a builder for a Loop or Scan body. It shares this builder's namespace, so names stay unique in both. */
   body(): GraphBuilder {
     const body = new GraphBuilder([], this.fusions)
     body.names = this.names
@@ -73,13 +72,13 @@ export class GraphBuilder {
     return name
   }
 
-  /** An input that keeps the user's name for it. */
+  /** Declares an input under its given name instead of a generated one. */
   declareInput(info: ValueInfo & { shape: number[] }): void {
     this.inputs.push(info)
     this.setShape(info.name, info.shape)
   }
 
-  /** Adds a node with one output, named after `base` or else after the operator. */
+  /** Adds a node with one output, named after `base` (default: the operator). */
   add(op: string, inputs: readonly string[], attributes: Attributes = {}, base = op): string {
     const output = this.fresh(base)
     const node = { op, name: output, inputs, outputs: [output], attributes }
@@ -95,12 +94,12 @@ export class GraphBuilder {
     return outputs
   }
 
-  /** Adds the node as it is, under its own names. */
+  /** Appends the node unchanged, keeping its names. */
   append(node: Node): void {
     this.nodes.push(node)
   }
 
-  /** The node that `add` made for this value. */
+  /** Returns the node that produces this value, if it was created by `add`. */
   producer(name: string): Node | undefined {
     return this.producers.get(name)
   }
@@ -129,7 +128,7 @@ export class GraphBuilder {
     this.shapes.set(name, shape)
   }
 
-  /** Known for inputs, constants, and the values of the user's graph. */
+  /** Shapes are known for inputs, constants and the values of the user's graph. */
   shape(name: string): Shape {
     const shape = this.shapes.get(name)
     if (!shape) throw new Error(`unreachable: the shape of ${name} is not known`)

@@ -1,4 +1,4 @@
-/* One output of a model with several is trained, as if it were the only one. Published versions keep all. */
+/* In a model with several outputs, one is trained as if it were the only one. Published versions keep all outputs. */
 import { InferenceSession, Tensor } from '../runtime/onnx-runtime.ts'
 import { describe, expect, it } from 'vitest'
 
@@ -16,7 +16,7 @@ const SETTINGS: TrainingConfigurationInput = {
   batchSize: 2,
 }
 
-/** Beside y, what an operator without a gradient makes of a second head, and another one of y. */
+/** Adds two non-differentiable outputs: one from a second head and one computed from y. */
 const PARTS = {
   nodes: [
     ...MLP.nodes,
@@ -33,7 +33,7 @@ const compiled = (of: Model, output?: string) =>
   compileTraining(of, { ...SETTINGS, ...(output !== undefined && { output }) })
 
 describe('a model with several outputs', () => {
-  it('trains the one that is named as if it were alone', async () => {
+  it('trains the selected output as if it were the only one', async () => {
     const chosen = await compiled(model, 'y')
     const alone = await compiled(readModel(modelBytes(MLP)))
     expect(chosen.manifest).toEqual(alone.manifest)
@@ -41,7 +41,7 @@ describe('a model with several outputs', () => {
     expect(chosen.evaluation).toEqual(alone.evaluation)
   })
 
-  it('keeps all of them when it is published', async () => {
+  it('keeps all outputs in the published model', async () => {
     const { manifest } = await compiled(model, 'y')
     const parameters = new Uint8Array(
       Float32Array.from({ length: manifest.parameterCount }, () => 0.25).buffer,
@@ -54,9 +54,9 @@ describe('a model with several outputs', () => {
   })
 
   it.each([
-    { name: 'at once', alias: [], zeros: 'zeros' },
+    { name: 'directly', alias: [], zeros: 'zeros' },
     { name: 'through an Identity', alias: [node('Identity', ['zeros'], 'alias')], zeros: 'alias' },
-  ])('leaves alone the zeros that another one uses $name', async ({ alias, zeros }) => {
+  ])('does not overwrite a zero initializer that another output reads $name', async ({ alias, zeros }) => {
     const shared = modelBytes({
       nodes: [node('Gemm', ['x', 'w1', 'zeros'], 'y'), ...alias, node('Gemm', ['x', 'w2', zeros], 'aux')],
       initializers: { w1: weight(3, 2), w2: weight(3, 2), zeros: filled(0, 2) },
@@ -70,7 +70,7 @@ describe('a model with several outputs', () => {
     expect(aux?.data).toEqual(Float32Array.of(0, 0))
   })
 
-  it('may have an output that is a constant of the trained part', async () => {
+  it('allows an output that is a constant of the trained subgraph', async () => {
     const parts: ModelParts = {
       nodes: [
         node('Gemm', ['x', 'w1', 'zeros'], 'h'),
@@ -91,7 +91,7 @@ describe('a model with several outputs', () => {
     expect(session.outputNames).toEqual(parts.outputs)
   })
 
-  it('is refused if one is what BatchNormalization makes in training alone', async () => {
+  it('rejects a training-only output of BatchNormalization', async () => {
     const norm = {
       ...node('BatchNormalization', ['r', 'scale', 'bias', 'mean', 'variance'], 'n', {
         training_mode: int(1),
@@ -109,25 +109,25 @@ describe('a model with several outputs', () => {
 
   it.each([
     {
-      name: 'without a name',
+      name: 'no output is selected',
       output: undefined,
       want: /3 outputs \("second", "y", "third"\); `output` must name/,
     },
     {
-      name: 'with another name',
+      name: 'the selected output does not exist',
       output: 'z',
       want: /output is "z"; the model has 3 outputs \("second", "y", "third"\)/,
     },
     {
-      name: 'where the one that is named has no gradient',
+      name: 'the selected output is not differentiable',
       output: 'second',
-      want: /without a gradient: Shrink "second" \(output "second"\); leave it out/,
+      want: /without a gradient: Shrink "second" \(output "second"\); remove it from/,
     },
-  ])('is refused $name', async ({ output, want }) => {
+  ])('throws if $name', async ({ output, want }) => {
     await expect(compiled(model, output)).rejects.toThrow(want)
   })
 
-  it('may be trained if one of them can be', async () => {
+  it('is trainable if at least one output is trainable', async () => {
     await assertTrainable(model)
   })
 
@@ -138,11 +138,11 @@ describe('a model with several outputs', () => {
       want: /^no output of the model can be trained; "second" is the closest to it: .*gradient: Shrink "second"/,
     },
     {
-      name: 'fewest operators in its way',
+      name: 'fewest unsupported operators',
       outputs: ['fourth', 'second'],
       want: /; "second" is the closest to it: .*gradient: Shrink "second"/,
     },
-  ])('is refused for the one with the $name if none can be', async ({ outputs, want }) => {
+  ])('reports the output with the $name if no output is trainable', async ({ outputs, want }) => {
     const nodes = [
       ...PARTS.nodes,
       node('Hardmax', ['w3'], 'fixed'),

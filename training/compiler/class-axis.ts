@@ -1,7 +1,7 @@
 /*
- * Which axis of a classifier's output holds the classes. Softmax says it. Without a Softmax it is the axis of the last
- * convolution's channels or of the last product's columns, wherever later nodes moved it. Where neither tells, it is
- * axis 1, as in ONNX's SoftmaxCrossEntropyLoss.
+ * Finds the class axis of a classifier's output. It is the Softmax axis if there is a Softmax. Otherwise it is the
+ * channel axis of the last convolution or the column axis of the last matrix product, tracked through later nodes. The
+ * fallback is axis 1, as in ONNX's SoftmaxCrossEntropyLoss.
  */
 import type { Shape } from './builder.ts'
 import type { Discovered } from './discover.ts'
@@ -11,7 +11,7 @@ import { elementCount } from '../manifest.ts'
 import { positiveAxis } from '../operators/operator.ts'
 import type { Prepared } from './prepare.ts'
 
-/** The axis of the features that these operators make; negative ones count from the end. */
+/** The feature axis of each operator's output. Negative axes count from the end. */
 const FEATURES: Readonly<Record<string, number>> = {
   Conv: 1,
   ConvTranspose: 1,
@@ -23,7 +23,7 @@ const FEATURES: Readonly<Record<string, number>> = {
   LayerNormalization: -1,
 }
 
-/** Operators that leave every axis where it is. */
+/** Operators that preserve the position of every axis. */
 const KEEPS: ReadonlySet<string> = new Set(
   (
     'Add Sub Mul Div Sum Mean Max Min Where Log Exp Concat Slice Pad Clip Relu LeakyRelu PRelu Elu Selu Celu Gelu Tanh Sigmoid HardSigmoid ' +
@@ -32,10 +32,10 @@ const KEEPS: ReadonlySet<string> = new Set(
   ).split(' '),
 )
 
-/** 'joined': the classes share an axis with something else, and cannot be told apart. */
+/** 'joined' means that the classes were merged with another axis and cannot be separated. */
 type Axis = number | 'joined'
 
-/** The axis, or why the classes have none of their own. */
+/** Returns the class axis, or a message that explains why the classes have no axis of their own. */
 export function classAxisOf(
   prepared: Prepared,
   { shapes }: Discovered,
@@ -85,11 +85,11 @@ function isOfRank(name: string, { length }: Shape, shapes: ReadonlyMap<string, S
 
 function movedAxis(node: Node, axis: number): number | undefined {
   const order = intsOf(node, 'perm')
-  // Without an order the axes are reversed.
+  // Without `perm`, Transpose reverses the axes.
   return order ? order.indexOf(axis) : -1 - axis
 }
 
-/** The axis of `to` that holds the same elements in the same places; undefined if the one of `from` was split. */
+/** Maps an axis across a reshape from `from` to `to`. Returns undefined if the axis was split. */
 function sameAxis(from: Shape, to: Shape, axis: number): Axis | undefined {
   const size = from[axis] ?? 1
   const start = elementCount(from.slice(0, axis))

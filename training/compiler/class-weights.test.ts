@@ -27,11 +27,11 @@ async function trained(samples: Samples, changes: Partial<TrainingConfigurationI
 }
 
 describe('class weights', () => {
-  it('are balanced as scikit-learn balances them', () => {
+  it("computes balanced weights like scikit-learn's", () => {
     expect(balancedWeights([6, 3, 1, 0])).toEqual([10 / 24, 10 / 12, 10 / 4, 1])
   })
 
-  it('count a sample as often as its class weighs', async () => {
+  it('treats a class weight of 2 like duplicating the samples of that class', async () => {
     const { manifest } = await compileTraining(MODEL, settings({}))
     const [width, classes] = [manifest.input.shape[1] ?? 0, manifest.label.classes ?? 0]
     const row = (sample: number) => Array.from({ length: width }, (_, index) => Math.sin(sample * 7 + index))
@@ -49,13 +49,13 @@ describe('class weights', () => {
   })
 
   it.each([
-    { changes: { classWeights: 'Balanced' as const }, says: 'needs to know how many samples' },
+    { changes: { classWeights: 'Balanced' as const }, says: 'needs the number of samples' },
     { changes: { classWeights: [1, 2, 3, 4, 5, 6, 7] }, says: 'there are 7 classWeights' },
     {
       changes: { classWeights: [1, 2], loss: { type: 'MeanSquaredError' as const } },
-      says: 'need one class a sample',
+      says: 'need one class per sample',
     },
-  ])('are refused where $says', async ({ changes, says }) => {
+  ])('rejects invalid class weights with "$says"', async ({ changes, says }) => {
     await expect(compileTraining(MODEL, settings(changes))).rejects.toThrow(says)
   })
 })

@@ -1,27 +1,29 @@
-// What the samples of a class count in the loss of training, so that rare classes are learnt, too.
+// Per-class weights for the training loss, so that the model also learns rare classes.
 import { activationOf, type TrainingConfiguration } from '../configuration.ts'
 import { ModelError } from '../errors.ts'
 import { elementCount, type Label, type TrainingManifest } from '../manifest.ts'
 
 /**
- * Every class counts the same, all together as much as before: scikit-learn's "balanced".
- * @param counts samples of each class
+ * scikit-learn's "balanced" weights: every class gets the same total weight, and the overall sum is unchanged.
+ * @param counts number of samples per class
  */
 export function balancedWeights(counts: readonly number[]): number[] {
   const samples = counts.reduce((sum, count) => sum + count, 0)
   return counts.map((count) => (count === 0 ? 1 : samples / (counts.length * count)))
 }
 
-/** As the manifest has them; nothing where every sample counts the same. */
+/** Validates the class weights and returns the graph descriptor's field, or {} if none are configured. */
 export function classWeightsOf(
   { classWeights, loss }: TrainingConfiguration,
   { shape, classes = 2 }: Omit<Label, 'name'>,
 ): Pick<TrainingManifest, 'classWeights'> {
   if (!classWeights) return {}
   if (classWeights === 'Balanced')
-    throw new ModelError('classWeights Balanced needs to know how many samples each class has')
+    throw new ModelError('classWeights Balanced needs the number of samples in each class')
   if (!activationOf(loss) || elementCount(shape.slice(1)) !== 1)
-    throw new ModelError(`classWeights need one class a sample; loss ${loss.type} here has other labels`)
+    throw new ModelError(
+      `classWeights need one class per sample, but the labels of loss ${loss.type} have another form here`,
+    )
   if (classWeights.length !== classes)
     throw new ModelError(`there are ${classWeights.length} classWeights; the model has ${classes} classes`)
   return { classWeights }

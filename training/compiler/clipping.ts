@@ -1,6 +1,6 @@
 /*
- * Gradient clipping as torch.nn.utils has it: by the norm of all gradients together (clip_grad_norm_ with norm type
- * 2: gradients are scaled by min(1, maximum / (norm + 1e-6))), or element by element (clip_grad_value_).
+ * Gradient clipping as in torch.nn.utils. Norm (clip_grad_norm_, L2) scales all gradients by min(1, maximum / (norm +
+ * 1e-6)). Value (clip_grad_value_) clamps each element.
  */
 import type { GraphBuilder } from './builder.ts'
 import type { GradientClipping } from '../configuration.ts'

@@ -22,14 +22,14 @@ function compiled(parts: ModelParts, configuration: Partial<TrainingConfiguratio
   return compileTraining(readModel(modelBytes(parts)), { ...SGD, ...configuration })
 }
 
-/** Parameters by name: what learns, and what is state. */
+/** Maps each parameter name to whether it is trainable. */
 async function parametersOf(parts: ModelParts, configuration: Partial<TrainingConfigurationInput> = {}) {
   const { manifest } = await compiled(parts, configuration)
   return Object.fromEntries(manifest.parameters.map(({ name, trainable }) => [name, trainable]))
 }
 
-describe('a compiled model', () => {
-  it('describes itself in a manifest that survives JSON', async () => {
+describe('compileTraining', () => {
+  it('returns a graph descriptor that round-trips through JSON', async () => {
     const { manifest, initialParameters } = await compiled(MLP, { optimizer: { type: 'Adam' } })
     expect(readManifest(JSON.parse(JSON.stringify(manifest)))).toEqual(manifest)
     expect(manifest).toMatchObject({
@@ -49,12 +49,12 @@ describe('a compiled model', () => {
     expect(new Float32Array(initialParameters.buffer).subarray(0, 12)).toEqual(weight(3, 4).data)
   })
 
-  it('is the same bytes each time', async () => {
+  it('produces identical bytes on every run', async () => {
     const [first, second] = [await compiled(MLP), await compiled(MLP)]
     expect(first).toEqual(second)
   })
 
-  it('has the inputs and outputs that its manifest names, and standard operators only', async () => {
+  it('emits only standard operators, with the inputs and outputs that the descriptor names', async () => {
     const { manifest, trainingStep, evaluation } = await compiled(MLP, { evaluationBatchSize: 9 })
     const single = await compiled(MLP, { stepsPerCall: 1 })
     const step = await InferenceSession.create(trainingStep)
@@ -70,12 +70,12 @@ describe('a compiled model', () => {
     expect(sums.inputMetadata.find(({ name }) => name === 'x')).toMatchObject({ shape: [9, 3] })
     expect(sums.outputNames).toEqual(Object.values(manifest.evaluation))
     for (const bytes of [single.trainingStep, evaluation]) {
-      // Only the default domain: the reader refuses any other, and control flow, in which several steps are wrapped.
+      // readModel rejects non-default domains. It also rejects control flow, so use the single-step graph.
       expect(() => readModel(bytes)).not.toThrow()
     }
   })
 
-  it('folds what an exporter computes from shapes', async () => {
+  it('constant-folds shape computations', async () => {
     const { manifest } = await compiled({
       inputs: [x('batch', 2, 3)],
       nodes: [
@@ -97,7 +97,7 @@ describe('a compiled model', () => {
     expect(manifest.label.shape).toEqual([4, 2])
   })
 
-  it('folds a constant that only takes its type from what varies', async () => {
+  it('constant-folds a CastLike that takes only its type from a variable', async () => {
     const { manifest } = await compiled({
       nodes: [
         node('MatMul', ['x', 'w'], 'h'),
@@ -109,7 +109,7 @@ describe('a compiled model', () => {
     expect(manifest.parameters.map(({ name }) => name)).toEqual(['w'])
   })
 
-  it('takes a model that was exported for one batch size', async () => {
+  it('accepts a model exported with a fixed batch size', async () => {
     const { manifest } = await compiled({
       inputs: [x(1, 2, 3)],
       nodes: [node('Reshape', ['x', 'target'], 'flat'), node('MatMul', ['flat', 'w'], 'y')],
@@ -119,8 +119,8 @@ describe('a compiled model', () => {
   })
 })
 
-describe('what learns', () => {
-  it('is weights, while running statistics are state and the rest is constant', async () => {
+describe('parameter detection', () => {
+  it('treats weights as trainable, running statistics as state and the rest as constants', async () => {
     const parts: ModelParts = {
       nodes: [
         node('MatMul', ['x', 'w'], 'h'),
@@ -151,12 +151,12 @@ describe('what learns', () => {
     })
   })
 
-  it('leaves out what is frozen', async () => {
+  it('excludes frozen initializers', async () => {
     expect(await parametersOf(MLP, { frozen: ['w1', '*2'] })).toEqual({ b1: true })
     await expect(parametersOf(MLP, { frozen: ['w3'] })).rejects.toThrow(/frozen: "w3" matches no initializer/)
   })
 
-  it('separates initializers that an exporter merged because they start out equal', async () => {
+  it('splits initializers that an exporter deduplicated because their initial values are equal', async () => {
     const parts: ModelParts = {
       nodes: [
         node('Gemm', ['x', 'w1', 'zeros'], 'h'),
@@ -166,12 +166,12 @@ describe('what learns', () => {
       initializers: { w1: weight(3, 3), w2: weight(3, 3), zeros: filled(0, 3) },
     }
     expect(await parametersOf(parts)).toEqual({ w1: true, w2: true, 'zeros.0.2': true, 'zeros.2.2': true })
-    // As the scale of ConvNeXt's layers.
+    // Like ConvNeXt's layer scale.
     const small = { ...parts, initializers: { ...parts.initializers, zeros: filled(1e-6, 3) } }
     expect(Object.keys(await parametersOf(small))).toEqual(['w1', 'w2', 'zeros.0.2', 'zeros.2.2'])
   })
 
-  it('leaves running statistics as they are when these are frozen', async () => {
+  it('does not update frozen running statistics', async () => {
     const parts: ModelParts = {
       nodes: [
         node('MatMul', ['x', 'w'], 'h'),
@@ -195,7 +195,7 @@ describe('what learns', () => {
     )
   })
 
-  it('is nothing that only decides positions or between values: no gradient reaches it', async () => {
+  it('excludes initializers that affect only indices or conditions', async () => {
     const positions: ModelParts = {
       nodes: [
         node('MatMul', ['x', 'w'], 'h'),
@@ -222,7 +222,7 @@ describe('what learns', () => {
     ])
   })
 
-  it('follows values through operators that only move them', async () => {
+  it('tracks weights through data-movement operators', async () => {
     const parts: ModelParts = {
       nodes: [
         node('Unsqueeze', ['token', 'first'], 't'),
@@ -246,7 +246,7 @@ describe('what learns', () => {
     expect(await parametersOf(parts)).toEqual({ token: true, w: true })
   })
 
-  it('does not take the numbers of a formula, masks and initial states for weights', async () => {
+  it('does not mistake formula constants, masks or initial states for weights', async () => {
     const parts: ModelParts = {
       nodes: [
         node('Expand', ['zero', 'size'], 'initial'),
@@ -274,7 +274,7 @@ describe('what learns', () => {
     expect(await parametersOf(parts)).toEqual({ w: true, narrow: true, bias: true })
   })
 
-  it('keeps together a weight that is used twice', async () => {
+  it('keeps a weight that is used twice as one parameter', async () => {
     const parts: ModelParts = {
       nodes: [node('MatMul', ['x', 'w'], 'h'), node('MatMul', ['h', 'w'], 'y')],
       initializers: { w: weight(3, 3) },
@@ -283,8 +283,8 @@ describe('what learns', () => {
   })
 })
 
-describe('a model that cannot be trained is refused', () => {
-  it('by all operators without a gradient, where they stand and what to do', async () => {
+describe('untrainable models', () => {
+  it('lists every operator without a gradient, with its location and a remedy', async () => {
     const model = readModel(
       modelBytes({
         nodes: [
@@ -298,14 +298,14 @@ describe('a model that cannot be trained is refused', () => {
     )
     await expect(assertTrainable(model)).rejects.toThrow(ModelError)
     expect(findProblems(model)).toEqual([
-      'operator without a gradient: Det "d" (output "d") and 1 more; leave it out of the output that is trained, or write it in ' +
-        'operators of the table in training/README.md',
-      'operator without a gradient: NonZero "y" (output "y"); how many elements it makes depends on the data: multiply by a ' +
-        'mask of 0 and 1 instead',
+      'operator without a gradient: Det "d" (output "d") and 1 more; remove it from the trained output, or replace it ' +
+        'with operators listed in training/README.md',
+      'operator without a gradient: NonZero "y" (output "y"); its output size depends on the data: multiply by a mask ' +
+        'of 0 and 1 instead',
     ])
   })
 
-  it('by everything that is in the way, at once', () => {
+  it('reports all problems at once', () => {
     const parts: ModelParts = {
       inputs: [
         { ...x('batch', 'length'), type: 'float64' },
@@ -325,7 +325,7 @@ describe('a model that cannot be trained is refused', () => {
 
   const refused: { name: string; parts: ModelParts; want: RegExp }[] = [
     {
-      name: 'with a convolution of four dimensions',
+      name: 'with a 4-D convolution',
       parts: {
         inputs: [x('batch', 1, 3, 3, 3, 3)],
         nodes: [node('Conv', ['x', 'w'], 'y', { kernel_shape: ints([2, 2, 2, 2]) })],
@@ -342,7 +342,7 @@ describe('a model that cannot be trained is refused', () => {
       },
       { attribute: 'keep_aspect_ratio_policy', value: 'not_larger', want: /only stretch is supported/ },
     ].map(({ attribute, value, want }) => ({
-      name: `with Resize and its ${attribute} ${value}`,
+      name: `with a Resize whose ${attribute} is ${value}`,
       parts: {
         inputs: [x('batch', 1, 2, 2)],
         nodes: [
@@ -354,7 +354,7 @@ describe('a model that cannot be trained is refused', () => {
       want,
     })),
     {
-      name: 'with a random operator without a gradient where a constant would be',
+      name: 'with a non-differentiable random operator that has only constant inputs',
       parts: {
         nodes: [
           node('Multinomial', ['shares'], 'class', { dtype: int(6) }),
@@ -391,13 +391,13 @@ describe('a model that cannot be trained is refused', () => {
       want: /dimension 1 is "length", and only the batch may vary; fix it, .* --size length=128/,
     },
   ]
-  it.each(refused)('$name', async ({ parts, want }) => {
+  it.each(refused)('rejects a model $name', async ({ parts, want }) => {
     await expect(assertTrainable(readModel(modelBytes(parts)))).rejects.toThrow(want)
     await expect(compiled(parts)).rejects.toThrow(want)
   })
 
   it.each(['MaxPool', 'AveragePool'])(
-    'with a %s whose last window would begin behind the input',
+    'rejects a %s whose last window would start past the end of the input',
     async (op) => {
       const attributes = {
         kernel_shape: ints([2]),
@@ -411,7 +411,7 @@ describe('a model that cannot be trained is refused', () => {
         initializers: { w: weight(1, 1, 5) },
       }
       await expect(compiled(parts)).rejects.toThrow(
-        `${op} "y" (output "y"): with ceil_mode its last window along spatial dimension 0 would begin behind the input`,
+        `${op} "y" (output "y"): with ceil_mode its last window along spatial dimension 0 would start past the end of the input`,
       )
       const covered = { ...attributes, strides: ints([2]) }
       const nodes = [node('Mul', ['x', 'w'], 'h'), node(op, ['h'], 'y', covered)]
@@ -419,12 +419,12 @@ describe('a model that cannot be trained is refused', () => {
     },
   )
 
-  it('when its shapes do not fit together', async () => {
+  it('rejects a model with incompatible shapes', async () => {
     const parts = { ...MLP, initializers: { ...MLP.initializers, w2: weight(5, 2) } }
     await expect(compiled(parts)).rejects.toThrow(/ONNX Runtime does not accept the model|does not run/)
   })
 
-  it('when a node fails on the way, by its name and without the places of the runtime’s sources', async () => {
+  it('names the failing node and omits ONNX Runtime source locations', async () => {
     const nodes = [
       node('ConstantOfShape', ['sides'], 'zeros'),
       node('ReduceSum', ['zeros'], 'sum', { keepdims: int(0) }),
@@ -437,14 +437,14 @@ describe('a model that cannot be trained is refused', () => {
     )
   })
 
-  it('when a value would be too large to hold, before anything runs', async () => {
+  it('rejects an oversized value before running the model', async () => {
     const parts: ModelParts = {
       inputs: [x('batch', 1, 3)],
       nodes: [
         node('MatMul', ['x', 'w'], 'h'),
         node('MatMul', ['column', 'row'], 'big'),
         node('Add', ['h', 'big'], 'sum'),
-        // A target shape that is only known by running.
+        // The target shape is known only at run time.
         node('Shape', ['sum'], 'shape'),
         node('Identity', ['shape'], 'same'),
         node('Reshape', ['sum', 'same'], 'y'),
@@ -454,7 +454,7 @@ describe('a model that cannot be trained is refused', () => {
     await expect(compiled(parts)).rejects.toThrow(/value "big" has shape \[100000, 100000\]/)
   })
 
-  it('when the batch does not come out first', async () => {
+  it('rejects an output whose first axis is not the batch', async () => {
     const parts: ModelParts = {
       nodes: [node('MatMul', ['x', 'w'], 'h'), node('Transpose', ['h'], 'y')],
       initializers: { w: weight(3, 2) },
@@ -463,7 +463,7 @@ describe('a model that cannot be trained is refused', () => {
   })
 })
 
-describe('the loss', () => {
+describe('loss validation', () => {
   const ending = (op: string): ModelParts => ({
     ...MLP,
     nodes: [...MLP.nodes.slice(0, 2), node('Gemm', ['r', 'w2', 'b2'], 'z'), node(op, ['z'], 'y')],
@@ -480,11 +480,11 @@ describe('the loss', () => {
       loss: 'BinaryCrossEntropy',
       want: /does not fit a model that ends in Softmax.*use SoftmaxCrossEntropy/,
     },
-  ] as const)('$loss does not fit a model that ends in $op', async ({ op, loss, want }) => {
+  ] as const)('rejects $loss for a model that ends in $op', async ({ op, loss, want }) => {
     await expect(compiled(ending(op), { loss: { type: loss } })).rejects.toThrow(want)
   })
 
-  it('SoftmaxCrossEntropy needs a Softmax over the classes', async () => {
+  it('rejects SoftmaxCrossEntropy if the Softmax runs over the batch axis', async () => {
     const parts = { ...MLP, nodes: [...MLP.nodes.slice(0, 2), node('Gemm', ['r', 'w2', 'b2'], 'z')] }
     const ended = { ...parts, nodes: [...parts.nodes, node('Softmax', ['z'], 'y', { axis: int(0) })] }
     await expect(compiled(ended, { loss: { type: 'SoftmaxCrossEntropy' } })).rejects.toThrow(
@@ -492,7 +492,7 @@ describe('the loss', () => {
     )
   })
 
-  it('takes off the last activation only, also through a change of shape', async () => {
+  it('strips only a final activation, even if a Reshape follows it', async () => {
     const parts: ModelParts = {
       ...MLP,
       nodes: [
@@ -516,7 +516,7 @@ describe('the loss', () => {
     expect(await operators({ ...parts, nodes: reused })).toContain('Sigmoid')
   })
 
-  it('SoftmaxCrossEntropy takes classes at many positions, along axis 1', async () => {
+  it('supports per-position classes along axis 1 with SoftmaxCrossEntropy', async () => {
     const parts: ModelParts = {
       inputs: [x('batch', 2, 5)],
       nodes: [node('Conv', ['x', 'w'], 'z'), node('Softmax', ['z'], 'y', { axis: int(1) })],
@@ -524,7 +524,7 @@ describe('the loss', () => {
     }
     const trainer = await LocalTrainer.load(await compiled(parts, { loss: { type: 'SoftmaxCrossEntropy' } }))
     expect(trainer.manifest.label).toMatchObject({ shape: [4, 5], type: 'int32', classes: 3 })
-    // Every logit is 0: each class has a third, and the first of equal ones is predicted.
+    // All logits are 0, so each class has probability 1/3 and ArgMax picks the first.
     const samples = {
       x: new Float32Array(20).fill(1),
       y: Int32Array.of(0, 0, 0, 0, 1, 0, 2, 2, 2, 2),
@@ -536,13 +536,13 @@ describe('the loss', () => {
     expect(metrics.accuracy).toBeCloseTo((4 / 5 + 1 / 5) / 2)
     const request = { parameters, samples, epochs: 1, learningRate: 1, seed: 1 }
     const trained = await trainer.trainEpochs(request)
-    // Labels 0, 1 and 2 have 5, 1 and 4 of 10 positions; each input is 1.
+    // Labels 0, 1 and 2 occur at 5, 1 and 4 of the 10 positions. Every input is 1.
     const want = [5, 5, 1, 1, 4, 4].map((count) => count / 10 - 1 / 3)
     for (const [index, value] of want.entries()) expect(trained.parameters[index]).toBeCloseTo(value)
     await trainer.close()
   })
 
-  it('SoftmaxCrossEntropy needs classes', async () => {
+  it('rejects SoftmaxCrossEntropy with fewer than two classes', async () => {
     const parts = { ...MLP, initializers: { ...MLP.initializers, w2: weight(4, 1), b2: weight(1) } }
     await expect(compiled(parts, { loss: { type: 'SoftmaxCrossEntropy' } })).rejects.toThrow(
       /needs an output of shape \[batch, classes\] or .* with 2 or more classes; the model's is \[batch, 1\]/,
@@ -550,7 +550,7 @@ describe('the loss', () => {
   })
 })
 
-describe('the configuration', () => {
+describe('configuration validation', () => {
   it.each([
     { change: { batchSize: 0 }, want: /batchSize/ },
     { change: { loss: { type: 'Hinge' } }, want: /loss/ },
@@ -566,7 +566,7 @@ describe('the configuration', () => {
       want: /objective Scaffold needs optimizer SGD/,
     },
     { change: { gradientClipping: { type: 'Norm', maximum: 0 } }, want: /gradientClipping.maximum/ },
-  ])('is refused with $change', async ({ change, want }) => {
+  ])('rejects $change', async ({ change, want }) => {
     const configuration = { ...SGD, ...change } as TrainingConfigurationInput
     await expect(compileTraining(readModel(modelBytes(MLP)), configuration)).rejects.toThrow(want)
   })

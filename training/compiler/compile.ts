@@ -1,7 +1,7 @@
 /*
- * Compiles a model into two graphs of standard ONNX operators: a training step (forward, loss, backward,
- * optimiser) and an evaluation. Both have fixed sizes. The result depends on the model and the configuration
- * alone: compiling twice gives the same bytes.
+ * Compiles a model into two fixed-size graphs of standard ONNX operators: a training step (forward, loss, backward,
+ * optimizer) and an evaluation graph. The output is deterministic: the same model and configuration give the same
+ * bytes.
  */
 import { layoutOf, writeBase } from '../adapters/base.ts'
 import { readingBase } from '../adapters/base-readers.ts'
@@ -32,19 +32,19 @@ import { type CompiledStep, compileGpuStep, compileStep } from './training-step.
 import { COMPILED_OPSET, writeModel } from '../model/write.ts'
 
 export interface CompiledModel {
-  /** An ONNX file: one training step. */
+  /** ONNX file of the training step. */
   trainingStep: Uint8Array
-  /** An ONNX file: sums of loss and metrics over a batch. */
+  /** ONNX file that sums loss and metrics over a batch. */
   evaluation: Uint8Array
-  /** With adapters: the weights that do not learn, as `manifest.base` lists them. */
+  /** With adapters: the frozen weights, laid out as in `manifest.base`. */
   base?: Uint8Array
-  /** An ONNX file: the step that `manifest.gpu` describes. */
+  /** ONNX file of the step that `manifest.gpu` describes. */
   gpuStep?: Uint8Array
   manifest: TrainingManifest
-  /** The model's own parameters: float32 little-endian, in manifest order. */
+  /** The model's initial parameters: little-endian float32, in graph descriptor order. */
   initialParameters: Uint8Array
   report: CompileReport
-  /** The model trains, but probably not as intended. The report lists these first among its hints. */
+  /** Signs that the model will train, but probably not as intended. The report lists them before its other hints. */
   warnings: string[]
 }
 
@@ -109,15 +109,15 @@ export async function compileTraining(
 interface Graphs {
   training: CompiledStep
   evaluation: CompiledEvaluation
-  /** Bytes, estimated. */
+  /** Estimated memory use in bytes. */
   memory: number
 }
 
-/** Tries one plan after another until one stays below the limit. */
+/** Tries the memory plans in order and returns the first that fits the limit. */
 async function compileWithin(limit: number | undefined, subject: Subject): Promise<Graphs> {
   const { prepared, settings } = subject
   const asItIs = await compileBy(UNLIMITED, subject, await evaluationFor(subject, settings.batchSize))
-  if (!asItIs) throw new Error('unreachable: the plan without a limit cuts nothing')
+  if (!asItIs) throw new Error('unreachable: the unlimited memory plan always compiles')
   if (limit === undefined || asItIs.memory <= limit) return asItIs
   const evaluation = await smallEvaluation(limit, asItIs.evaluation, subject)
   const nature = {
@@ -153,7 +153,8 @@ async function compileBy(
 }
 
 /**
- * Compiles for threads that divide each batch. Undefined where that does not pay, or takes more memory than the limit.
+ * Compiles for data-parallel threads that each take a shard of the batch. Returns undefined if sharding would not be
+ * faster or would exceed the memory limit.
  */
 async function compileInShards(
   { whole, prepared, settings }: Subject,
@@ -165,7 +166,7 @@ async function compileInShards(
   if (shards === 1) return undefined
   const batchSize = Math.ceil(settings.batchSize / shards)
   const discovered = await discover(whole, batchSize).catch((error: unknown) => {
-    // The model runs with whole batches only.
+    // The model runs only with the full batch size.
     if (error instanceof ModelError) return undefined
     throw error
   })
@@ -181,7 +182,7 @@ async function compileInShards(
   return { ...graphs, shards }
 }
 
-/** Follows the CPU's plan, so that a memory limit bounds the activations on a GPU, too. */
+/** Reuses the CPU's memory plan, so that a memory limit also bounds activations on a GPU. */
 async function compileForGpu(
   { prepared, discovered, settings }: Subject,
   plan: MemoryPlan,
@@ -197,10 +198,10 @@ function mixesRows({ parameters }: Prepared): boolean {
   return parameters.some(({ trainable }) => !trainable)
 }
 
-/** The share of a memory limit that evaluation may take, unless its batch size is given. */
+/** Fraction of the memory limit that evaluation may use, unless evaluationBatchSize is set. */
 const EVALUATION_SHARE = 0.1
 
-/** Halves the batch until evaluation takes little of the limit. The result does not depend on the size of a batch. */
+/** Halves the evaluation batch until it fits its share of the limit. Results do not depend on the batch size. */
 async function smallEvaluation(
   limit: number,
   asItIs: CompiledEvaluation,

@@ -1,13 +1,13 @@
 /*
- * Estimates what a step costs, from the shapes of its values, and so how many steps a call should take: many where a
- * call costs as much as a step, one where that does not matter. A call blocks its thread, so it must end within seconds
- * on a machine that is ten times slower than a server.
+ * Estimates the cost of a step from its shapes and derives the steps per call: many if call overhead is comparable to a
+ * step, otherwise one. A call blocks its thread, so it must finish within seconds even on a machine ten times slower
+ * than a server.
  */
 import { type Graph, intOf, type Node } from '../model/graph.ts'
 import type { Inferred } from '../model/infer.ts'
 import { elementCount } from '../manifest.ts'
 
-/** Fitted to one core of a server: to start an operator, to multiply and add, to write an element. */
+/** Fitted on one server core: overhead per operator, multiply-add rate and element write rate. */
 const NODE_MICROSECONDS = 2
 const PRODUCTS_A_MICROSECOND = 25_000
 const ELEMENTS_A_MICROSECOND = 1000
@@ -15,11 +15,11 @@ const ELEMENTS_A_MICROSECOND = 1000
 const CALL_MICROSECONDS = 250_000
 const STEPS_LIMIT = 64
 /**
- * From this many parameters on, the host is faster with an optimiser that keeps state. A graph passes over memory for
- * each of the optimiser's operators. The host passes once, but copies the gradients and needs a call for each step.
+ * From this parameter count up, a stateful optimizer is faster on the host. The graph makes one memory pass per
+ * optimizer operator. The host makes one pass in total, but copies the gradients and needs a call per step.
  */
 const PARAMETERS_FOR_HOST = 250_000
-/** Elements of random numbers that a call may hold. */
+/** Maximum number of random values per call. */
 const PER_STEP_ELEMENTS = 2 ** 22
 
 type Shapes = ReadonlyMap<string, Inferred>
@@ -28,7 +28,7 @@ export function stepMicroseconds(graph: Graph, shapes: Shapes): number {
   return graph.nodes.reduce((total, node) => total + nodeMicroseconds(node, shapes), 0)
 }
 
-/** Either 1, or as many steps as fit into a call of about a tenth of a second. (The estimates are high.) */
+/** Returns 1, or as many steps as fit in about 0.1 s. (The cost estimates are too high, hence the larger budget.) */
 export function stepsPerCall(microseconds: number, elementsPerStep: number): number {
   const byTime = Math.floor(CALL_MICROSECONDS / microseconds)
   const bySize = Math.floor(PER_STEP_ELEMENTS / elementsPerStep)
@@ -36,7 +36,7 @@ export function stepsPerCall(microseconds: number, elementsPerStep: number): num
   return steps >= 8 ? steps : 1
 }
 
-/** Whether the host should take the optimiser's step, even if a call could take several steps. */
+/** Whether the host should run the optimizer step even though a call could run several steps. */
 export function isFasterOnHost(parameters: number, keepsState: boolean): boolean {
   return keepsState && parameters >= PARAMETERS_FOR_HOST
 }
@@ -48,7 +48,7 @@ function nodeMicroseconds(node: Node, shapes: Shapes): number {
   )
 }
 
-/** Multiplications and additions of matrix products and convolutions. */
+/** Counts the multiply-adds of a matrix product or convolution. */
 function products(node: Node, shapes: Shapes): number {
   const [left = '', right = ''] = node.inputs
   const made = countOf(shapes, node.outputs[0] ?? '')

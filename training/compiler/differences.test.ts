@@ -1,6 +1,6 @@
 /*
- * Gradients of nodes that nobody chose, family by family, against differences of the operators themselves. The same
- * families run in their ten thousands by `make fuzz`.
+ * Checks the gradients of randomly generated nodes against finite differences, one operator family at a time. `make
+ * fuzz` runs the same generators for tens of thousands of cases.
  */
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
@@ -14,18 +14,18 @@ import { describeMismatch } from '../testing/node-case.ts'
 const CASES = 60
 
 describe.each(FAMILIES)('gradients of $name', ({ cases }) => {
-  it('equal differences', async () => {
+  it('matches finite differences', async () => {
     const drawn = fc.sample(cases, { numRuns: CASES, seed: 20_260_823 })
     expect((await mismatches(drawn)).map(describeMismatch)).toEqual([])
   })
 })
 
-describe('the families', () => {
-  /** Tested by their golden cases alone; random numbers by how they are spread. */
+describe('operator family generators', () => {
+  /** Covered only by golden cases or, for random operators, by distribution tests. */
   const ELSEWHERE =
     'Dropout GlobalAveragePool GlobalMaxPool Identity RandomUniform RandomUniformLike RandomNormal RandomNormalLike Bernoulli'
 
-  it('have cases of every other operator with a gradient', () => {
+  it('covers every remaining differentiable operator', () => {
     const drawn = new Set(
       FAMILIES.flatMap(({ cases }) => fc.sample(cases, { numRuns: 2000, seed: 1 }).map(({ op }) => op)),
     )

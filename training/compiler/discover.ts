@@ -1,7 +1,7 @@
 /*
- * The discovery run. ONNX Runtime loads the user's graph with a fixed batch size and runs it once on zeros. That tells
- * all shapes, and the values that never vary. Before it runs, the shapes that the runtime infers are held against the
- * limits.
+ * The discovery run: ONNX Runtime loads the user's graph with a fixed batch size and runs it once on zeros, which
+ * yields all shapes and all constant values. Statically inferred shapes are checked against the size limit before the
+ * run.
  */
 import * as ort from '../runtime/onnx-runtime.ts'
 
@@ -30,7 +30,7 @@ export interface Discovered {
   constants: Map<string, TensorValue>
 }
 
-/** Elements of one value of the graph. */
+/** Maximum number of elements in one graph value. */
 const ELEMENT_LIMIT = 2 ** 28
 
 export async function discover(prepared: Prepared, batchSize: number): Promise<Discovered> {
@@ -60,7 +60,7 @@ async function discoverAt(prepared: Prepared, model: Model, batchSize: number): 
   return discovered
 }
 
-/** Runs `model`, the prepared one at this batch size. Does not check the batch of the output. */
+/** Runs `model`, which is the prepared model resized to `batchSize`. Does not check the output's batch axis. */
 export async function observe(prepared: Prepared, model: Model, batchSize: number): Promise<Discovered> {
   const parameters = [...prepared.parameters, ...prepared.base]
   const inputs = sizedInputs(prepared.inputs, batchSize)
@@ -80,7 +80,7 @@ export async function observe(prepared: Prepared, model: Model, batchSize: numbe
   return { shapes, types, constants }
 }
 
-/** The values that vary: the first output of every node, and its other outputs if they are used. */
+/** Lists the non-constant values: the first output of every node, plus any other outputs that are used. */
 function observable({ model, nodes }: Prepared): string[] {
   const used = new Set([...model.outputs.map(({ name }) => name), ...nodes.flatMap(({ inputs }) => inputs)])
   return nodes
@@ -101,7 +101,7 @@ interface Wanted {
   values: readonly string[]
 }
 
-/** Makes weights inputs: their values say nothing of shapes, and the runtime would hold them two or three times. */
+/** Turns weights into inputs. Their values do not affect shapes, and ONNX Runtime would keep two or three copies. */
 function withoutWeights(model: Model, parameters: Prepared['parameters']): Weightless {
   const learning = new Map<string, TensorValue>()
   for (const { initializer, value, uses } of parameters) if (!uses) learning.set(initializer, value)
@@ -136,7 +136,7 @@ async function runOnZeros(model: Weightless, given: readonly SizedInput[], wante
   }
 }
 
-/** All weights are the same zeros. */
+/** All weights share one buffer of zeros. */
 function zerosFor(inputs: readonly SizedInput[], weights: readonly SizedInput[]): Record<string, ort.Tensor> {
   const largest = Math.max(0, ...weights.map(({ shape }) => elementCount(shape)))
   const shared = new Float32Array(largest)
@@ -156,9 +156,9 @@ function pick({ initializers, nodes }: Model): Pick<Model, 'initializers' | 'nod
   return { initializers, nodes }
 }
 
-/** @param file its bytes or its path */
+/** @param file the model's bytes or path */
 export async function load(file: Uint8Array | string): Promise<ort.InferenceSession> {
-  // Unoptimised: optimisation would run constant parts before their sizes have been checked.
+  // Disable optimization, which would evaluate constant subgraphs before their sizes are checked.
   const options = { ...QUIET, graphOptimizationLevel: 'disabled' } as const
   try {
     return await (typeof file === 'string'
@@ -205,7 +205,8 @@ function elementTypes(session: ort.InferenceSession, names: readonly string[]): 
 }
 
 /**
- * The shapes that the runtime is sure of, held against the limits. An empty shape may also mean that it knows nothing.
+ * Returns the fully inferred shapes and checks them against the size limit. Skips empty shapes, which can also mean
+ * "unknown".
  */
 function inferredShapes(session: ort.InferenceSession): Map<string, Shape> {
   const shapes = new Map<string, Shape>()
@@ -243,10 +244,10 @@ function isElementType(type: string): type is ElementType {
   return ELEMENT_TYPES.some((known) => known === type)
 }
 
-/** The runtime's message: the node, then a place in the runtime's sources (left out), then what is wrong. */
+/** Matches the start of an ONNX Runtime error: the node, then an optional C++ source location. */
 const FAILED_NODE = /^.* running (\w+) node\. Name:'([^']*)' Status Message: (?:\/\S+:\d+ .*?\) )?/
 
-/** Leaves out where the runtime was, and keeps what is wrong. */
+/** Formats an ONNX Runtime error without its C++ source location. */
 export function messageOf(error: unknown): string {
   const said = error instanceof Error ? error.message : String(error)
   const text = said.replace(FAILED_NODE, 'node "$2" ($1): ').trim()

@@ -1,7 +1,4 @@
-/*
- * The forward pass of a compiled graph, for training or for evaluation, with a record of how gradients flow
- * back through it.
- */
+/* Emits the forward pass of a training or evaluation graph, and records each node's backward function. */
 import { GraphBuilder, type Shape } from './builder.ts'
 import type { Discovered } from './discover.ts'
 import type { ElementType, Node } from '../model/graph.ts'
@@ -22,12 +19,12 @@ export interface Forward {
   input: TrainingManifest['input']
   /** The graph input [batch] of sample weights. */
   sampleWeight: string
-  /** The graph inputs that are the same for all samples. */
+  /** The graph inputs that do not depend on the sample. */
   weights: ReadonlySet<string>
   steps: { node: Node; backward: Backward }[]
   /** Element types of the values of the user's graph. */
   types: ReadonlyMap<string, ElementType>
-  /** State parameters → their new values. */
+  /** Maps each state parameter to its new value. */
   newState: Map<string, string>
   uniforms: { name: string; shape: Shape }[]
 }
@@ -64,7 +61,7 @@ export function emitForward(prepared: Prepared, discovered: Discovered, mode: Em
   const emitter = emitterFor(prepared, discovered, forward)
   for (const node of nodes) {
     const operator = OPERATORS.get(node.op)
-    if (!operator) throw new Error(`unreachable: ${node.op} was refused before`)
+    if (!operator) throw new Error(`unreachable: unsupported operator ${node.op} passed validation`)
     forward.steps.push({ node, backward: operator.emit(node, emitter) })
   }
   return forward

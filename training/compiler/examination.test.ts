@@ -1,4 +1,4 @@
-/* `inspect` says the same of a model as compiling it does, also of unusual graphs. */
+/* `inspect` and the compiler must agree on whether a model is trainable, even for unusual graphs. */
 import { expect, it } from 'vitest'
 
 import { compileTraining } from './compile.ts'
@@ -9,7 +9,7 @@ import { readModel } from '../model/model.ts'
 import { Random } from '../runtime/random.ts'
 import { MLP, modelBytes, node, weight } from '../testdata/models.ts'
 
-/** Steps that train, that do not, that mix the rows, and that fit in some places only. */
+/** A mix of nodes: differentiable, non-differentiable, row-mixing, and valid only for some shapes. */
 const STEPS: readonly ((from: string, to: string) => Node)[] = [
   (from, to) => node('Relu', [from], to),
   (from, to) => node('MatMul', [from, 'square'], to),
@@ -33,7 +33,7 @@ function randomModel(random: Random): Uint8Array {
   return modelBytes({ ...MLP, nodes, initializers, output: 'h4' })
 }
 
-it('inspecting a random model and compiling it agree', async () => {
+it('inspection and compilation agree on whether a random model is trainable', async () => {
   const random = new Random(1)
   const answers = { yes: 0, no: 0 }
   for (let index = 0; index < 60; index++) {

@@ -1,6 +1,6 @@
 /*
- * Whether a model can be trained, before a campaign's settings are known. If the graph itself shows no problem, the model
- * is compiled with a batch size that it runs with.
+ * Checks whether a model is trainable before a campaign's settings are known. If static checks find no problem, the
+ * model is trial-compiled with a batch size that it supports.
  */
 import { BatchSizeError } from './batch-size.ts'
 import { compileTraining } from './compile.ts'
@@ -10,7 +10,7 @@ import type { Model } from '../model/model.ts'
 import { findProblems, listedProblems, withOutput } from './prepare.ts'
 
 export interface Examination {
-  /** Everything that keeps the model's one output from being trained, a sentence each. */
+  /** One message per problem that prevents training the model's single output. */
   readonly problems: string[]
   readonly warnings: string[]
 }
@@ -30,7 +30,7 @@ export async function examine(model: Model, frozen: readonly string[] = []): Pro
 /** Returns the warnings. */
 async function compileOnce(model: Model, frozen: readonly string[], size: number): Promise<string[]> {
   const compile = async (batchSize: number): Promise<string[]> => {
-    // A loss that takes an output of any form.
+    // This loss accepts an output of any shape.
     const loss = { type: 'MeanSquaredError' } as const
     const settings = { loss, optimizer: { type: 'SGD' } as const, batchSize, frozen: [...frozen] }
     return (await compileTraining(model, settings)).warnings
@@ -46,8 +46,7 @@ async function compileOnce(model: Model, frozen: readonly string[], size: number
 }
 
 /**
- * Throws a ModelError that names everything in the way. One output that can be trained is enough: a configuration
- * chooses it.
+ * Throws a ModelError that lists all problems. One trainable output is enough, because the configuration can select it.
  */
 export async function assertTrainable(model: Model): Promise<void> {
   const refusals: { name: string; count: number; text: string }[] = []
@@ -56,7 +55,7 @@ export async function assertTrainable(model: Model): Promise<void> {
     if (problems.length === 0) return
     refusals.push({ name, count: problems.length, text: listedProblems(problems) })
   }
-  // A problem may name several operators: of equally many, the shorter ones.
+  // One problem may list several operators, so break ties by message length.
   const [least] = refusals.sort((a, b) => a.count - b.count || a.text.length - b.text.length)
   const text = least?.text ?? listedProblems(findProblems(model))
   throw new ModelError(

@@ -1,12 +1,12 @@
 /*
- * The gradient of one parameter on its way from the backward pass to the optimiser, and the scaled sum that most rules
+ * The per-parameter gradient passed from the backward pass to the optimizer, and the scaled sum that most update rules
  * need.
  */
 import type { GraphBuilder, Shape } from './builder.ts'
 import { ModelError } from '../errors.ts'
 import { float, type Node, quoted } from '../model/graph.ts'
 
-/** A parameter that learns, with the value in the graph that is its gradient. */
+/** A trainable parameter and the name of its gradient in the graph. */
 export interface Trainable {
   name: string
   shape: Shape
@@ -17,20 +17,20 @@ export function gradientOf(gradients: ReadonlyMap<string, string>, name: string)
   const gradient = gradients.get(name)
   if (gradient !== undefined) return gradient
   throw new ModelError(
-    `no gradient reaches ${quoted(name)}: what it is used for is not differentiable; freeze it, or leave it out`,
+    `no gradient reaches ${quoted(name)}: it is used only in non-differentiable operations; freeze it or remove it`,
   )
 }
 
 export interface Scaled {
   value: string
   factor: number
-  /** What to name the result after. */
+  /** Base name for the result. */
   base?: string
 }
 
 /**
- * gradient + factor · value. If a matrix product makes the gradient, it also adds the value, which saves two passes
- * over memory.
+ * Emits gradient + factor · value. If a Gemm produces the gradient, the addition is fused into it, which saves two
+ * passes over memory.
  */
 export function plusScaled(builder: GraphBuilder, gradient: string, { value, factor, base }: Scaled): string {
   const product = plainProduct(builder, gradient)
@@ -43,7 +43,7 @@ export function plusScaled(builder: GraphBuilder, gradient: string, { value, fac
   return builder.add('Add', [scaled, gradient], {}, base)
 }
 
-/** The matrix product that makes this value, if there is one and it has no summand yet. */
+/** Returns the Gemm that produces this value, provided that it has no bias input yet. */
 export function plainProduct(builder: GraphBuilder, gradient: string): Node | undefined {
   const node = builder.producer(gradient)
   return node?.op === 'Gemm' && node.inputs.length === 2 ? node : undefined

@@ -1,6 +1,6 @@
 /*
- * Every operator's value and gradients, over its attributes, against what PyTorch computes in float64
- * (testdata/make_operators.py), through ONNX Runtime in float32.
+ * Checks every operator's float32 outputs and gradients, across its attributes, against float64 results from PyTorch
+ * (testdata/make_operators.py).
  */
 import { readFileSync } from 'node:fs'
 
@@ -23,7 +23,7 @@ import { LACKS_GPU_PROVIDER } from '../testing/gpu.ts'
 
 const numbers = z.array(z.number())
 const Values = z.object({ shape: numbers, data: numbers })
-/** A number or a list is float32, null an input that is absent. */
+/** A number or list is float32. null is an omitted input. */
 const Constant = z.union([
   z.number(),
   z.null(),
@@ -38,7 +38,7 @@ const Case = z.object({
   attributes: z.record(z.string(), GivenAttribute),
   inputs: z.array(Values),
   constants: z.record(z.string(), Constant),
-  /** null: an output that is not used. */
+  /** null marks an unused output. */
   outputs: z.array(Values.extend({ dy: numbers.optional() }).nullable()),
   gradients: z.array(numbers.nullable()),
   opset: z.number().optional(),
@@ -58,33 +58,33 @@ const cases = FILES.flatMap((file) =>
     .map((line) => Case.parse(JSON.parse(line))),
 )
 
-/** Relative to the largest element, as float32 sums cannot do better for small ones. */
+/** Relative to the largest element, because float32 sums are no more accurate for small elements. */
 const TOLERANCE = 2e-6
 
-describe('the gradient of', () => {
-  it.each(cases)('$name', async (given) => {
+describe('operator gradients', () => {
+  it.each(cases)('matches PyTorch for $name', async (given) => {
     expect(await errorOf(given, 'CPU')).toBeLessThan(TOLERANCE)
   })
 })
 
-/** What gpu/ rewrites, or keeps from the GPU. */
+/** Cases that are lowered differently for the GPU or kept on the CPU. */
 const OWN_WAYS =
   /^(MaxPool (overlapping, |3-D over|1-D dilated|padded with)|GlobalMaxPool 2|LogSoftmax axis 1|Sum |Sign|BatchNormalization of rows|Slice backwards|Conv.*9 channels, |Conv 3-D dep|ConvTranspose 3-D)/
 
-describe.skipIf(LACKS_GPU_PROVIDER)('on a GPU, the gradient of', () => {
-  it.each(cases.filter(({ name }) => OWN_WAYS.test(name)))('$name', async (given) => {
+describe.skipIf(LACKS_GPU_PROVIDER)('operator gradients on a GPU', () => {
+  it.each(cases.filter(({ name }) => OWN_WAYS.test(name)))('matches PyTorch for $name', async (given) => {
     expect(await errorOf(given, 'GPU')).toBeLessThan(10 * TOLERANCE)
   })
 })
 
-describe('the golden files', () => {
-  it('have a case for every supported operator', () => {
+describe('golden files', () => {
+  it('covers every supported operator', () => {
     const tested = new Set(cases.map(({ op }) => op))
     expect([...OPERATORS.keys()].filter((op) => !tested.has(op))).toEqual([])
   })
 })
 
-/** The largest among outputs, gradients and new state. */
+/** Returns the largest error across outputs, gradients and new state. */
 async function errorOf(given: Case, device: 'CPU' | 'GPU'): Promise<number> {
   const run = await runCase(given, device)
   const valuesOf = (index: number): number[] =>
@@ -98,7 +98,7 @@ async function errorOf(given: Case, device: 'CPU' | 'GPU'): Promise<number> {
   )
 }
 
-/** The case as a graph of one node whose inputs are all parameters, so that each gets a gradient. */
+/** Runs the case as a single-node graph whose inputs are all parameters, so that each gets a gradient. */
 function runCase(given: Case, device: 'CPU' | 'GPU'): Promise<GraphRun> {
   const inputs: string[] = []
   const constants: Record<string, TensorValue> = {}
@@ -136,7 +136,7 @@ function runCase(given: Case, device: 'CPU' | 'GPU'): Promise<GraphRun> {
   })
 }
 
-/** Inputs that learn take the positions that constants leave. */
+/** Trainable inputs fill the positions not taken by constants. */
 function firstFree(inputs: readonly string[]): number {
   const free = Array.from(inputs).indexOf(undefined as unknown as string)
   return free < 0 ? inputs.length : free

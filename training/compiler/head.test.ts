@@ -1,6 +1,6 @@
 /*
- * A classifier may end in logits, in probabilities or in their logarithms, as operators or written out. The classes may be on any axis,
- * and be moved afterwards. The loss is that of the plain form, or the compiler warns.
+ * A classifier may output logits, probabilities or log-probabilities, from one operator or a formula, with the classes
+ * on any axis. The loss must equal that of the plain logits, or the compiler must warn.
  */
 import { describe, expect, it } from 'vitest'
 
@@ -15,7 +15,7 @@ import { modelBytes, type ModelParts, node, someNumbers, weight, x } from '../te
 const ROWS = 4
 const SETTINGS = { optimizer: { type: 'SGD' }, batchSize: ROWS } as const
 
-/** Loss and accuracy on made-up samples, all of a sample's labels being the same. */
+/** Returns loss and accuracy on synthetic samples whose labels are equal at all positions. */
 async function judged(parts: ModelParts, type: 'SoftmaxCrossEntropy' | 'BinaryCrossEntropy') {
   const configuration: TrainingConfigurationInput = { ...SETTINGS, loss: { type } }
   const compiled = await compileTraining(readModel(modelBytes(parts)), configuration)
@@ -38,14 +38,14 @@ async function judged(parts: ModelParts, type: 'SoftmaxCrossEntropy' | 'BinaryCr
   return { ...metrics, warnings: compiled.warnings }
 }
 
-/** Ways to write what a classifier gives, from logits `z` to `y`. */
+/** Builds the nodes of one classifier head, from logits `z` to output `y`. */
 type Way = (axis: number) => Node[]
 const SOFTMAX: Record<string, Way> = {
   logits: () => [node('Identity', ['z'], 'y')],
   Softmax: (axis) => [node('Softmax', ['z'], 'y', { axis: int(axis) })],
   LogSoftmax: (axis) => [node('LogSoftmax', ['z'], 'y', { axis: int(axis) })],
   'log of Softmax': (axis) => [node('Softmax', ['z'], 'p', { axis: int(axis) }), node('Log', ['p'], 'y')],
-  'log of bounded Softmax': (axis) => [
+  'log of clipped Softmax': (axis) => [
     node('Softmax', ['z'], 'p', { axis: int(axis) }),
     node('Clip', ['p', 'small', 'one'], 'c'),
     node('Log', ['c'], 'y'),
@@ -81,12 +81,12 @@ interface Case {
   way: string
   classesLast: boolean
   moves: string[]
-  /** Ways that mix classes with positions, so that they cannot be told apart. */
+  /** True if a Reshape merges the class axis with a position axis. */
   joins: boolean
   parts: ModelParts
 }
 
-/** 3 classes at 3 × 3 positions, so that a wrong axis has the right size. */
+/** 3 classes at 3 × 3 positions, so that a wrong axis would not be caught by its size. */
 const POSITIONS: ModelParts = {
   inputs: [x('batch', 2, 3, 3)],
   nodes: [node('Conv', ['x', 'w'], 'z')],
@@ -139,7 +139,7 @@ const ORDERS = [
 ]
 
 describe('SoftmaxCrossEntropy', () => {
-  it('is the same of every way to write a classifier, with its classes on any axis', async () => {
+  it('computes the same loss for every form of classifier head and any class axis', async () => {
     const want = await judged({ ...POSITIONS, output: 'z' }, 'SoftmaxCrossEntropy')
     const random = new Random(1, 0)
     for (let index = 0; index < 60; index++) {
@@ -150,7 +150,7 @@ describe('SoftmaxCrossEntropy', () => {
     }
   })
 
-  it('takes classes behind the positions', async () => {
+  it('accepts classes on the last axis', async () => {
     const parts = {
       ...POSITIONS,
       nodes: [...POSITIONS.nodes, node('Transpose', ['z'], 'y', { perm: ints([0, 2, 3, 1]) })],
@@ -163,7 +163,7 @@ describe('SoftmaxCrossEntropy', () => {
   })
 
   it.each(['hundred', 'half'])(
-    'warns about probabilities that were changed otherwise: times %s',
+    'warns if the probabilities are post-processed (multiplied by %s)',
     async (factor) => {
       const nodes = [
         ...POSITIONS.nodes,
@@ -171,29 +171,29 @@ describe('SoftmaxCrossEntropy', () => {
         node('Mul', ['p', factor], 'y'),
       ]
       expect((await judged({ ...POSITIONS, nodes }, 'SoftmaxCrossEntropy')).warnings.join()).toMatch(
-        /output "y" is made of the probabilities of Softmax "p".*let the model end in Softmax/,
+        /output "y" is computed from the probabilities of Softmax "p".*let the model end in Softmax/,
       )
     },
   )
 })
 
-describe('an activation that does not fit the loss', () => {
+describe('an activation that does not match the loss', () => {
   const nodes = [...POSITIONS.nodes, node('Sigmoid', ['z'], 'p')]
 
-  it('is an error at the end of the model', async () => {
+  it('is an error if it is the last node', async () => {
     await expect(judged({ ...POSITIONS, nodes, output: 'p' }, 'SoftmaxCrossEntropy')).rejects.toThrow(
       /use BinaryCrossEntropy/,
     )
   })
 
-  it('gets a warning before other operators', async () => {
+  it('is a warning if other operators follow it', async () => {
     const flat = { ...POSITIONS, nodes: [...nodes, node('Flatten', ['p'], 'y')] }
     expect((await judged(flat, 'SoftmaxCrossEntropy')).warnings.join()).toMatch(/use BinaryCrossEntropy/)
   })
 })
 
-describe("scikit-learn's linear models of several classes", () => {
-  it('get a warning: they decide about each class by itself, and divide by the sum', async () => {
+describe('scikit-learn multiclass linear models', () => {
+  it('warns about one-vs-rest probabilities that are normalized by their sum', async () => {
     const nodes = [
       ...POSITIONS.nodes,
       node('Sigmoid', ['z'], 'p'),
@@ -205,7 +205,7 @@ describe("scikit-learn's linear models of several classes", () => {
       node('Div', ['p', 't'], 'y'),
     ]
     expect((await judged({ ...POSITIONS, nodes }, 'SoftmaxCrossEntropy')).warnings.join()).toMatch(
-      /output "y" is made of the probabilities of Sigmoid "p"/,
+      /output "y" is computed from the probabilities of Sigmoid "p"/,
     )
   })
 })
@@ -214,8 +214,8 @@ describe('BinaryCrossEntropy', () => {
   const SIGMOID: Record<string, Node[]> = {
     logits: [node('Identity', ['z'], 'y')],
     Sigmoid: [node('Sigmoid', ['z'], 'y')],
-    'bounded Sigmoid': [node('Sigmoid', ['z'], 'p'), node('Clip', ['p', 'small', 'one'], 'y')],
-    'Sigmoid written out': [
+    'clipped Sigmoid': [node('Sigmoid', ['z'], 'p'), node('Clip', ['p', 'small', 'one'], 'y')],
+    'Sigmoid as a formula': [
       node('Neg', ['z'], 'n'),
       node('Exp', ['n'], 'e'),
       node('Add', ['e', 'one'], 's'),
@@ -235,7 +235,7 @@ describe('BinaryCrossEntropy', () => {
     ],
   }
 
-  it.each(Object.keys(SIGMOID))('is the same of %s', async (way) => {
+  it.each(Object.keys(SIGMOID))('computes the same loss and accuracy for %s', async (way) => {
     const want = await judged({ ...POSITIONS, output: 'z' }, 'BinaryCrossEntropy')
     const nodes = [...POSITIONS.nodes, ...(SIGMOID[way] ?? [])]
     const got = await judged({ ...POSITIONS, nodes }, 'BinaryCrossEntropy')

@@ -1,8 +1,8 @@
 /*
- * Gives a classification loss the logits of a model. A model that ends in Softmax or Sigmoid gives probabilities: the loss takes what
- * goes into them, which is the same function, and exact where probabilities round to 0 or 1. A model that ends in neither
- * gives logits already. So does, with a warning, a model that makes something else of probabilities: a loss on logits fits
- * it badly, but it trains.
+ * Gives a classification loss the model's logits. A final Softmax or Sigmoid is stripped and the loss takes its input,
+ * which is mathematically equal and stays exact where probabilities round to 0 or 1. A model without one already
+ * outputs logits. If a model post-processes its probabilities, its output is treated as logits with a warning: the loss
+ * fits badly, but the model trains.
  */
 import { classAxisOf } from './class-axis.ts'
 import { activationOf, type Loss, lossesOf } from '../configuration.ts'
@@ -20,8 +20,8 @@ export interface Head {
 const ACTIVATIONS = ['Softmax', 'LogSoftmax', 'Sigmoid']
 
 /**
- * An activation that does not fit the loss is an error only if nothing but these operators follows it. Other such models
- * have always trained, so they get a warning.
+ * An activation that does not match the loss is an error only if nothing but these operators follows it. Other
+ * mismatched models were always accepted, so they only get a warning.
  */
 const PASSING = {
   Softmax: ['Identity'],
@@ -66,12 +66,12 @@ function probabilitiesProblem(endings: Endings, output: string, loss: Loss): str
   const source = endings.probabilitiesIn(output)
   return (
     source &&
-    `output ${quoted(output)} is made of the probabilities of ${describeNode(source)}, and loss ${loss.type} needs what goes ` +
-      `into them: let the model end in ${activationOf(loss)}, or before it`
+    `output ${quoted(output)} is computed from the probabilities of ${describeNode(source)}, but loss ${loss.type} ` +
+      `needs the logits: let the model end in ${activationOf(loss)}, or before it`
   )
 }
 
-/** The logits go through what moves them, and through nothing else. */
+/** Replaces the activation and the nodes after it with Identity, except for data-movement nodes. */
 function takenOff(nodes: readonly Node[], ending: Ending | undefined): Node[] {
   if (!ending) return [...nodes]
   const sources = new Map([[ending.node, ending.logits]])

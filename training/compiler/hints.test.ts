@@ -19,8 +19,8 @@ function hints(
   return hintsOf(model, parametersOf(model))
 }
 
-describe('a hint', () => {
-  it('is not given for a plain model', () => {
+describe('collectHints', () => {
+  it('returns no hints for a plain model', () => {
     expect(hints(MLP.nodes.slice(1, 2).map((each) => ({ ...each, inputs: ['x'], outputs: ['y'] })))).toEqual(
       [],
     )
@@ -28,16 +28,16 @@ describe('a hint', () => {
     expect(hintsOf(model, parametersOf(model))).toEqual([])
   })
 
-  it('names what may be a buffer: the older exporter does not tell', () => {
+  it('lists parameters from the older exporter that may be buffers', () => {
     const nodes = [node('MatMul', ['x', 'links'], 'h'), node('MatMul', ['h', 'one.weight'], 'y')]
     const initializers = { links: weight(3, 3), 'one.weight': weight(3, 3) }
     const notes = { parameters: new Set(Object.keys(initializers)), keepsNames: true }
     expect(hints(nodes, initializers, notes)).toEqual([
-      'learning: "links"; freeze what is a buffer in PyTorch, since the exporter does not tell',
+      'treated as trainable: "links"; freeze any that are buffers in PyTorch, since the exporter does not mark them',
     ])
   })
 
-  it('says that random numbers are drawn in the published model, too', () => {
+  it('warns that the published model also draws random numbers', () => {
     const nodes = [
       node('MatMul', ['x', 'w'], 'h'),
       node('RandomUniformLike', ['h'], 'noise'),
@@ -45,7 +45,7 @@ describe('a hint', () => {
     ]
     expect(hints(nodes, { w: weight(3, 3) })).toEqual([
       expect.stringMatching(
-        /^random numbers are drawn by the published model, too, .*: "noise"; export stochastic depth/,
+        /^the published model also draws random numbers, .*: "noise"; export stochastic depth/,
       ),
     ])
   })
@@ -54,7 +54,7 @@ describe('a hint', () => {
     named('/a/MatMul', node('MatMul', ['x', 'a.weight'], 'h')),
     named('/b/MatMul', node('MatMul', ['h', 'a.weight'], 'y')),
   ]
-  it('names layers that share a weight', () => {
+  it('lists layers that share a weight', () => {
     const initializers = { 'a.weight': weight(3, 3) }
     expect(hints(sharing, initializers, { keepsNames: true })).toEqual([
       'the layers "a", "b" share one weight, "a.weight"',
@@ -66,19 +66,19 @@ describe('a hint', () => {
     ])
   })
 
-  it('names a weight that the exporter turned around for one of its uses', () => {
+  it('reports a weight that the exporter transposed for one of its uses', () => {
     const table = weight(3, 3)
     const turned = [0, 3, 6, 1, 4, 7, 2, 5, 8].map((at) => Number(table.data[at]))
     const nodes = [node('MatMul', ['x', 'embed.weight'], 'h'), node('MatMul', ['h', 'onnx::MatMul_9'], 'y')]
     expect(hints(nodes, { 'embed.weight': table, 'onnx::MatMul_9': floatTensor(turned, [3, 3]) })).toEqual([
       expect.stringMatching(
-        /^"onnx::MatMul_9" starts as "embed\.weight" turned around, and learns apart from it/,
+        /^"onnx::MatMul_9" starts as the transpose of "embed\.weight" but is trained separately/,
       ),
     ])
     expect(hints(nodes, { 'embed.weight': table, 'onnx::MatMul_9': weight(3, 3) })).toEqual([])
   })
 
-  it('tells of BatchNormalization in the convolutions of the older exporter', () => {
+  it('reports BatchNormalization that the older exporter folded into convolutions', () => {
     expect(hints([node('Conv', ['x', 'onnx::Conv_25'], 'y')], { 'onnx::Conv_25': weight(2, 3, 1) })).toEqual([
       expect.stringMatching(
         /^BatchNormalization was folded into convolutions \("onnx::Conv_25"\).*export with dynamo=False/,
@@ -86,14 +86,14 @@ describe('a hint', () => {
     ])
   })
 
-  it('tells of BatchNormalization that TensorFlow made a scale of', () => {
+  it('reports BatchNormalization that TensorFlow converted to a scale', () => {
     const name = 'net/batch_normalization/batchnorm/mul:0'
     expect(hints([node('Mul', ['x', name], 'y')], { [name]: weight(3) })).toEqual([
       expect.stringMatching(/^TensorFlow made .* of BatchNormalization \("net\/batch_normalization"\)/),
     ])
   })
 
-  it('names parameters that the newer exporter left out or computed others from', () => {
+  it('lists parameters that the newer exporter dropped or precomputed from', () => {
     const notes = {
       parameters: new Set(['conv.weight', 'norm.weight', 'norm.bias', 'scale']),
       madeOf: new Map([['exp', ['scale']]]),
@@ -102,8 +102,8 @@ describe('a hint', () => {
     }
     const nodes = [node('Conv', ['x', 'conv.weight'], 'c'), node('Mul', ['c', 'exp'], 'y')]
     expect(hints(nodes, { 'conv.weight': weight(2, 3, 1), exp: floatTensor([2], []) }, notes)).toEqual([
-      '"exp" was computed from "scale", and learns in its place; export with dynamo=True, optimize=False',
-      expect.stringMatching(/^the exporter left out "norm\.weight", "norm\.bias": .*optimize=False$/),
+      '"exp" was computed from "scale" and is trained in its place; export with dynamo=True, optimize=False',
+      expect.stringMatching(/^the exporter dropped "norm\.weight", "norm\.bias": .*optimize=False$/),
     ])
   })
 })

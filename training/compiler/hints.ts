@@ -1,6 +1,6 @@
 /*
- * What a person should know of a model that trains, but otherwise than in its framework: what the exporter changed, and
- * the setting that keeps it. These are sentences; no model is refused for them.
+ * Hints for a model that will train differently than in its framework: what the exporter changed, and which export
+ * setting avoids it. Hints never cause a model to be rejected.
  */
 import { isMadeUp } from '../model/exporter-notes.ts'
 import type { FrameworkNames } from '../model/framework-names.ts'
@@ -15,7 +15,7 @@ import {
   type ModelParameter,
 } from './parameters.ts'
 
-/** What a pattern of `frozen` keeps from learning. */
+/** The number of tensors and elements that one `frozen` pattern matches. */
 export interface Freezing {
   pattern: string
   tensors: number
@@ -33,7 +33,7 @@ export function freezingsOf(patterns: readonly string[], frozen: readonly Frozen
 const NEWER = 'dynamo=True, optimize=False'
 const OLDER = 'dynamo=False, training=torch.onnx.TrainingMode.TRAINING, do_constant_folding=False'
 
-/** @param model as it was read: the uses of parameters are places in its nodes */
+/** @param model the unmodified model, because parameter uses are indices into its nodes */
 export function hintsOf(model: Model, found: FoundParameters): string[] {
   const names = frameworkNamesOf(model)
   const all = [...found.parameters, ...found.frozen].filter(({ trainable }) => trainable)
@@ -49,26 +49,28 @@ export function hintsOf(model: Model, found: FoundParameters): string[] {
   ]
 }
 
-/** The names that PyTorch's layers give their parameters. */
+/** Matches the parameter names of PyTorch's built-in layers. */
 const OF_LAYERS = /(weight|bias)(_\w+)?$|\.original\d$/
 
-/** PyTorch's older exporter writes parameters and buffers alike. */
+/** PyTorch's older exporter does not distinguish parameters from buffers. */
 function perhapsBuffers({ notes }: Model, all: readonly ModelParameter[]): string[] {
   if (!notes.keepsNames) return []
   const own = all
     .map(({ initializer }) => initializer)
     .filter((name) => notes.parameters.has(name) && !OF_LAYERS.test(name))
   if (own.length === 0) return []
-  return [`learning: ${several(own)}; freeze what is a buffer in PyTorch, since the exporter does not tell`]
+  return [
+    `treated as trainable: ${several(own)}; freeze any that are buffers in PyTorch, since the exporter does not mark them`,
+  ]
 }
 
-/** The operators of stochastic depth are also those of a variational autoencoder, so nobody can tell which it is. */
+/** Stochastic depth and variational autoencoders use the same operators, so the compiler cannot tell them apart. */
 function drawing({ nodes }: Model): string[] {
   const drawn = nodes.filter(isRandom).map(({ outputs: [name = ''] }) => name)
   if (drawn.length === 0) return []
   return [
-    `random numbers are drawn by the published model, too, so that its predictions vary: ${several(drawn)}; export stochastic depth ` +
-      'with a probability of 0',
+    `the published model also draws random numbers, so its predictions vary: ${several(drawn)}; export stochastic ` +
+      'depth with a probability of 0',
   ]
 }
 
@@ -78,10 +80,10 @@ function partlyFrozen({ parameters, frozen }: FoundParameters, names: FrameworkN
     .filter((parameter) => parameter.trainable && layers.has(names.layerOf(parameter)))
     .map((parameter) => names.of(parameter).join(' and '))
   if (learning.length === 0) return []
-  return [`frozen in part; of the same layers still learning: ${several(learning)}`]
+  return [`some layers are only partly frozen; still trainable: ${several(learning)}`]
 }
 
-/** A shared parameter may be meant, as a tied embedding is. Or an exporter merged equal values. */
+/** A shared parameter may be intentional (a tied embedding) or the result of an exporter deduplicating equal values. */
 function shared(all: readonly ModelParameter[], names: FrameworkNames): string[] {
   return all.flatMap((parameter) => {
     const layers = names.layersAround(parameter)
@@ -92,7 +94,7 @@ function shared(all: readonly ModelParameter[], names: FrameworkNames): string[]
   })
 }
 
-/** One parameter of the framework in two initializers: the exporter transposed it for one of its uses. */
+/** Finds a framework parameter stored in two initializers because the exporter transposed it for one use. */
 function untied({ notes }: Model, all: readonly ModelParameter[]): string[] {
   const named = Map.groupBy(
     all.filter(({ initializer }) => !isMadeUp(initializer)),
@@ -106,8 +108,8 @@ function untied({ notes }: Model, all: readonly ModelParameter[]): string[] {
       ?.find((each) => sources.includes(each.initializer) || isTurned(parameter.value, each.value))
     if (!other) return []
     return [
-      `${quoted(parameter.name)} starts as ${quoted(other.name)} turned around, and learns apart from it; ` +
-        `to keep them one weight, export with ${OLDER}, or with ${NEWER}`,
+      `${quoted(parameter.name)} starts as the transpose of ${quoted(other.name)} but is trained separately; to keep ` +
+        `them tied, export with ${OLDER}, or with ${NEWER}`,
     ]
   })
 }
@@ -120,11 +122,11 @@ function isTurned({ shape, data }: TensorValue, other: TensorValue): boolean {
   )
 }
 
-/** Operators that only move values: what they make learns like the parameter itself. */
+/** Data-movement operators. Training their output is equivalent to training the parameter. */
 const MOVING =
   /^(alias|cat|clone|contiguous|detach|embedding|expand|flatten|permute|reshape|select|slice|squeeze|stack|t|transpose|unsqueeze|view)(_\d+)?$/
 
-/** Values that the exporter computed from parameters, such as the exponential of a learned scale. */
+/** Finds values that the exporter precomputed from parameters, such as the exponential of a learned scale. */
 function computed({ notes }: Model, all: readonly ModelParameter[]): string[] {
   return all
     .filter(
@@ -135,19 +137,19 @@ function computed({ notes }: Model, all: readonly ModelParameter[]): string[] {
       const sources = (notes.madeOf.get(initializer) ?? []).filter((name) => notes.parameters.has(name))
       if (sources.length === 0) return []
       return [
-        `${quoted(initializer)} was computed from ${several(sources)}, and learns in its place; export with ${NEWER}`,
+        `${quoted(initializer)} was computed from ${several(sources)} and is trained in its place; export with ${NEWER}`,
       ]
     })
 }
 
 /**
- * PyTorch's older exporter keeps the name of a convolution's weight, unless it computed another one. TensorFlow's converter keeps the
- * names of the scale and bias that it made of the statistics.
+ * Detects folding by name. PyTorch's older exporter renames a convolution weight only if it recomputed it. TensorFlow's
+ * converter keeps the batchnorm names on the scale and bias that it derives from the statistics.
  */
 function foldedNormalization(all: readonly ModelParameter[]): string[] {
   const inPyTorch = all.filter(({ initializer }) => initializer.startsWith('onnx::Conv'))
   const inTensorFlow = all.flatMap(({ initializer }) => initializer.split('/batchnorm/').slice(0, -1))
-  const without = 'without it deep models hardly learn'
+  const without = 'deep models train poorly without it'
   return [
     ...(inPyTorch.length === 0
       ? []
@@ -164,7 +166,7 @@ function foldedNormalization(all: readonly ModelParameter[]): string[] {
   ]
 }
 
-/** Parameters that PyTorch's newer exporter lists, but that no initializer holds. */
+/** Finds parameters that PyTorch's newer exporter lists but stores in no initializer. */
 function leftOut(model: Model, all: readonly ModelParameter[], names: FrameworkNames): string[] {
   const { parameters, operands, layers, madeOf } = model.notes
   if (operands.size === 0) return []
@@ -173,8 +175,8 @@ function leftOut(model: Model, all: readonly ModelParameter[], names: FrameworkN
     ...[...madeOf.values()].flat(),
     ...all.flatMap((each) => names.of(each)),
   ])
-  // A parameter that two layers share has a name in each, and the exporter uses one: the other layer then seems to use
-  // a stranger's.
+  // A parameter shared by two layers has a name in each, but the exporter uses only one. The other layer then appears
+  // to use a foreign parameter.
   const renamed = new Set(
     [...operands].flatMap(([output, taken]) => {
       const layer = layers.get(output) ?? ''
@@ -186,13 +188,13 @@ function leftOut(model: Model, all: readonly ModelParameter[], names: FrameworkN
   )
   if (lost.length === 0) return []
   return [
-    `the exporter left out ${several(lost)}: it folds BatchNormalization, and drops what adds 0 or multiplies by 1; export with ${NEWER}`,
+    `the exporter dropped ${several(lost)}: it folds BatchNormalization and removes additions of 0 and multiplications by 1; export with ${NEWER}`,
   ]
 }
 
 const LISTED = 5
 
-/** The first few, and how many there are. */
+/** Formats the first few names and the number of remaining ones. */
 function several(names: readonly string[]): string {
   const first = names.slice(0, LISTED).map(quoted).join(', ')
   return names.length > LISTED ? `${first} and ${names.length - LISTED} more` : first

@@ -1,6 +1,4 @@
-/*
- * Several inputs and inputs of integers, through one row of float32 numbers a sample.
- */
+/* Tests multiple inputs and integer inputs, all fed from one float32 row per sample. */
 import { describe, expect, it } from 'vitest'
 
 import { compileTraining } from './compile.ts'
@@ -45,7 +43,7 @@ async function lossOf(trainer: LocalTrainer, samples: Samples, parameters: numbe
 }
 
 describe('several inputs', () => {
-  it('are taken from one row of numbers, in their order', async () => {
+  it('reads the inputs from one row in graph order', async () => {
     const trainer = await trainerOf(SIDE_BY_SIDE)
     expect(trainer.manifest.input).toEqual({
       name: 'samples',
@@ -65,7 +63,7 @@ describe('several inputs', () => {
   it.each([
     { x: [0.5, 0.25, 2, 10, 20], want: 'samples.x[2] is 2, expected a whole number from 0 to 1' },
     { x: [0.5, 0.25, 1, 10, 20.5], want: 'samples.x[4] is 20.5, expected a whole number from -16777216' },
-  ])('refuse $want', async ({ x, want }) => {
+  ])('rejects an invalid integer with "$want"', async ({ x, want }) => {
     const trainer = await trainerOf(SIDE_BY_SIDE)
     const samples = { x: Float32Array.from(x), y: Float32Array.of(0), count: 1 }
     await expect(lossOf(trainer, samples, [2, 3])).rejects.toThrow(want)
@@ -73,8 +71,8 @@ describe('several inputs', () => {
   })
 })
 
-describe('an input whose batch is not first', () => {
-  /** An LSTM over x [time, batch, 2] from the state h [1, batch, 3]; y is its last state. */
+describe('an input whose batch axis is not first', () => {
+  /** An LSTM over x [time, batch, 2] with initial state h [1, batch, 3]. y is its final state. */
   const RECURRENT: ModelParts = {
     inputs: [
       { name: 'x', type: 'float32', shape: [4, 'batch', 2] },
@@ -93,7 +91,7 @@ describe('an input whose batch is not first', () => {
     initializers: { w: weight(1, 12, 2), r: weight(1, 12, 3), first: int64Tensor([0]) },
   }
 
-  it('gets each sample where the model wants it', async () => {
+  it('transposes samples to the layout that the model expects', async () => {
     const trainer = await trainerOf(RECURRENT)
     const { shape } = trainer.manifest.input
     expect(shape).toEqual([2, 8 + 3 + 3])
@@ -115,7 +113,7 @@ describe('an input whose batch is not first', () => {
     expect(loss).toBeCloseTo(squares.reduce((sum, square) => sum + square, 0) / squares.length, 6)
   })
 
-  it('is told by its name', () => {
+  it('identifies the batch axis by its dimension name', () => {
     const model = (time: ValueInfo['shape']): string[] =>
       findProblems(
         readModel(
@@ -139,7 +137,7 @@ describe('an input whose batch is not first', () => {
   })
 })
 
-describe('an input of integers', () => {
+describe('an integer input', () => {
   const EMBEDDING: ModelParts = {
     inputs: [{ ...x('batch', 3), type: 'int64' }],
     nodes: [
@@ -151,19 +149,19 @@ describe('an input of integers', () => {
     initializers: { table: weight(5, 2), last: int64Tensor([-1]), third: floatTensor([1 / 3], []) },
   }
 
-  it('can be the tokens of an embedding, which learns', async () => {
+  it('trains an embedding from token IDs', async () => {
     const trainer = await trainerOf(EMBEDDING)
     const samples = { x: Float32Array.of(0, 4, 4, 1, 1, 1), y: Float32Array.of(1, 1), count: 2 }
     const parameters = new Float32Array(10)
     const request = { parameters, samples, epochs: 1, learningRate: 0.5, seed: 1 }
     const trained = await trainer.trainEpochs(request)
-    // From 0, the squared error's slope is -2; each use of an element counts a third, each sample a half.
+    // At 0 the slope of the squared error is -2. Each use of an element has weight 1/3, and each sample 1/2.
     const rows = [1, 3, 0, 0, 2].flatMap((uses) => [uses / 6, uses / 6])
     for (const [index, value] of rows.entries()) expect(trained.parameters[index]).toBeCloseTo(value, 5)
     await trainer.close()
   })
 
-  it('adds up a token that occurs often, also with several threads', async () => {
+  it('sums the gradient of a frequent token correctly with several threads', async () => {
     const count = 20_000
     const compiled = await compileTraining(
       readModel(modelBytes({ ...EMBEDDING, inputs: [{ ...x('batch', count), type: 'int64' }] })),
@@ -175,14 +173,14 @@ describe('an input of integers', () => {
     const request = { parameters: new Float32Array(10), samples, epochs: 1, learningRate: 3, seed: 1 }
     for (let turn = 0; turn < 10; turn++) {
       const { parameters } = await trainer.trainEpochs(request)
-      // From 0, each of the label's elements has slope -2 / label, of which each use of the token gets a third.
+      // At 0 each label element has slope -2 / label, and each use of the token gets a third of that.
       const want = (request.learningRate * 2 * (count / label)) / 3
       expect((parameters[0] ?? NaN) / want).toBeCloseTo(1, 3)
     }
     await trainer.close()
   })
 
-  it('is refused where a token has no row in the table', async () => {
+  it('rejects a token ID outside the embedding table', async () => {
     const trainer = await trainerOf(EMBEDDING)
     const samples = { x: Float32Array.of(0, 5, 4), y: Float32Array.of(1), count: 1 }
     const evaluated = trainer.evaluate({ parameters: new Float32Array(10), samples })
@@ -190,7 +188,7 @@ describe('an input of integers', () => {
     await trainer.close()
   })
 
-  it('keeps its shape', async () => {
+  it('keeps its shape in the graph descriptor', async () => {
     const trainer = await trainerOf({
       inputs: [{ ...x('batch', 3, 1), type: 'int32' }],
       nodes: [
@@ -207,17 +205,17 @@ describe('an input of integers', () => {
   })
 })
 
-describe('a constant that a converter left among the inputs', () => {
+describe('a constant that a converter left as a graph input', () => {
   const stray: ValueInfo = { name: 'mean', type: 'float32', shape: [1, 1, 3] }
   const bytes = modelBytes({ ...MLP, inputs: [x('batch', 3), stray] })
 
-  it('is refused with the command that leaves it out', () => {
+  it('is rejected with the command that removes it', () => {
     expect(findProblems(readModel(bytes))).toEqual([
       'input "mean" is used by no operator, and has no batch; "tributary model pack" leaves it out',
     ])
   })
 
-  it('is left out, and nothing else', () => {
+  it('is removed, while other unused inputs are kept', () => {
     const unused = modelBytes({ ...MLP, inputs: [x('batch', 3), input('mask', 'int64', 2)] })
     expect(readModel(withoutStrayInputs(bytes)).inputs.map(({ name }) => name)).toEqual(['x'])
     expect(withoutStrayInputs(unused)).toBe(unused)

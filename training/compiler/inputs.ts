@@ -1,7 +1,7 @@
 /*
- * The model's inputs, and how samples feed them. A sample is one row of numbers, whatever the model takes: several
- * inputs lie side by side in the graph's order, and integers and truth values travel as whole float32 numbers that the
- * compiled graph converts. So nothing outside the graph differs between a matrix of features and a sequence of tokens.
+ * Maps samples to the model's inputs. A sample is always one float32 row: several inputs are concatenated in graph
+ * order, and integers and booleans are encoded as floats that the compiled graph casts back. Code outside the graph
+ * therefore treats feature matrices and token sequences alike.
  */
 import { batchAxesOf, batchFirst } from '../model/batch-axis.ts'
 import type { GraphBuilder, Shape } from './builder.ts'
@@ -22,10 +22,10 @@ import { dataTypeOf } from '../model/tensor-proto.ts'
 type InputDescription = TrainingManifest['input']
 type IntegerRange = NonNullable<InputDescription['integers']>[number]
 
-/** Largest whole number up to which float32 holds every one. */
+/** float32 represents every integer up to this value exactly. */
 const LARGEST_INTEGER = 2 ** 24
 
-/** What keeps inputs from being fed: each has the batch as one dimension, and every other size fixed. A sentence each. */
+/** Returns one message per invalid input. Each input needs one batch axis, and all its other sizes must be fixed. */
 export function inputProblems(model: Model): string[] {
   const stray = new Set(strayInputs(model))
   return [
@@ -80,7 +80,7 @@ function problemsOfInput({ name, type, shape }: ValueInfo, batchAxis: number): s
   return problems
 }
 
-/** How `pack` names the dimension: by its own name if a shell reads that as it is. */
+/** Formats the `--size` argument of `pack`, using the dimension's name if it needs no shell quoting. */
 function flagFor(input: string, axis: number, size: string): string {
   return `${/^[\w.-]+$/.test(size) ? size : `${input}:${axis}`}=128`
 }
@@ -92,7 +92,7 @@ function text(size: Size): string {
   return typeof size === 'string' ? quoted(size) : String(size)
 }
 
-/** Adds the graph's one input for samples, and from it every input of the model under its own name. */
+/** Adds the graph's single sample input and derives each model input from it under its original name. */
 export function emitInputs(
   builder: GraphBuilder,
   inputs: readonly ValueInfo[],
@@ -121,7 +121,7 @@ export function emitInputs(
   return { name, shape, type: 'float32', ...(integers.length > 0 && { integers }) }
 }
 
-/** A single input keeps its shape, several become [batch, elements of all]. */
+/** A single input keeps its shape. Several inputs become [batch, total elements]. */
 function samplesShape(shapes: readonly Shape[]): number[] {
   const [first = []] = shapes
   if (shapes.length === 1) return [...first]
@@ -137,7 +137,7 @@ function reordered(shape: Shape, order: readonly number[] = []): number[] {
   return order.map((axis) => shape[axis] ?? 1)
 }
 
-/** The model's input from its numbers: in its own shape, type and name. `order`: its axes as they are in a sample. */
+/** Restores an input's shape, type and name from its part of the row. `order` is its axis order in a sample. */
 function append(
   builder: GraphBuilder,
   { name, type }: ValueInfo,
@@ -155,7 +155,7 @@ function append(
   })
 }
 
-/** The whole numbers that this input takes. Indices must lie within their tables. */
+/** Returns the valid integer range of an input. Gather indices must be within the bounds of their tables. */
 function limits(
   { name, type }: ValueInfo,
   nodes: readonly Node[],
@@ -172,7 +172,7 @@ function limits(
   return { minimum: -size, maximum: sizes.length > 0 ? size - 1 : size }
 }
 
-/** Zeros of an element type, as ONNX Runtime takes them. */
+/** Allocates zeros in the typed array that ONNX Runtime expects for this element type. */
 export function zerosOf(type: ElementType, count: number): TensorData {
   if (type === 'float32') return new Float32Array(count)
   if (type === 'float64') return new Float64Array(count)

@@ -1,7 +1,7 @@
 /*
- * The losses. Each sample's loss is the mean over its outputs; a batch's loss is the mean over its samples,
- * weighted by sample_weight. Classification losses take logits: a Softmax, LogSoftmax or Sigmoid at the model's
- * end has been taken off before (see head.ts), because the loss of a rounded probability is not.
+ * Builds the loss graphs. A sample's loss is the mean over its outputs; a batch's loss is the mean over its samples,
+ * weighted by sample_weight. Classification losses take logits, because rounded probabilities lose precision: head.ts
+ * has already stripped a final Softmax, LogSoftmax or Sigmoid.
  */
 import type { GraphBuilder, Shape } from './builder.ts'
 import { activationOf, type Loss } from '../configuration.ts'
@@ -16,7 +16,7 @@ export interface LossGraph {
   perSample: string
   /** The gradient of Σ coefficient · perSample with respect to the model's output. */
   gradient: (coefficient: string) => string
-  /** [batch] each, for evaluation. */
+  /** Per-sample metrics for evaluation, each of shape [batch]. */
   metrics: () => Partial<Record<SampleMetric, string>>
 }
 
@@ -25,9 +25,9 @@ export interface Head {
   /** The model's output: logits or predictions, [batch, …]. */
   z: string
   shape: Shape
-  /** Labels, as `labelFor` says. */
+  /** Labels, with the shape and type from `describeLabel`. */
   y: string
-  /** Where the classes are, for a loss that has classes. */
+  /** The class axis, for classification losses. */
   classAxis: number
 }
 
@@ -60,10 +60,10 @@ export function emitLoss(loss: Loss, head: Head): LossGraph {
   }
 }
 
-/** Where there are positions beside the classes, a sample's loss is their mean. */
+/** If the output also has position axes, a sample's loss is the mean over all positions. */
 function softmaxCrossEntropy({ builder, z, shape, y, classAxis }: Head): LossGraph {
   const classes = builder.constant({ type: 'int32', shape: [], data: Int32Array.of(shape[classAxis] ?? 0) })
-  // The target with the other sign, so that nothing needs to be negated afterwards.
+  // A negated one-hot target, which saves a negation later.
   const offOn = builder.constant(floatTensor([0, -1], [2]))
   const target = builder.add('OneHot', [y, classes, offOn], { axis: int(classAxis) })
   const logProbability = builder.add('LogSoftmax', [z], { axis: int(classAxis) })
@@ -88,7 +88,7 @@ function softmaxCrossEntropy({ builder, z, shape, y, classAxis }: Head): LossGra
   }
 }
 
-/** max(z, 0) - z·y + log(1 + exp(-|z|)): no exponential overflows. */
+/** Computes max(z, 0) - z·y + log(1 + exp(-|z|)), which cannot overflow. */
 function binaryCrossEntropy(head: Head): LossGraph {
   const { builder, z, y } = head
   const linear = builder.add('Sub', [builder.add('Relu', [z]), builder.add('Mul', [z, y])])
@@ -120,7 +120,7 @@ function meanSquaredError(builder: GraphBuilder, difference: string): Penalty {
   }
 }
 
-/** With c = clip(d, ±δ): c · (d - c/2), and c is the slope. */
+/** With c = clip(d, ±δ), the loss is c · (d - c/2) and its slope is c. */
 function huber(delta: number): PenaltyOf {
   return (builder, difference) => {
     const clipped = builder.add('Clip', [difference, builder.scalar(-delta), builder.scalar(delta)])
@@ -160,7 +160,7 @@ function scaledRows(head: Head, value: string, coefficient: string): string {
   return builder.add('Mul', [value, builder.reshape(share, [shape[0] ?? 1, ...shape.slice(1).map(() => 1)])])
 }
 
-/** [batch]: what one of a sample's outputs counts in the batch's loss. */
+/** Returns the weight of one output element in the batch loss, with shape [batch]. */
 function shareOf({ builder, shape }: Positions, coefficient: string): string {
   const outputs = elementCount(shape.slice(1))
   return outputs === 1 ? coefficient : builder.add('Mul', [coefficient, builder.scalar(1 / outputs)])

@@ -1,7 +1,7 @@
 /*
- * Gradients of a batch in parts: a Loop takes some rows at a time and adds up what each part contributes. The loss is a
- * weighted mean over the rows, so the sums are the gradients of the whole batch, to float32 accuracy. Only one part's
- * values are in memory at a time.
+ * Gradient accumulation over micro-batches: a Loop processes a few rows at a time and sums their gradients. The loss is
+ * a weighted mean over rows, so the sums equal the full-batch gradients up to float32 rounding. Only one micro-batch's
+ * activations are in memory at a time.
  */
 import { addToSums, type Accumulated, type Named } from './accumulation.ts'
 import { GraphBuilder } from './builder.ts'
@@ -13,7 +13,7 @@ import type { LossGraph } from './losses.ts'
 import { optimized } from './passes/index.ts'
 import { prune } from './prune.ts'
 
-/** The forward pass and the loss of a part of the batch. */
+/** The forward pass and loss of one micro-batch. */
 export interface Part {
   forward: Forward
   loss: LossGraph
@@ -25,13 +25,13 @@ interface PartGradients {
   builder: GraphBuilder
   /** Mean loss of the batch. */
   loss: string
-  /** Parameter → its gradient. */
+  /** Maps each parameter to its gradient. */
   gradients: Map<string, string>
-  /** Graph inputs to fill with numbers uniform over [0, 1): the parts' one after another. */
+  /** Graph inputs to fill with uniform random numbers in [0, 1), one micro-batch after another. */
   uniforms: Named[]
 }
 
-/** Improves the graph of a part. Gets the names of its batch inputs and of its loss. */
+/** Optimizes the micro-batch graph, given the names of its batch inputs and its loss. */
 export type Refine = (graph: Graph, batch: readonly string[], loss: string) => Promise<Graph>
 
 export async function emitMicroBatches(part: Part, count: number, refine: Refine): Promise<PartGradients> {
@@ -67,7 +67,7 @@ export async function emitMicroBatches(part: Part, count: number, refine: Refine
   }
 }
 
-/** Random numbers of the parts follow one another; every other input has rows. */
+/** Random inputs get a leading micro-batch axis. All other inputs are concatenated along their rows. */
 function wholeShape(
   { forward }: Part,
   name: string,
@@ -81,7 +81,7 @@ function batchInputs({ forward }: Part): string[] {
   return forward.builder.inputs.map(({ name }) => name).filter((name) => !forward.weights.has(name))
 }
 
-/** Adds what this part contributes to the gradient of each parameter, and to the loss. */
+/** Adds this micro-batch's gradients and loss to the running sums. */
 function addSums({ forward, loss, output, trainable }: Part, scale: string): Accumulated & { loss: string } {
   const { builder, sampleWeight } = forward
   const coefficient = builder.add('Mul', [sampleWeight, scale])
@@ -98,11 +98,11 @@ function addSums({ forward, loss, output, trainable }: Part, scale: string): Acc
 interface Body {
   graph: Graph
   sums: readonly Named[]
-  /** The name of an input of a part, and of the input that holds all parts. */
+  /** Pairs of a micro-batch input and the value that holds it for all micro-batches. */
   parts: readonly (readonly [string, string])[]
 }
 
-/** Returns the sums over all parts. */
+/** Returns the sums over all micro-batches. */
 function addLoop(builder: GraphBuilder, { graph, sums, parts }: Body, count: number): string[] {
   const zeros = sums.map(({ shape }) => builder.add('ConstantOfShape', [builder.int64(shape)]))
   const times = builder.constant({ type: 'int64', shape: [], data: BigInt64Array.of(BigInt(count)) })

@@ -1,6 +1,6 @@
 /*
- * ONNX's own tests of single nodes (testdata/make_node_tests.py): reading a node, putting it in the compiled graph's form
- * and emitting it does not change what it computes.
+ * Runs ONNX's own single-node tests (testdata/make_node_tests.py) to check that reading, upgrading and emitting a node
+ * does not change its result.
  */
 import { readFileSync } from 'node:fs'
 
@@ -28,7 +28,7 @@ const cases = readFileSync(new URL('../testdata/node-tests.jsonl', import.meta.u
     return { ...given, model: readModel(Buffer.from(model, 'base64')) }
   })
 
-/** What training refuses of an operator that it otherwise takes. */
+/** Returns why training rejects this node, or undefined if it is supported. */
 function refusalOf({ nodes, outputs }: Model): string | undefined {
   const [node] = nodes
   const operator = node && OPERATORS.get(node.op)
@@ -41,8 +41,8 @@ function refusalOf({ nodes, outputs }: Model): string | undefined {
 const taken = cases.filter(({ model }) => refusalOf(model) === undefined)
 const refused = cases.filter(({ model }) => refusalOf(model) !== undefined)
 
-describe('a node of ONNX computes the same after compilation', () => {
-  it.each(taken)('$name', async ({ model, outputs }) => {
+describe('supported ONNX node tests', () => {
+  it.each(taken)('computes the expected outputs of $name after compilation', async ({ model, outputs }) => {
     const { opset, nodes, initializers } = model
     const [data = ''] = nodes[0]?.inputs ?? []
     const isFloat = initializers.get(data)?.type === 'float32'
@@ -65,8 +65,8 @@ describe('a node of ONNX computes the same after compilation', () => {
   })
 })
 
-describe('a node of ONNX is refused', () => {
-  it('where it uses outputs or attributes that have no gradient', () => {
+describe('unsupported ONNX node tests', () => {
+  it('rejects only known operators, for outputs or attributes without a gradient', () => {
     const ops = new Set(refused.map(({ op }) => op))
     const known =
       'Attention BatchNormalization Dropout Einsum GRU LSTM MaxPool RNN Resize ScatterElements ScatterND'
@@ -75,7 +75,7 @@ describe('a node of ONNX is refused', () => {
   })
 })
 
-/** NaN and infinities are themselves; some of ONNX's own numbers have few digits. */
+/** NaN and infinities must match exactly. The tolerance is loose because some ONNX reference values have few digits. */
 function expectClose(got: readonly number[], want: readonly number[]): void {
   expect(got.length).toBe(want.length)
   const finite = want.filter(Number.isFinite).map(Math.abs)

@@ -1,10 +1,9 @@
 /*
- * Decides what learns: float32 initializers that are used as weights (roles.ts). Not those that the configuration
- * freezes, that the exporter notes as fixed, that hold an infinity or the lowest float32, or that no gradient reaches.
- *
- * Exporters merge initializers with equal values, which ties parameters that only start out equal. They are separated
- * where the file tells them apart (ties.ts), or where all elements are the same. Uses by nodes that are not trained
- * count, too, and keep the old values.
+ * Finds the trainable parameters: float32 initializers that are used as weights (roles.ts). Excludes initializers that
+ * are frozen, marked as fixed by the exporter, contain an infinity or the lowest float32, or receive no gradient.
+ * Exporters deduplicate equal initializers, which ties parameters that merely start out equal. These are split again if
+ * the file distinguishes them (ties.ts) or all their elements are equal. Uses by untrained nodes are split off too and
+ * keep the old values.
  */
 import { ModelError } from '../errors.ts'
 import { briefly, FrameworkNames, matchesPattern, type Use } from '../model/framework-names.ts'
@@ -23,17 +22,17 @@ export interface ModelParameter {
   initializer: string
   value: TensorValue
   trainable: boolean
-  /** Present if the parameter was separated from its initializer: the uses that it takes over. */
+  /** Set if the parameter was split from a shared initializer: the uses that belong to it. */
   uses?: Use[]
 }
 
 export interface FrozenParameter extends ModelParameter {
-  /** The patterns that name it. */
+  /** The `frozen` patterns that match it. */
   patterns: string[]
 }
 
 export interface FoundParameters {
-  /** What learns comes first, then running state. */
+  /** Trainable parameters first, then running state. */
   parameters: ModelParameter[]
   /** Parameters and running state that would change if they were not frozen. */
   frozen: FrozenParameter[]
@@ -70,7 +69,7 @@ export function frameworkNamesOf(model: Model): FrameworkNames {
 }
 
 interface Candidate extends ModelParameter {
-  /** True if one use takes it for a weight, and another for a running statistic. */
+  /** True if it is used both as a weight and as a running statistic. */
   isMixed: boolean
 }
 
@@ -98,7 +97,7 @@ function* candidates(
   }
 }
 
-/** Follows Identity nodes back: exporters share an initializer through them. */
+/** Maps Identity outputs to their source initializer. Exporters share initializers through Identity nodes. */
 export function aliasesOf(model: Model): Map<string, string> {
   const aliases = new Map<string, string>()
   for (const node of model.nodes) {
@@ -134,8 +133,8 @@ function usesOf(model: Model): Map<string, Use[]> {
 }
 
 /**
- * The nodes that gradients pass on their way back from the outputs. Nodes that only decide, such as those of masks, are
- * not among them.
+ * Returns the nodes that gradients flow through from the outputs. Excludes non-differentiable nodes, such as those that
+ * compute masks.
  */
 function differentiatedNodes({ nodes, outputs }: Model): Set<number> {
   const reached = new Set(outputs.map(({ name }) => name))
@@ -155,7 +154,7 @@ export function isWithoutGradient(node: Node): boolean {
 }
 
 /**
- * The inputs whose elements the output depends on. Inputs of which a node reads only size or type are constant in a
+ * Returns the inputs whose values affect the output. Inputs read only for their shape or type are constant in a
  * compiled graph.
  */
 export function dataInputs({ op, inputs }: Node): readonly string[] {
@@ -197,14 +196,14 @@ function mixed({ initializer }: ModelParameter): ModelError {
   )
 }
 
-/** As in masks that are added to the scores of an attention. */
+/** Such values mark additive attention masks. */
 function isUnbounded(element: number | bigint): boolean {
   return Math.abs(Number(element)) >= LARGEST_FLOAT32
 }
 
 /**
- * Whether values are equal by chance: all elements are the same, as in fresh biases and scales, or 0 and 1, as in a
- * fresh LSTM with open forget gates. A single number other than 0 and 1 is not.
+ * Whether this is a default fill that unrelated tensors may share: all elements equal (fresh biases and scales), or
+ * only 0 and 1 (a fresh LSTM bias with open forget gates). A scalar counts only if it is 0 or 1.
  */
 function isFilled(value: TensorValue | undefined): boolean {
   const { data = [] } = value ?? {}
@@ -213,7 +212,7 @@ function isFilled(value: TensorValue | undefined): boolean {
   return isUniform || data.every((element: number | bigint) => element === 0 || element === 1)
 }
 
-/** Throws if a pattern of `frozen` names nothing. It may name constants. */
+/** Throws if a `frozen` pattern matches nothing. Matching a constant is allowed. */
 function assertMatching(
   patterns: readonly string[],
   names: FrameworkNames,

@@ -1,4 +1,4 @@
-// What stays on a node, by name, and the second model of Ditto.
+// Tests the selection of local parameters by name, and Ditto's personal model.
 import { readFileSync } from 'node:fs'
 
 import { describe, expect, it } from 'vitest'
@@ -23,9 +23,9 @@ async function manifestWith(...names: string[]): Promise<TrainingManifest> {
 
 describe('local parameters', () => {
   it.each([
-    { name: 'one by its name', names: ['0.bias'], want: [{ start: 40, end: 50 }] },
+    { name: 'one parameter by name', names: ['0.bias'], want: [{ start: 40, end: 50 }] },
     {
-      name: 'a layer by a pattern',
+      name: 'a layer by pattern',
       names: ['2.*'],
       want: [
         { start: 50, end: 70 },
@@ -33,18 +33,18 @@ describe('local parameters', () => {
       ],
     },
     {
-      name: 'several, whatever their order',
+      name: 'several parameters in any order',
       names: ['2.bias', '0.b*'],
       want: [
         { start: 40, end: 50 },
         { start: 70, end: 72 },
       ],
     },
-  ])('are $name', async ({ names, want }) => {
+  ])('selects $name', async ({ names, want }) => {
     expect(localRanges(await manifestWith(...names))).toEqual(want)
   })
 
-  it('are none without personalisation', async () => {
+  it('has no local ranges without personalization', async () => {
     const { shared, personal } = await compilePersonalized(model, configuration)
     expect(localRanges(shared.manifest)).toEqual([])
     expect(personal).toBeUndefined()
@@ -59,13 +59,13 @@ describe('local parameters', () => {
     {
       name: 'would leave nothing to merge',
       names: ['*'],
-      says: 'every parameter that learns would stay on the node; none is left to merge',
+      says: 'every trainable parameter would stay on the node; none is left to merge',
     },
-  ])('are refused when they $name', async ({ names, says }) => {
+  ])('rejects patterns that $name', async ({ names, says }) => {
     await expect(manifestWith(...names)).rejects.toThrow(says)
   })
 
-  it('are refused when the name is frozen and so does not change at all', async () => {
+  it('rejects the name of a frozen parameter', async () => {
     const frozen = { ...configuration, frozen: ['2.*'] }
     const attempt = compilePersonalized(model, frozen, { type: 'LocalParameters', names: ['2.bias'] })
     await expect(attempt).rejects.toThrow(
@@ -74,8 +74,8 @@ describe('local parameters', () => {
   })
 })
 
-describe("Ditto's model", () => {
-  it('has the layout of the global one and the proximal term, whatever objective that has', async () => {
+describe('Ditto', () => {
+  it("gives the personal model the global model's layout and a proximal objective", async () => {
     const withObjective = { ...configuration, objective: { type: 'Scaffold' as const } }
     const { shared, personal } = await compilePersonalized(model, withObjective, {
       type: 'Ditto',
@@ -90,19 +90,19 @@ describe("Ditto's model", () => {
   })
 })
 
-describe('a personalisation', () => {
+describe('Personalization schema', () => {
   it.each([
-    { name: 'no strength of the pull', value: { type: 'Ditto' }, at: ['lambda'] },
-    { name: 'a pull of 0', value: { type: 'Ditto', lambda: 0 }, at: ['lambda'] },
-    { name: 'no names', value: { type: 'LocalParameters', names: [] }, at: ['names'] },
-    { name: 'a field that it does not have', value: { type: 'Ditto', lambda: 1, mu: 1 }, at: [] },
-  ])('is refused with $name', ({ value, at }) => {
+    { name: 'Ditto without lambda', value: { type: 'Ditto' }, at: ['lambda'] },
+    { name: 'Ditto with lambda 0', value: { type: 'Ditto', lambda: 0 }, at: ['lambda'] },
+    { name: 'an empty list of names', value: { type: 'LocalParameters', names: [] }, at: ['names'] },
+    { name: 'an unknown field', value: { type: 'Ditto', lambda: 1, mu: 1 }, at: [] },
+  ])('rejects $name', ({ value, at }) => {
     const { error } = Personalization.safeParse(value)
     expect(error?.issues.map(({ path }) => path)).toEqual([at])
   })
 })
 
-describe('clearing ranges', () => {
+describe('clearRanges', () => {
   const ranges = [
     { start: 1, end: 3 },
     { start: 5, end: 6 },
@@ -113,7 +113,7 @@ describe('clearing ranges', () => {
     { name: 'a slice that ends within a range', start: 0, length: 2, want: [1, 0] },
     { name: 'a slice between ranges', start: 3, length: 2, want: [1, 1] },
     { name: 'a slice within a range', start: 5, length: 1, want: [0] },
-  ])('leaves the rest of $name', ({ start, length, want }) => {
+  ])('zeroes only the ranges in $name', ({ start, length, want }) => {
     const values = new Float32Array(length).fill(1)
     clearRanges(values, ranges, start)
     expect([...values]).toEqual(want)

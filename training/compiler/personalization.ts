@@ -1,6 +1,6 @@
 /*
- * Personalisation: parameters, or a whole second model, that belong to the node that trains them and never travel. Which
- * parameters stay on the node is written into the manifest, so that both sides take it from one place.
+ * Personalization: some parameters, or a whole second model, stay on the node that trains them and are never uploaded.
+ * Local parameters are marked in the graph descriptor, which both the hub and the nodes read.
  */
 import { compileTraining, type CompiledModel } from './compile.ts'
 import type { Personalization, TrainingConfigurationInput } from '../configuration.ts'
@@ -12,13 +12,15 @@ import type { Model } from '../model/model.ts'
 import { frameworkNamesOf } from './parameters.ts'
 
 export interface PersonalizedModel {
-  /** What nodes train together. With LocalParameters its manifest says which parameters stay where they are. */
+  /** The model that nodes train together. With LocalParameters, its graph descriptor marks the local ones. */
   readonly shared: CompiledModel
-  /** With Ditto, the model that each node trains for itself: of the same layout. */
+  /** With Ditto: each node's personal model. It has the same parameter layout as `shared`. */
   readonly personal?: CompiledModel
 }
 
-/** @throws ModelError when a pattern names no parameter that learns or is kept as state, or when nothing is left to share */
+/**
+ * @throws ModelError if a pattern matches no trainable or state parameter, or if no trainable parameter stays shared
+ */
 export async function compilePersonalized(
   model: Model,
   configuration: TrainingConfigurationInput,
@@ -57,26 +59,26 @@ function withLocalParameters(
   })
   if (!parameters.some(({ trainable, local }) => trainable && !local)) {
     throw new ModelError(
-      'localParameters: every parameter that learns would stay on the node; none is left to merge',
+      'localParameters: every trainable parameter would stay on the node; none is left to merge',
     )
   }
   return { ...manifest, parameters }
 }
 
-/** Values from `start` up to `end`, which is not one of them. */
+/** The half-open interval [start, end). */
 export interface Range {
   readonly start: number
   readonly end: number
 }
 
-/** Where the values lie that stay on the node, ascending in the vector of all parameters. */
+/** Returns the ranges of the local parameters in the flat parameter vector, in ascending order. */
 export function localRanges({ parameters }: Pick<TrainingManifest, 'parameters'>): Range[] {
   return parameters
     .filter(({ local }) => local)
     .map(({ offset, shape }) => ({ start: offset, end: offset + elementCount(shape) }))
 }
 
-/** Sets the values of the ranges to zero. @param start place of the first value in the vector that the ranges are about */
+/** Zeroes the given ranges. @param start offset of `values` within the full parameter vector */
 export function clearRanges(values: Float32Array, ranges: readonly Range[], start = 0): void {
   for (const range of ranges) {
     const first = Math.max(0, range.start - start)

@@ -1,6 +1,6 @@
 /*
- * From a model to what will be compiled: its parameters, and the nodes that matter, split into those that vary with
- * input or parameters and those that do not. Reports everything that cannot be trained at once.
+ * Prepares a model for compilation: finds its parameters and live nodes, and separates the nodes that depend on inputs
+ * or parameters from the constant ones. Reports all problems that prevent training at once.
  */
 import type { BaseWeight } from '../adapters/base.ts'
 import type { AdaptedWeight } from '../manifest.ts'
@@ -23,26 +23,26 @@ import { unreadable, withoutGradient } from './refusals.ts'
 import { upgraded } from '../model/upgrade.ts'
 
 export interface Prepared {
-  /** The user's model without the nodes that its output does not depend on. */
+  /** The user's model with dead nodes removed. */
   model: Model
-  /** All with the batch first; at least one. */
+  /** At least one. Each has a batch axis. */
   inputs: readonly ValueInfo[]
   output: string
   parameters: ModelParameter[]
-  /** Parameters that would learn if they were not frozen. */
+  /** Parameters that would be trained if they were not frozen. */
   frozen: FrozenParameter[]
-  /** With adapters: the parameters that do not learn, and those of them that have one. Otherwise empty. */
+  /** With adapters, `base` lists the frozen weights and `adapted` those that have an adapter. Otherwise empty. */
   base: BaseWeight[]
   adapted: AdaptedWeight[]
-  /** Nodes to compile, inputs renamed to parameters where these were separated. */
+  /** The nodes to compile. Inputs that read a split initializer are renamed to their parameter. */
   nodes: Node[]
-  /** Values that do not vary and that `nodes` use; their content is known after the discovery run. */
+  /** Constant values read by `nodes`. The discovery run computes their contents. */
   constants: Set<string>
-  /** Where the classes are in the output, for a loss that has classes. */
+  /** The output's class axis, for classification losses. */
   classAxis?: number
 }
 
-/** Throws a ModelError that names everything in the way. */
+/** Throws a ModelError that lists all problems if the model cannot be trained. */
 export function prepare(given: Model, frozen: readonly string[] = []): Prepared {
   const { model, problems, analysis } = lookInto(given, frozen)
   const [output] = model.outputs
@@ -72,7 +72,7 @@ export function listedProblems(problems: readonly string[]): string {
   return problems.slice(0, 20).join('. ')
 }
 
-/** The model with the output that is trained alone: the only one, or the one that is named. */
+/** Restricts the model to the named output. Returns it unchanged if no name is given. */
 export function withOutput(model: Model, name: string | undefined): Model {
   if (name === undefined) return model
   assertInferable(model)
@@ -82,8 +82,8 @@ export function withOutput(model: Model, name: string | undefined): Model {
 }
 
 /**
- * BatchNormalization has one output in published versions, which are in inference mode. This concerns all outputs of
- * the model, and the other problems only the one that is trained.
+ * Published versions run in inference mode, where BatchNormalization has only one output. Unlike the other checks, this
+ * one covers all model outputs and not just the trained one.
  */
 function assertInferable({ nodes, outputs }: Model): void {
   const used = new Set([...nodes.flatMap(({ inputs }) => inputs), ...outputs.map(({ name }) => name)])
@@ -92,17 +92,17 @@ function assertInferable({ nodes, outputs }: Model): void {
     const found = further.find((name) => name !== '' && used.has(name))
     if (found === undefined) continue
     throw new ModelError(
-      `${describeNode(node)}: its output ${quoted(found)} exists in training alone; only its first output may be used`,
+      `${describeNode(node)}: its output ${quoted(found)} exists only during training; only its first output may be used`,
     )
   }
 }
 
-/** Everything that keeps a model from being trained, a sentence each. Looks at the graph only, runs nothing. */
+/** Returns one message per problem that prevents training. This is a static check and runs nothing. */
 export function findProblems(given: Model, frozen: readonly string[] = []): string[] {
   return lookInto(given, frozen).problems
 }
 
-/** Leaves out the analysis if that fails. The problems then say why. */
+/** If the analysis fails, it is omitted and its error is added to `problems`. */
 function lookInto(
   given: Model,
   frozen: readonly string[],
@@ -118,7 +118,7 @@ function lookInto(
   }
 }
 
-/** What learns, is running state, or is frozen. Empty if the analysis fails. */
+/** Returns the trainable, state and frozen parameters, or empty lists if the analysis fails. */
 export function parametersOf(model: Model, frozen: readonly string[] = []): FoundParameters {
   try {
     return analyse(upgraded(model), frozen)
@@ -131,7 +131,7 @@ export function parametersOf(model: Model, frozen: readonly string[] = []): Foun
 interface Analysis extends FoundParameters {
   /** Indices of the nodes that the outputs depend on. */
   live: Set<number>
-  /** The live nodes that vary with the inputs or the parameters. */
+  /** The live nodes that depend on the inputs or parameters. */
   nodes: Node[]
 }
 
@@ -163,12 +163,12 @@ function graphProblems(model: Model, analysis: Analysis): string[] {
 }
 
 function whyNoParameter({ frozen, nodes }: Analysis): string {
-  if (frozen.some(({ trainable }) => trainable)) return '`frozen` names all of its weights'
+  if (frozen.some(({ trainable }) => trainable)) return '`frozen` matches all of its weights'
   const blocking = nodes.findLast(isWithoutGradient)
   if (!blocking) return 'no float32 initializer is used as a weight'
   return (
-    `no gradient reaches a weight, as ${describeNode(blocking)} passes none back; ` +
-    'export the value before it as an output, and train that'
+    `no gradient reaches a weight, as ${describeNode(blocking)} is not differentiable; export the value before it as ` +
+    'an output, and train that'
   )
 }
 
@@ -184,7 +184,7 @@ function liveNodes(model: Model): Set<number> {
   return live
 }
 
-/** All nodes, their inputs pointing at initializers and separated parameters instead of at Identity nodes. */
+/** Returns all nodes with inputs that refer directly to initializers and split parameters, bypassing Identity nodes. */
 function renamed(model: Model, parameters: readonly ModelParameter[]): Node[] {
   const aliases = aliasesOf(model)
   const separated = new Map<string, string>()

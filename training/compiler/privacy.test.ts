@@ -1,6 +1,4 @@
-/*
- * What the golden runs of training.test.ts (DP-SGD by a loop over examples in PyTorch) do not say.
- */
+/* DP-SGD properties that the golden runs in training.test.ts (a per-example loop in PyTorch) do not cover. */
 import { readFileSync } from 'node:fs'
 
 import { describe, expect, it } from 'vitest'
@@ -41,8 +39,8 @@ async function trained(changes: Partial<TrainingConfigurationInput>, noiseSeed?:
   return await trainer.trainEpochs({ ...request, ...(noiseSeed !== undefined && { noiseSeed }) })
 }
 
-describe('training with privacy', () => {
-  it('is plain training where nothing is clipped and no noise added, Dropout included', async () => {
+describe('DP-SGD', () => {
+  it('equals plain training, including Dropout, without clipping or noise', async () => {
     const want = await trained({})
     const got = await trained({ privacy: { clippingNorm: 1e6, noiseMultiplier: 0 } })
     expect(got.loss).toBeCloseTo(want.loss, 5)
@@ -50,33 +48,33 @@ describe('training with privacy', () => {
       expect(got.parameters[index]).toBeCloseTo(value, 5)
   })
 
-  it('moves no further than the clipped gradients let it', async () => {
+  it('bounds the parameter change by the clipping norm', async () => {
     const compiled = await compileTraining(CNN, { ...CONFIGURATION, frozen: ['*.running_*'] })
     const start = new Float32Array(compiled.initialParameters.buffer)
     const { parameters } = await trained(CONFIGURATION)
     const distance = Math.hypot(...parameters.map((value, index) => value - start[index]!))
-    // Four steps of a learning rate of 0.05 along gradients of a norm of 0.01 at most.
+    // Four steps at learning rate 0.05, each with a gradient norm of at most 0.01.
     expect(distance).toBeLessThanOrEqual(4 * 0.05 * 0.01 * 1.0001)
     expect(distance).toBeGreaterThan(0.0001)
   })
 
-  it('gives the same bits in several steps a call, and follows the seed of the noise', async () => {
+  it('depends on the noise seed but not on the steps per call', async () => {
     const privacy = { clippingNorm: 0.5, noiseMultiplier: 1 }
     const one = await trained({ privacy }, 7)
     expect(await trained({ privacy, stepsPerCall: 2 }, 7)).toEqual(one)
     expect((await trained({ privacy }, 8)).parameters).not.toEqual(one.parameters)
   })
 
-  it('needs a seed for the noise, and takes none where there is no noise', async () => {
+  it('requires a noise seed if and only if the model adds noise', async () => {
     const privacy = { clippingNorm: 0.5, noiseMultiplier: 1 }
     await expect(trained({ privacy })).rejects.toThrow('noiseSeed is missing; the model adds noise')
     await expect(trained({}, 7)).rejects.toThrow('noiseSeed was given, but the model adds no noise')
   })
 
-  it('refuses BatchNormalization that learns its statistics', async () => {
+  it('rejects BatchNormalization whose running statistics are not frozen', async () => {
     const privacy = { clippingNorm: 0.5, noiseMultiplier: 1 }
     await expect(trained({ privacy, frozen: [] })).rejects.toThrow(
-      /privacy does not go with BatchNormalization.*freeze its running statistics \("1.running_mean" and its like\)/,
+      /privacy is incompatible with BatchNormalization.*freeze its running statistics \(such as "1.running_mean"\)/,
     )
   })
 
@@ -84,13 +82,13 @@ describe('training with privacy', () => {
     { privacy: { clippingNorm: 0, noiseMultiplier: 1 }, want: /privacy.clippingNorm/ },
     { privacy: { clippingNorm: 1, noiseMultiplier: -1 }, want: /privacy.noiseMultiplier/ },
     { privacy: { clippingNorm: 1 } as never, want: /privacy.noiseMultiplier/ },
-  ])('is refused with $privacy', async ({ privacy, want }) => {
+  ])('rejects the settings $privacy', async ({ privacy, want }) => {
     await expect(trained({ privacy })).rejects.toThrow(want)
   })
 })
 
-describe('normal numbers', () => {
-  it('have the moments of the normal distribution, also in an odd number', () => {
+describe('Random.fillNormal', () => {
+  it('fills an odd-length array with values that have standard normal moments', () => {
     const numbers = new Float32Array(100_001)
     new Random(5, 2).fillNormal(numbers)
     const moment = (power: number): number =>

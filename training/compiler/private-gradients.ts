@@ -1,9 +1,8 @@
 /*
- * The gradients of DP-SGD (Abadi et al., "Deep Learning with Differential Privacy", 2016, algorithm 1): the gradient
- * of each example on its own, scaled down to a norm of `clippingNorm` at most; their sum, with Gaussian noise of
- * standard deviation noiseMultiplier · clippingNorm on every element; over the batch size. A Loop goes through the
- * batch one example at a time, so norms are exact for every operator. How much privacy many steps cost together is
- * not worked out here.
+ * DP-SGD gradients (Abadi et al., "Deep Learning with Differential Privacy", 2016, algorithm 1): clip each per-example
+ * gradient to norm `clippingNorm`, sum them, add Gaussian noise with standard deviation noiseMultiplier · clippingNorm
+ * to every element, and divide by the batch size. A Loop processes one example at a time, so norms are exact for every
+ * operator. This file does no privacy accounting.
  */
 import { addToSums, type Named } from './accumulation.ts'
 import { emitBackward } from './backward.ts'
@@ -15,7 +14,7 @@ import { floatTensor, type Graph, int, int64Tensor, type Node, renamed, valuesOf
 import type { LossGraph } from './losses.ts'
 import { prune } from './prune.ts'
 
-/** The forward pass and the loss of a batch of one. */
+/** The forward pass and loss for a batch of size 1. */
 export interface Example {
   forward: Forward
   loss: LossGraph
@@ -27,9 +26,9 @@ export interface PrivateGradients {
   builder: GraphBuilder
   /** Mean loss of the batch. */
   loss: string
-  /** Parameter → its gradient. */
+  /** Maps each parameter to its gradient. */
   gradients: Map<string, string>
-  /** Graph inputs to fill with numbers uniform over [0, 1). */
+  /** Graph inputs to fill with uniform random numbers in [0, 1). */
   uniforms: Named[]
   /** Graph inputs to fill with standard normal numbers. */
   normals: Named[]
@@ -67,13 +66,13 @@ export function emitPrivateGradients(
 
 interface Body {
   graph: Graph
-  /** Sums over the examples so far: of each parameter's gradients, and at the end of the losses. */
+  /** Running sums over the examples: one per parameter gradient, then one for the loss. */
   sums: Named[]
   /** Inputs with a value for each example. */
   perExample: string[]
 }
 
-/** A pass over one example that adds its clipped gradients and its loss to the sums; with weight 0, nothing. */
+/** Builds the pass that adds one example's clipped gradients and loss to the sums. Weight 0 adds nothing. */
 function exampleBody({ forward, loss, output, trainable }: Example, clippingNorm: number): Body {
   const { builder, sampleWeight } = forward
   const perExample = builder.inputs.map(({ name }) => name).filter((name) => !forward.weights.has(name))
@@ -96,7 +95,7 @@ function exampleBody({ forward, loss, output, trainable }: Example, clippingNorm
   return { graph: prune(builder, outputs), sums, perExample }
 }
 
-/** A builder that has the inputs of one example's graph, for a whole batch. */
+/** Creates a builder that declares the per-example graph's inputs at full batch size. */
 function batchBuilder(
   { graph, sums, perExample }: Body,
   { fusions }: GraphBuilder,

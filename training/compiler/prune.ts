@@ -1,4 +1,4 @@
-/* Finishes a graph: names its outputs, and removes what they do not depend on. */
+/* Finalizes a graph: sets its outputs and removes the nodes that they do not depend on. */
 import type { GraphBuilder } from './builder.ts'
 import type { Graph } from '../model/graph.ts'
 import { withoutDead } from './passes/dead.ts'

@@ -53,7 +53,7 @@ const CONFIGURATION = {
   batchSize: 2,
 } as const
 
-describe('a recurrent layer is refused', () => {
+describe('unsupported recurrent layers', () => {
   const strings = (...value: string[]) => ({ kind: 'strings', value }) as const
   const refused: { name: string; op: string; attributes?: Attributes; inputs?: Inputs; want: RegExp }[] = [
     {
@@ -63,13 +63,13 @@ describe('a recurrent layer is refused', () => {
       want: /LSTM "cell" .*: it has peepholes \(input P\); only cells without are supported/,
     },
     {
-      name: 'with a limit of its activations',
+      name: 'with the clip attribute',
       op: 'GRU',
       attributes: { clip: { kind: 'float', value: 3 } },
       want: /it has clip; it must be absent/,
     },
     {
-      name: 'with the batch first',
+      name: 'with batch-first layout',
       op: 'RNN',
       attributes: { layout: int(1) },
       want: /its layout is 1, .* export with the time first/,
@@ -81,19 +81,19 @@ describe('a recurrent layer is refused', () => {
       want: /its input_forget is 1; only 0 is supported/,
     },
     {
-      name: 'with other activations',
+      name: 'with non-default activations',
       op: 'RNN',
       attributes: { activations: strings('Relu') },
       want: /its activations are Relu; supported are tanh/,
     },
   ]
-  it.each(refused)('$name', async ({ op, attributes = {}, inputs = {}, want }) => {
+  it.each(refused)('rejects a layer $name', async ({ op, attributes = {}, inputs = {}, want }) => {
     const refusal = assertTrainable(readModel(modelBytes(model(op, 4, { attributes, inputs }))))
     await expect(refusal).rejects.toThrow(ModelError)
     await expect(refusal).rejects.toThrow(want)
   })
 
-  it('with sequences that are shorter than the input', async () => {
+  it('rejects sequence lengths shorter than the input', async () => {
     const bytes = modelBytes(model('GRU', 4, { inputs: { lengths: lengths(4, 3) } }))
     const refusal = compileTraining(readModel(bytes), CONFIGURATION)
     await expect(refusal).rejects.toThrow(
@@ -102,14 +102,14 @@ describe('a recurrent layer is refused', () => {
   })
 })
 
-describe('a recurrent layer', () => {
-  it.each(['LSTM', 'GRU', 'RNN'])('%s may name the activations that it has anyway', async (op) => {
+describe('recurrent layers', () => {
+  it.each(['LSTM', 'GRU', 'RNN'])('accepts %s with its default activations listed explicitly', async (op) => {
     const usual = { LSTM: ['Sigmoid', 'Tanh', 'Tanh'], GRU: ['Sigmoid', 'Tanh'], RNN: ['Tanh'] }[op] ?? []
     const attributes = { activations: { kind: 'strings', value: usual } } as const
     await assertTrainable(readModel(modelBytes(model(op, 4, { attributes }))))
   })
 
-  it('learns W, R and B, and not its initial state', async () => {
+  it('trains W, R and B but not the initial state', async () => {
     const inputs = { absent4: lengths(), h: weight(1, 2, 3) }
     const { manifest } = await compileTraining(
       readModel(modelBytes(model('GRU', 4, { inputs }))),
@@ -123,7 +123,7 @@ describe('a recurrent layer', () => {
   })
 
   it.each(['LSTM', 'GRU', 'RNN'])(
-    '%s compiles to a graph that does not grow with a long sequence',
+    'compiles %s to a graph whose size does not grow with sequence length',
     async (op) => {
       const sizeOf = async (steps: number): Promise<number> => {
         const compiled = await compileTraining(readModel(modelBytes(model(op, steps))), CONFIGURATION)
@@ -136,9 +136,9 @@ describe('a recurrent layer', () => {
   )
 })
 
-describe('a recurrent layer that was exported for one batch size', () => {
+describe('a recurrent layer exported with a fixed batch size', () => {
   const states = (rows: number, value: number): TensorValue => filled(value, 1, rows, 3)
-  /** With a Reshape of all steps, as PyTorch's exporter writes it. */
+  /** Includes a Reshape of all time steps, as PyTorch's exporter emits it. */
   const parts = (shape: (number | string)[], rows: number): ModelParts => {
     const { nodes, initializers, ...more } = model('GRU', 4, {
       inputs: { absent4: lengths(), state: states(rows, 0.5) },
@@ -158,14 +158,14 @@ describe('a recurrent layer that was exported for one batch size', () => {
     }
   }
 
-  it('trains in batches of another, from the same state for each sample', async () => {
+  it('trains with another batch size if all samples share the initial state', async () => {
     const fixed = await compileTraining(readModel(modelBytes(parts([5, 4, 2], 5))), CONFIGURATION)
     const plain = await compileTraining(readModel(modelBytes(parts(['batch', 4, 2], 2))), CONFIGURATION)
     expect(fixed.manifest).toEqual(plain.manifest)
     expect(await firstLoss(fixed)).toBe(await firstLoss(plain))
   })
 
-  it('is refused where samples start from states of their own', async () => {
+  it('rejects another batch size if samples have different initial states', async () => {
     const given = parts([5, 4, 2], 5)
     const bytes = modelBytes({ ...given, initializers: { ...given.initializers, state: weight(1, 5, 3) } })
     await expect(compileTraining(readModel(bytes), CONFIGURATION)).rejects.toThrow(

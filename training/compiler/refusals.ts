@@ -1,27 +1,27 @@
 /*
- * Messages about operators that cannot be trained: which one, where, and what to do instead. One sentence for each
- * operator, however often it occurs.
+ * Error messages for operators that cannot be trained. Each gives the operator, its location and a remedy. Repeated
+ * occurrences of an operator share one message.
  */
 import { ModelError } from '../errors.ts'
 import { describeNode, type Graph, type Node } from '../model/graph.ts'
 import { hasLinearForm } from '../model/linear-operators.ts'
 
-const QUANTIZED = 'train the model before it is quantised'
-const SIZE_OF_DATA = 'how many elements it makes depends on the data: multiply by a mask of 0 and 1 instead'
+const QUANTIZED = 'train the model before it is quantized'
+const SIZE_OF_DATA = 'its output size depends on the data: multiply by a mask of 0 and 1 instead'
 const LISTS = 'it works on lists of tensors: stack or concatenate them instead'
-const SPECTRUM = 'compute spectra before the model, and give it those'
-const NO_GRADIENTS = 'it is not trained by gradients: take a network or a linear model in its place'
-const BOXES = 'it belongs behind the model: train the output before it'
+const SPECTRUM = 'compute spectra outside the model and pass them as inputs'
+const NO_GRADIENTS = 'it is not trained by gradients: use a neural network or a linear model instead'
+const BOXES = 'it is post-processing: train the output before it'
 
-/** For the operators that people meet. */
+/** Remedies for commonly encountered operators. */
 const ADVICE: Readonly<Record<string, string>> = {
   Loop:
-    'only loops whose number of iterations the file tells can be trained; write EmbeddingBag as an Embedding and a mean ' +
-    'over its rows, and other layers without a loop',
+    'only loops with a static iteration count can be trained; write EmbeddingBag as an Embedding and a mean over its ' +
+    'rows, and other layers without a loop',
   Scan: 'write the layer without a loop, or as LSTM, GRU or RNN',
   If:
-    'which branch is taken must not depend on the data; where it depends on shapes alone, "tributary model pack" writes that ' +
-    'branch',
+    'the condition must not depend on the data; if it depends only on shapes, "tributary model pack" inlines the ' +
+    'selected branch',
   Erfc: 'use the tanh form of GELU (approximate=True)',
   NonZero: SIZE_OF_DATA,
   Compress: SIZE_OF_DATA,
@@ -48,14 +48,14 @@ const ADVICE: Readonly<Record<string, string>> = {
   'ai.onnx.ml.TreeEnsemble': NO_GRADIENTS,
   'ai.onnx.ml.SVMClassifier': NO_GRADIENTS,
   'ai.onnx.ml.SVMRegressor': NO_GRADIENTS,
-  TfIdfVectorizer: 'turn texts into numbers before the model',
-  StringNormalizer: 'turn texts into numbers before the model',
+  TfIdfVectorizer: 'convert text to numbers outside the model',
+  StringNormalizer: 'convert text to numbers outside the model',
 }
 
 const OTHERWISE =
-  'leave it out of the output that is trained, or write it in operators of the table in training/README.md'
+  'remove it from the trained output, or replace it with operators listed in training/README.md'
 
-/** @param nodes that need a gradient and have none */
+/** @param nodes the nodes that need a gradient but have no gradient rule */
 export function withoutGradient(nodes: readonly Node[]): string[] {
   return [...byOperator(nodes)].map(([op, [first, ...others]]) => {
     return `operator without a gradient: ${first ? describeNode(first) : op}${andMore(others)}; ${adviceFor(op, first)}`
@@ -68,7 +68,7 @@ function adviceFor(op: string, node: Node | undefined): string {
   return ADVICE[op] ?? OTHERWISE
 }
 
-/** What the reader found wrong with nodes. */
+/** Formats the problems that the ONNX reader recorded on nodes. */
 export function unreadable(nodes: readonly Node[]): string[] {
   const wrong = nodes.filter(({ problem }) => problem !== undefined)
   return [...byOperator(wrong)].map(([op, [first, ...others]]) => {
@@ -77,7 +77,7 @@ export function unreadable(nodes: readonly Node[]): string[] {
   })
 }
 
-/** Throws a ModelError that names the nodes which cannot be read. */
+/** Throws a ModelError that lists the nodes that could not be read. */
 export function assertReadable({ nodes }: Pick<Graph, 'nodes'>): void {
   const problems = unreadable(nodes)
   if (problems.length > 0) throw new ModelError(problems.slice(0, 20).join('. '))

@@ -21,7 +21,7 @@ async function reportOf(bytes: Uint8Array, configuration: Partial<TrainingConfig
   return { ...compiled, report: compiled.report }
 }
 
-describe('the compile report', () => {
+describe('compile report', () => {
   it('counts operators in the model and in both graphs', async () => {
     const { report, evaluation } = await reportOf(modelBytes(MLP))
     const gemm = report.operators.find(({ operator }) => operator === 'Gemm')
@@ -40,7 +40,7 @@ describe('the compile report', () => {
     expect(counted).toBe(report.nodes.trainingStep)
   })
 
-  it('says of each parameter what becomes of it', async () => {
+  it('classifies each parameter as trained or frozen', async () => {
     const { report } = await reportOf(modelBytes(MLP), { frozen: ['*1'] })
     expect(report.parameters).toEqual([
       { name: 'w2', shape: [4, 2], kind: 'trained' },
@@ -52,7 +52,7 @@ describe('the compile report', () => {
     expect(report.memory).toMatchObject({ parameters: 80, optimizerState: 160 })
   })
 
-  it('tells running state from what learns', async () => {
+  it('distinguishes running state from trained parameters', async () => {
     const bytes = readFileSync(new URL('../testdata/cnn.onnx', import.meta.url))
     const { report } = await reportOf(bytes, { loss: { type: 'SoftmaxCrossEntropy' } })
     const state = report.parameters.filter(({ kind }) => kind === 'state').map(({ shape }) => shape)
@@ -62,7 +62,7 @@ describe('the compile report', () => {
     expect(report.multiplyAddsPerSample).toBe(6 * 64 * 9 + 10 * 16 * 6 * 9 + 40 * 4)
   })
 
-  it('measures what a step holds and multiplies', async () => {
+  it('reports activation memory, multiply-adds and file sizes', async () => {
     const { report, trainingStep, evaluation } = await reportOf(modelBytes(MLP), { stepsPerCall: 8 })
     // 4 rows of h [4], r [4] and y [2].
     expect(report.memory.values).toBe(4 * 10 * 4)
@@ -71,17 +71,17 @@ describe('the compile report', () => {
     expect(report).toMatchObject({ batchSize: 4, evaluationBatchSize: 9, stepsPerCall: 8 })
   })
 
-  it('estimates what training takes, which grows with the batch', async () => {
+  it('estimates a peak memory that grows with the batch size', async () => {
     const [small, large] = await Promise.all(
       [4, 40_000].map(async (batchSize) => (await reportOf(modelBytes(MLP), { batchSize })).report.memory),
     )
-    // In the backward pass h or r [4] and the gradients of y [2] and r [4] are there together, at the least.
+    // The backward pass holds at least h or r [4], plus the gradients of y [2] and r [4], at the same time.
     expect(large!.peak - small!.peak).toBeGreaterThanOrEqual(39_996 * 10 * 4)
-    // No more than twice all values of a forward and a backward pass.
+    // At most twice the size of all forward and backward values.
     expect(large!.peak - small!.peak).toBeLessThan(2 * 40_000 * 40 * 4)
   })
 
-  it('estimates it with privacy too, whose values are those of one example', async () => {
+  it('estimates less memory with DP-SGD, which holds the activations of one example', async () => {
     const { report } = await reportOf(modelBytes(MLP), {
       batchSize: 40_000,
       privacy: { clippingNorm: 1, noiseMultiplier: 0 },
@@ -90,7 +90,7 @@ describe('the compile report', () => {
     expect(report.memory.peak).toBeLessThan(plain.memory.peak)
   })
 
-  it('says what is computed together', async () => {
+  it('lists the applied fusions', async () => {
     const loss = { type: 'SoftmaxCrossEntropy' } as const
     const optimizer = { type: 'SGD' } as const
     const [, , last] = MLP.nodes
@@ -103,14 +103,14 @@ describe('the compile report', () => {
     expect(mlp.fusions).toContainEqual({ fusion: 'ActivationInLoss', count: 1 })
     const cnn = readFileSync(new URL('../testdata/cnn.onnx', import.meta.url))
     const { report } = await reportOf(cnn, { loss, optimizer, objective: { type: 'Plain' } })
-    // One MaxPool, and one layer whose weight is in a matrix product.
+    // The model has one MaxPool and one fully connected layer.
     expect(report.fusions).toEqual([
       { fusion: 'ReluAfterPooling', count: 1 },
       { fusion: 'UpdateInProduct', count: 1 },
     ])
   })
 
-  it('counts what was computed once, or is not used', async () => {
+  it('counts constant-folded and unused nodes', async () => {
     const { report } = await reportOf(
       modelBytes({
         ...MLP,

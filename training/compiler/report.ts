@@ -1,6 +1,6 @@
 /*
- * What compiling did to a model, for people and for machines: which operators went in and came out, what learns, and
- * what a step needs. Plain JSON. Estimates are of the model's own values, not of what the runtime adds.
+ * The compile report, as plain JSON: operator counts before and after compiling, the trainable parameters, and the
+ * resources that a step needs. Estimates cover the model's own values, not runtime overhead.
  */
 import type { Fusion, Shape } from './builder.ts'
 import { type Graph, intOf, type Node } from '../model/graph.ts'
@@ -14,18 +14,21 @@ import type { CompiledStep } from './training-step.ts'
 
 export interface OperatorCount {
   operator: string
-  /** Nodes in the user's model, in the training step and in the evaluation; those in bodies of loops count once. */
+  /** Node counts in the user's model, the training step and the evaluation graph. Loop bodies count once. */
   model: number
   trainingStep: number
   evaluation: number
 }
 
-/** trained: learns by gradient. state: changes without one. frozen: named by `frozen`, or the base beside adapters. */
+/**
+ * trained: updated by gradient. state: updated without a gradient. frozen: matched by `frozen`, or an adapter base
+ * weight.
+ */
 export type ParameterKind = 'trained' | 'state' | 'frozen'
 
 export interface ReportedParameter {
   name: string
-  /** In the framework, where that is another name. */
+  /** The name in the source framework, if it differs. */
   knownAs?: string
   shape: number[]
   kind: ParameterKind
@@ -34,54 +37,54 @@ export interface ReportedParameter {
 export interface CompileReport {
   batchSize: number
   evaluationBatchSize: number
-  /** Processor threads, and the shards of a batch that they compute at the same time; 1: they share out the operators. */
+  /** CPU threads, and batch shards computed in parallel. With 1 shard, the threads parallelize within operators. */
   threads: number
   shards: number
-  /** Steps that the training step's graph takes in one call at most. */
+  /** Maximum steps per call of the training graph. */
   stepsPerCall: number
-  /** Who takes the optimiser's step. */
+  /** Where the optimizer step runs. */
   update: TrainingManifest['update']
   operators: OperatorCount[]
   nodes: {
     model: number
-    /** Of these, left out: the output does not depend on them, or they were computed once, at compile time. */
+    /** Model nodes that were removed as dead or constant-folded. */
     folded: number
     trainingStep: number
-    /** Nodes of the step, beside these, that depend on constants alone and were computed at compile time. */
+    /** Step nodes that were constant-folded. Not included in `trainingStep`. */
     foldedInStep: number
-    /** Nodes of the step, beside these, that were left out: they computed what others did, or turned what others turned back. */
+    /** Step nodes that were removed as duplicates or canceling transposes. Not included in `trainingStep`. */
     repeatedInStep: number
     evaluation: number
   }
-  /** What a step computes together, or in another way than the model says. */
+  /** The fusions and rewrites applied to the step. */
   fusions: { fusion: Fusion; count: number }[]
   parameters: ReportedParameter[]
-  /** What each pattern of the configuration's `frozen` froze. */
+  /** The tensors frozen by each `frozen` pattern. */
   frozen: Freezing[]
-  /** What may be worth another export, a sentence each. */
+  /** Warnings, and reasons to consider exporting the model again. */
   hints: string[]
-  /** Elements of float32. */
+  /** Sizes in float32 elements. */
   elements: Record<ParameterKind, number> & {
     optimizerState: number
     /** Vectors of the local objective. */
     constants: number
   }
   /**
-   * Bytes of what a step holds: parameters and optimiser state before and after (where the host updates: parameters and
-   * gradients, and the state once), and the model's values. `peak` is an estimate from above of what training and
-   * evaluating add to a process, beside the samples (memory-estimate.ts).
+   * Bytes that a step holds: old and new parameters, old and new optimizer state, and activations (`values`). With host
+   * updates it holds parameters, gradients and one copy of the state. `peak` is an upper estimate of the memory that
+   * training and evaluation add to a process, excluding the samples (memory-estimate.ts).
    */
   memory: { parameters: number; optimizerState: number; values: number; peak: number }
-  /** How the step stays under the configuration's memory limit. */
+  /** The plan that keeps the step within the configured memory limit. */
   plan: {
     memoryLimitBytes?: number
-    /** Parts that a batch is trained in. */
+    /** Number of micro-batches per batch. */
     microBatches: number
-    /** Segments of the forward pass, and the nodes in them that run again in the backward pass. */
+    /** Number of forward pass segments, and of their nodes that are recomputed in the backward pass. */
     segments: number
     recomputedNodes: number
   }
-  /** Of matrix products and convolutions in the forward pass; a training step has about three times as many. */
+  /** Counts matrix products and convolutions in the forward pass. A training step needs about three times as many. */
   multiplyAddsPerSample: number
   /** Bytes of the ONNX files. */
   files: { trainingStep: number; evaluation: number }
@@ -89,7 +92,7 @@ export interface CompileReport {
 
 export interface Compilation {
   model: Model
-  /** Without adapters. */
+  /** The prepared model before adapters were inserted. */
   plain: Prepared
   prepared: Prepared
   frozen: readonly string[]
@@ -102,7 +105,7 @@ export interface Compilation {
   evaluation: { graph: Graph; bytes: Uint8Array }
   isActivationInLoss: boolean
   warnings: readonly string[]
-  /** Bytes, estimated. */
+  /** Estimated memory use in bytes. */
   memory: number
   memoryLimit: number | undefined
 }
@@ -205,7 +208,7 @@ function operatorCounts(model: Graph, trainingStep: Graph, evaluation: Graph): O
   }))
 }
 
-/** Operators and how often they occur. */
+/** Counts the nodes of each operator, including those in subgraphs. */
 export function countsOf(graph: Graph): Map<string, number> {
   const counts = new Map<string, number>()
   for (const { op } of allNodes(graph)) counts.set(op, (counts.get(op) ?? 0) + 1)
@@ -221,7 +224,7 @@ function allNodes(graph: Graph): Node[] {
   ])
 }
 
-/** Multiplications, each with its addition. */
+/** Counts the multiply-adds of a node. */
 function products(node: Node, compilation: Compilation): number {
   const made = countOf(compilation, node.outputs[0])
   const shapeOf = (index: number): Shape => compilation.shapes.get(node.inputs[index] ?? '') ?? []

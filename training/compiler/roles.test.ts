@@ -1,4 +1,4 @@
-// Single numbers of a module learn, those of a formula do not. Only the exporter's names and notes tell them apart.
+// Scalar module parameters are trainable and formula constants are not. Only exporter metadata distinguishes them.
 import { describe, expect, it } from 'vitest'
 
 import { type ExporterNotes, NO_NOTES } from '../model/exporter-notes.ts'
@@ -7,7 +7,7 @@ import { readModel } from '../model/model.ts'
 import { parametersOf } from './prepare.ts'
 import { filled, modelBytes, node, weight } from '../testdata/models.ts'
 
-/** What learns beside the matrix, where a number of this shape takes part in a formula. */
+/** Returns the trainable parameters other than `w` when a number of this shape is used in a formula. */
 function learning(name: string, shape: number[], notes: Partial<ExporterNotes> = {}, last?: Node): string[] {
   const bytes = modelBytes({
     nodes: [
@@ -24,8 +24,8 @@ function learning(name: string, shape: number[], notes: Partial<ExporterNotes> =
     .filter((found) => found !== 'w')
 }
 
-describe('a single number', () => {
-  it.each([[[]], [[1]], [[1, 1]]])("of shape %j learns where it is a module's parameter", (shape) => {
+describe('single-element initializers', () => {
+  it.each([[[]], [[1]], [[1, 1]]])('trains a module parameter of shape %j', (shape) => {
     const notes = { parameters: new Set(['logit_scale']) }
     expect(learning('logit_scale', shape, notes)).toEqual(['logit_scale'])
     expect(learning('logit_scale', shape, notes, node('Exp', ['logit_scale'], 'made'))).toEqual([
@@ -37,20 +37,20 @@ describe('a single number', () => {
   })
 
   it.each(['val_47', 'onnx::Mul_12', '/attention/Constant_3_output_0'])(
-    'of the exporter itself, %s, stays whatever its shape',
+    'keeps the exporter-generated constant %s fixed for any shape',
     (name) => {
       for (const shape of [[], [1], [1, 1]]) expect(learning(name, shape)).toEqual([])
     },
   )
 
-  it('that the exporter computed from a parameter learns', () => {
+  it('trains a value that the exporter computed from a parameter', () => {
     expect(learning('val_3', [1], { madeOf: new Map([['val_3', ['block.scale', 'val_2']]]) })).toEqual([
       'val_3',
     ])
     expect(learning('val_3', [1], { madeOf: new Map([['val_3', ['val_1', 'val_2']]]) })).toEqual([])
   })
 
-  it('of unknown origin learns where it has one dimension', () => {
+  it('trains a value of unknown origin only if it has rank 1', () => {
     expect(learning('alpha', [1])).toEqual(['alpha'])
     expect(learning('alpha', [])).toEqual([])
     expect(learning('alpha', [1, 1])).toEqual([])

@@ -1,12 +1,10 @@
 /*
- * What an initializer is, by how it is used. Where it passes through operators that only move or convert it, what
- * they feed decides: a class token that is expanded and concatenated learns, an initial state that is expanded for an
- * LSTM does not.
- *   weight    in MatMul, Gemm, Einsum, Attention and convolutions, as a table of Gather, the slope of PRelu, scale and
- *             bias of a normalisation, the weights and biases of recurrent operators; and in arithmetic, unless it is a
- *             single number of a formula
- *   state     BatchNormalization's running mean and variance
- *   constant  everything else: bounds, exponents, padding, masks and what they choose, initial states
+ * Classifies an initializer by how it is used. Data-movement and conversion operators are followed to their consumers:
+ * a class token that is expanded and concatenated is trainable, but an LSTM's expanded initial state is not.
+ * - weight: an operand of MatMul, Gemm, Einsum, Attention or a convolution; a Gather table; a PRelu slope; the scale
+ * and bias of a normalization; recurrent weights and biases; an arithmetic operand other than a formula's scalar
+ * - state: BatchNormalization's running mean and variance
+ * - constant: everything else, such as bounds, exponents, padding, masks, fill values and initial states
  */
 import { isMadeUp } from '../model/exporter-notes.ts'
 import type { Node } from '../model/graph.ts'
@@ -14,12 +12,12 @@ import type { Model } from '../model/model.ts'
 
 export type Role = 'weight' | 'state' | 'constant'
 
-/** Inputs that are weights whatever their shape; 'all' for every input. */
+/** Input positions that are weights regardless of shape. 'all' means every input. */
 const WEIGHTS: Readonly<Record<string, readonly number[] | 'all'>> = {
   MatMul: 'all',
   Gemm: 'all',
   Einsum: 'all',
-  // Learned queries, and biases that depend on the position.
+  // Covers learned queries and positional biases.
   Attention: 'all',
   Conv: 'all',
   ConvTranspose: 'all',
@@ -30,7 +28,7 @@ const WEIGHTS: Readonly<Record<string, readonly number[] | 'all'>> = {
   GroupNormalization: [1, 2],
   LayerNormalization: [1, 2],
   RMSNormalization: [1],
-  // Weights, recurrent weights and biases; not the states that a sequence starts from.
+  // W, R and B, but not the initial states.
   LSTM: [1, 2, 3],
   GRU: [1, 2, 3],
   RNN: [1, 2, 3],
@@ -38,14 +36,14 @@ const WEIGHTS: Readonly<Record<string, readonly number[] | 'all'>> = {
 
 const ARITHMETIC: ReadonlySet<string> = new Set(['Add', 'Sub', 'Mul', 'Div', 'Sum', 'Mean'])
 
-/** An initializer, as far as its role depends on it. */
+/** The properties of an initializer that determine its role. */
 interface Subject {
   shape: readonly number[]
-  /** Where it came from, as its exporter says: a module's parameter, or a number of the exporter's own. */
+  /** According to the exporter's metadata: a module parameter, an exporter-generated constant, or unknown. */
   origin: 'parameter' | 'exporter' | 'unknown'
 }
 
-/** Operators whose first input goes on as it is, or as a function of itself; Concat's are all such. */
+/** Operators that forward their first input, or a function of it. Concat forwards all of its inputs. */
 const PASSING: ReadonlySet<string> = new Set(
   (
     'Abs Cast CastLike Concat Exp Expand Flatten GatherElements GatherND Identity Neg Pad Reciprocal Reshape ' +
@@ -53,7 +51,7 @@ const PASSING: ReadonlySet<string> = new Set(
   ).split(' '),
 )
 
-/** Finds roles in one model; knows which nodes use a value. */
+/** Classifies the initializers of one model, using an index of each value's consumers. */
 export class Roles {
   private readonly users = new Map<string, { node: Node; index: number }[]>()
   private readonly makers = new Map<string, Node>()
@@ -75,7 +73,7 @@ export class Roles {
     }
   }
 
-  /** @param initializer that this input of the node reads */
+  /** @param initializer the initializer that this node input reads */
   of(node: Node, index: number, initializer: string): Role {
     const shape = this.initializers.get(initializer)?.shape ?? []
     const subject = { shape, origin: this.originOf(initializer) }
@@ -101,9 +99,9 @@ export class Roles {
   }
 
   /**
-   * A single number may belong to a formula, such as the 3 of HardSwish, and exporters give it any number of
-   * dimensions. It learns if it is a module's parameter, or the bias of a product of width 1, which scikit-learn's
-   * converter writes with two dimensions.
+   * A single number may be a formula constant, such as the 3 in HardSwish, and exporters give it any rank. It is
+   * trainable if it is a module parameter or the bias of a width-1 product, which scikit-learn's converter writes with
+   * rank 2.
    */
   private learnsInArithmetic({ op, inputs }: Node, index: number, { shape, origin }: Subject): boolean {
     if (origin === 'parameter' || shape.some((size) => size !== 1)) return true
@@ -114,7 +112,7 @@ export class Roles {
     return op === 'Add' && product?.op === 'MatMul' && isOfWidth1
   }
 
-  /** Whether any later node uses what this node makes as a weight, directly or through nodes that pass it on. */
+  /** Whether a later node uses this node's output as a weight, directly or through pass-through nodes. */
   private isWeightFurtherOn(first: Node, subject: Subject): boolean {
     const reached = new Set([first])
     for (const node of reached) {
@@ -122,7 +120,7 @@ export class Roles {
       for (const user of node.outputs.flatMap((name) => this.users.get(name) ?? [])) {
         const role = this.direct(user.node, user.index, subject)
         if (role === 'weight') return true
-        // The set grows in the loop, and holds each node once, however many ways lead to it.
+        // The set grows during iteration. Each node is visited once, however many paths lead to it.
         if (role === 'passed on') reached.add(user.node)
       }
     }
@@ -133,6 +131,6 @@ export class Roles {
 function isWeightIn({ op }: Node, index: number, { origin }: Subject): boolean {
   const weights = WEIGHTS[op]
   if (weights === 'all' || weights?.includes(index)) return true
-  // A learned exponent, as in generalised mean pooling.
+  // A learned exponent, as in generalized mean pooling.
   return op === 'Pow' && index === 1 && origin === 'parameter'
 }

@@ -12,7 +12,7 @@ const compiled = (parts: ModelParts) =>
     batchSize: 4,
   })
 
-/** An LSTM [time, batch, features], as exporters write it: the file's first dimension is time. */
+/** A [time, batch, features] LSTM as exporters write it, so the input's first axis is time. */
 const TIME_FIRST: ModelParts = {
   inputs: [x(20, 1, 3)],
   nodes: [node('LSTM', ['x', 'w', 'r'], 'h', { hidden_size: int(2) }), node('Squeeze', ['h', 'one'], 'y')],
@@ -20,7 +20,7 @@ const TIME_FIRST: ModelParts = {
 }
 
 const MIXED: Record<string, ModelParts> = {
-  'time in place of the batch': TIME_FIRST,
+  'time as the first axis': TIME_FIRST,
   'a mean over the batch': {
     ...MLP,
     nodes: [
@@ -30,7 +30,7 @@ const MIXED: Record<string, ModelParts> = {
       node('Gemm', ['d', 'w2', 'b2'], 'y'),
     ],
   },
-  'running sums over the batch': {
+  'a cumulative sum over the batch': {
     ...MLP,
     nodes: [
       ...MLP.nodes.slice(0, -1),
@@ -41,14 +41,14 @@ const MIXED: Record<string, ModelParts> = {
   },
 }
 
-describe('rows of the batch', () => {
-  it.each(Object.keys(MIXED))('should be apart: %s trains with a warning', async (name) => {
+describe('row independence probe', () => {
+  it.each(Object.keys(MIXED))('warns about %s', async (name) => {
     const { warnings, report } = await compiled(MIXED[name] ?? MLP)
     expect(warnings).toEqual([expect.stringContaining('for one row of "x" depends on the other rows')])
     expect(report.hints).toEqual(warnings)
   })
 
-  it('may hold indices that random numbers would exceed', async () => {
+  it('does not warn if random samples would be out-of-range indices', async () => {
     const nodes = [
       node('Mul', ['x', 'nine'], 's'),
       node('Cast', ['s'], 'i', { to: int(7) }),
@@ -58,7 +58,7 @@ describe('rows of the batch', () => {
     expect(warnings).toEqual([])
   })
 
-  it('may have random numbers', async () => {
+  it('does not warn about a model that draws random numbers', async () => {
     const nodes = [
       node('RandomNormalLike', ['x'], 'n'),
       node('Add', ['x', 'n'], 's'),
@@ -67,7 +67,7 @@ describe('rows of the batch', () => {
     expect((await compiled({ nodes, initializers: { w: weight(3, 2) } })).warnings).toEqual([])
   })
 
-  it('may share statistics in training alone', async () => {
+  it('does not warn about batch statistics that are used only in training', async () => {
     const nodes = [
       {
         ...node('BatchNormalization', ['x', 'scale', 'bias', 'mean', 'variance'], 'n', {

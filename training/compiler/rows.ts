@@ -1,7 +1,7 @@
 /*
- * The first dimension must be the batch, and its rows should not influence each other. In a file with fixed sizes it may
- * be time, and some models mix their rows. So this is tested: new rows in one half of a batch must not change the output
- * of the other half. A model that fails the test still trains, with a warning.
+ * Checks that the rows of a batch are independent. In a fixed-size model the first axis may really be time, and some
+ * models mix rows. The probe replaces half of a batch and expects the other half's output to stay the same. A model
+ * that fails still trains, with a warning.
  */
 import { discover, type Discovered, messageOf } from './discover.ts'
 import { emitForward } from './emit.ts'
@@ -15,11 +15,11 @@ import { Random } from '../runtime/random.ts'
 import { sessionOptions } from '../runtime/session-options.ts'
 import { COMPILED_OPSET, writeModel } from '../model/write.ts'
 
-/** Of the largest element. Rows that are apart give the same bits. */
+/** Relative to the largest element. Independent rows give bit-identical results. */
 const TOLERANCE = 1e-4
 
 export interface RowProbe {
-  /** False also if the test could not tell. */
+  /** Also false if the probe was inconclusive. */
   readonly mixesRows: boolean
   /** The runtime's error, if the model does not run on a batch of zeros. */
   readonly failure?: string
@@ -28,12 +28,12 @@ export interface RowProbe {
 export function mixedRowsWarning({ inputs }: Prepared): string {
   const names = inputs.map(({ name }) => quoted(name)).join(', ')
   return (
-    `the model's output for one row of ${names} depends on the other rows, so results vary with the batch; export the model with ` +
-    'the batch first, and without operators that work across it'
+    `the model's output for one row of ${names} depends on the other rows, so results vary with the batch; export the ` +
+    'model with the batch first, and without operators that work across it'
   )
 }
 
-/** For training with batches of one row: requests may have more. */
+/** Used when the training batch size is 1, because inference requests may still have several rows. */
 export async function mixesTwoRows(prepared: Prepared): Promise<boolean> {
   try {
     return (await probeRows(prepared, await discover(prepared, 2))).mixesRows
@@ -81,7 +81,7 @@ async function areApart(outputs: Forward, input: TrainingManifest['input'], rows
   return (
     (areClose(asTheyAre, await outputs(joined(samples, others, part)), [0, part]) &&
       areClose(asTheyAre, await outputs(joined(others, samples, part)), [part, 1])) ||
-    // If the model draws random numbers, its outputs differ each time, and the test says nothing.
+    // If the model draws random numbers, its outputs differ on every run and the probe is inconclusive.
     !areClose(asTheyAre, await outputs(samples), [0, 1])
   )
 }
@@ -98,8 +98,8 @@ function someSamples({ shape, integers = [] }: TrainingManifest['input'], random
     for (let index = 0; index < samples.length; index++) {
       const column = index % perRow
       if (column >= first && column < first + count) {
-        // An index may reach its table in a roundabout way, so that the table's size is unknown. Nearly all have two
-        // rows.
+        // An index may reach its table indirectly, so the table size is unknown. Use 0 and 1, which are valid for
+        // nearly all tables.
         samples[index] = random.below(Math.min(maximum, 1) + 1)
       }
     }
@@ -107,14 +107,14 @@ function someSamples({ shape, integers = [] }: TrainingManifest['input'], random
   return samples
 }
 
-/** The part from the first array, the rest from the second. */
+/** Takes the leading fraction `part` from the first array and the rest from the second. */
 function joined(first: Float32Array, second: Float32Array, part: number): Float32Array {
   const result = second.slice()
   result.set(first.subarray(0, Math.round(part * first.length)))
   return result
 }
 
-/** Whether the elements of this part agree. Values that are no numbers say nothing. */
+/** Whether the elements in the fractional range [from, to) agree. NaN values are ignored. */
 function areClose(one: readonly number[], other: readonly number[], [from, to]: [number, number]): boolean {
   const largest = one.reduce((most, value) => Math.max(most, Math.abs(value)), 0)
   const [first, end] = [from, to].map((part) => Math.round(part * one.length))

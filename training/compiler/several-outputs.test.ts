@@ -1,6 +1,6 @@
 /*
- * Nodes with several outputs: an operator may say that more than its first one can be used, and then learns the
- * gradient of each, undefined where nothing flows back.
+ * An operator may declare several usable outputs. Its backward function then receives one gradient per output, which is
+ * undefined if no gradient reaches that output.
  */
 import { describe, expect, it } from 'vitest'
 
@@ -13,7 +13,7 @@ function node(op: string, inputs: string[], outputs: string[]): Node {
   return { op, name: op, inputs, outputs, attributes: {} }
 }
 
-/** w → Pair → (a, b, c), of which c is int64; Join uses some of them and makes y. */
+/** w → Pair → (a, b, c), where c is int64. Join computes y from the `used` outputs. */
 function gradientsOf(used: string[], backward: Backward): Map<string, string> {
   const passing: Backward = (dy) => used.map((name) => () => `${dy} to ${name}`)
   const steps = [
@@ -27,7 +27,7 @@ function gradientsOf(used: string[], backward: Backward): Map<string, string> {
   return emitBackward({ builder: new GraphBuilder([]), steps, types }, new Map([['y', 'dy']]), ['w'])
 }
 
-describe('the gradients of a node with several outputs', () => {
+describe('backward pass of a multi-output node', () => {
   const seen: (readonly (string | undefined)[])[] = []
   const recording: Backward = {
     ofOutputs: (dys) => {
@@ -37,15 +37,23 @@ describe('the gradients of a node with several outputs', () => {
   }
 
   it.each([
-    { name: 'come from each output', used: ['a', 'b'], want: ['dy to a', 'dy to b', undefined] },
-    { name: 'may come from a later output only', used: ['b'], want: [undefined, 'dy to b', undefined] },
-    { name: 'do not come from integers', used: ['a', 'c'], want: ['dy to a', undefined, undefined] },
+    { name: 'passes the gradient of each output', used: ['a', 'b'], want: ['dy to a', 'dy to b', undefined] },
+    {
+      name: 'passes the gradient of a later output when the first has none',
+      used: ['b'],
+      want: [undefined, 'dy to b', undefined],
+    },
+    {
+      name: 'passes no gradient for an integer output',
+      used: ['a', 'c'],
+      want: ['dy to a', undefined, undefined],
+    },
   ])('$name', ({ used, want }) => {
     expect([...gradientsOf(used, recording)]).toEqual([['w', 'dw']])
     expect(seen.at(-1)).toEqual(want)
   })
 
-  it('are not asked for where nothing flows back', () => {
+  it('skips the backward function if no gradient reaches the node', () => {
     const before = seen.length
     expect([...gradientsOf(['c'], recording)]).toEqual([])
     expect([...gradientsOf(['b'], () => [() => 'dw'])]).toEqual([])

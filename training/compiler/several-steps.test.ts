@@ -1,6 +1,6 @@
 /*
- * Several steps a call against one: the same trainings, bit by bit, whatever the number of steps, with groups that
- * are not full, padding, Dropout, running statistics and every kind of state.
+ * Several steps per call must be bit-identical to one step per call, for any step count and with partial calls,
+ * padding, Dropout, running statistics and all kinds of optimizer state.
  */
 import { readFileSync } from 'node:fs'
 
@@ -22,40 +22,40 @@ const ADAM = { type: 'Adam', weightDecay: 0.01 } as const
 
 const CASES: { name: string; model: string; configuration: TrainingConfigurationInput }[] = [
   {
-    name: 'an MLP by SGD',
+    name: 'an MLP with SGD',
     model: 'mlp',
     configuration: { loss: SOFTMAX, optimizer: { type: 'SGD' }, batchSize: 4 },
   },
   {
-    name: 'an MLP by SGD with momentum',
+    name: 'an MLP with SGD and momentum',
     model: 'mlp',
     configuration: { loss: SOFTMAX, optimizer: MOMENTUM, batchSize: 4 },
   },
   {
-    name: 'a regression by Adam',
+    name: 'a regression model with Adam',
     model: 'regression',
     configuration: { loss: { type: 'Huber' }, optimizer: ADAM, batchSize: 4 },
   },
   {
-    name: 'a CNN with BatchNormalization and Dropout by Adam',
+    name: 'a CNN with BatchNormalization, Dropout and Adam',
     model: 'cnn',
     configuration: { loss: SOFTMAX, optimizer: ADAM, batchSize: 4 },
   },
 ]
 
-describe('several steps a call', () => {
-  it.each(CASES)('$name gives the same bits as one step a call', async ({ model, configuration }) => {
+describe('several steps per call', () => {
+  it.each(CASES)('is bit-identical to one step per call for $name', async ({ model, configuration }) => {
     const want = await train(model, { ...configuration, stepsPerCall: 1 })
     for (const steps of [2, 3, 64]) {
       const got = await train(model, { ...configuration, stepsPerCall: steps })
-      expect(got.result, `${steps} steps a call`).toEqual(want.result)
+      expect(got.result, `${steps} steps per call`).toEqual(want.result)
       expect(got.progress).toEqual(want.progress)
     }
     expect(want.result.steps).toBe(14)
     expect(want.progress.map(({ step }) => step)).toEqual(Array.from({ length: 14 }, (_, index) => index + 1))
   })
 
-  it('stops between two calls', async () => {
+  it('honors an abort signal between calls', async () => {
     const controller = new AbortController()
     const seen: number[] = []
     const onProgress = ({ step }: Progress): void => {
@@ -72,17 +72,17 @@ describe('several steps a call', () => {
   })
 })
 
-describe('the number of steps a call', () => {
+describe('stepsPerCall', () => {
   const table = [
-    { name: 'is large where a step is cheap', microseconds: 50, elements: 10, want: 64 },
-    { name: 'is bounded by the time of a call', microseconds: 10_000, elements: 10, want: 25 },
+    { name: 'is large if a step is cheap', microseconds: 50, elements: 10, want: 64 },
+    { name: 'is limited by the time budget of a call', microseconds: 10_000, elements: 10, want: 25 },
     {
-      name: 'is bounded by the size of what differs between steps',
+      name: 'is limited by the size of the per-step inputs',
       microseconds: 50,
       elements: 2 ** 18,
       want: 16,
     },
-    { name: 'is one where a step takes long', microseconds: 40_000, elements: 10, want: 1 },
+    { name: 'is 1 if a step is slow', microseconds: 40_000, elements: 10, want: 1 },
   ]
   it.each(table)('$name', ({ microseconds, elements, want }) => {
     expect(stepsPerCall(microseconds, elements)).toBe(want)
@@ -90,10 +90,10 @@ describe('the number of steps a call', () => {
 })
 
 it.each([
-  { name: 'a large model by Adam', parameters: 1_700_000, keepsState: true, want: true },
-  { name: 'a large model by plain SGD', parameters: 1_700_000, keepsState: false, want: false },
-  { name: 'a small model by Adam', parameters: 200_000, keepsState: true, want: false },
-])('the host takes the optimiser’s step of $name: $want', ({ parameters, keepsState, want }) => {
+  { name: 'a large model with Adam', parameters: 1_700_000, keepsState: true, want: true },
+  { name: 'a large model with plain SGD', parameters: 1_700_000, keepsState: false, want: false },
+  { name: 'a small model with Adam', parameters: 200_000, keepsState: true, want: false },
+])('isFasterOnHost for $name is $want', ({ parameters, keepsState, want }) => {
   expect(isFasterOnHost(parameters, keepsState)).toBe(want)
 })
 

@@ -1,18 +1,18 @@
 /*
- * The training step as it is published: it takes the whole data set and the row numbers of each batch, and runs several
- * steps a call. The steps are iterations of a Loop that carries parameters and optimiser state. They give the same bits
- * as separate calls, but a call costs about 6 µs a tensor, which a small model would pay for each step.
+ * Wraps a single training step into the final graph, which takes the whole data set and each batch's row indices and
+ * runs several steps per call in a Loop that carries parameters and optimizer state. Results are bit-identical to
+ * separate calls, but small models avoid paying the call overhead (about 6 µs per tensor) on every step.
  */
 import { GraphBuilder } from './builder.ts'
 import { type Graph, type Node, renamed, type ValueInfo, valuesOf } from '../model/graph.ts'
 
-/** What the inputs and outputs of a graph of one step are for. */
+/** Classifies the inputs and outputs of a single-step graph. */
 export interface StepRoles {
-  /** A row for each sample: of the batch in one step, of the whole data set in the published graph. */
+  /** Inputs with one row per sample: one batch in the single step, the whole data set in the final graph. */
   samples: readonly string[]
-  /** What differs from step to step; has an axis of steps in the published graph. */
+  /** Inputs that differ between steps. They get a leading step axis in the final graph. */
   perStep: readonly string[]
-  /** What a step makes new from the old. */
+  /** Values that each step updates and passes to the next. */
   carried: readonly { name: string; output: string }[]
   loss: string
   batchSize: number
@@ -20,9 +20,9 @@ export interface StepRoles {
 
 export interface SeveralSteps {
   graph: Graph
-  /** Graph input [stepsPerCall, batch], int32: a batch's rows in the data set. */
+  /** Graph input [stepsPerCall, batch], int32: the data set row indices of each batch. */
   rows: string
-  /** Graph input [], int64: how many steps to take, from 1 to stepsPerCall. Absent where that is 1. */
+  /** Graph input [], int64: the number of steps to run, from 1 to stepsPerCall. Absent if stepsPerCall is 1. */
   steps?: string
 }
 
@@ -107,7 +107,7 @@ function looped(context: Context, steps: string): Omit<Graph, 'inputs'> {
   return { outputs: publishedOutputs(step, roles, 'steps'), initializers: new Map(), nodes: [loop] }
 }
 
-/** Adds what cuts a step's batch out of the inputs; returns the new names of what the step reads. */
+/** Emits the Gathers that select one step's inputs. Returns a map from the original names to the gathered values. */
 function cutBatch({ builder, roles, rows }: Context, iteration: string): Map<string, string> {
   const cut = (name: string, indices: string): [string, string] => [
     name,

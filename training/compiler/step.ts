@@ -1,6 +1,6 @@
 /*
- * The part of a training step that makes gradients: forward pass, loss and backward pass of a batch, or, with privacy,
- * of one example after the other.
+ * Emits the gradient part of a training step (forward pass, loss and backward pass): for a whole batch, in
+ * micro-batches, or per example with DP-SGD.
  */
 import { emitBackward } from './backward.ts'
 import type { GraphBuilder, Shape } from './builder.ts'
@@ -27,13 +27,13 @@ export interface Gradients {
   label: Label
   /** Mean loss of the batch. */
   loss: string
-  /** Parameter that learns → its gradient. */
+  /** Maps each trainable parameter to its gradient. */
   gradients: ReadonlyMap<string, string>
-  /** State parameter → its new value. */
+  /** Maps each state parameter to its new value. */
   newState: ReadonlyMap<string, string>
   uniforms: readonly { name: string; shape: Shape }[]
   normals: readonly { name: string; shape: Shape }[]
-  /** Nodes that run a second time, in the parts of a batch. */
+  /** Number of nodes that are recomputed within a micro-batch. */
   recomputedNodes: number
 }
 
@@ -85,8 +85,8 @@ async function privateGradients(
   const state = prepared.parameters.find(({ trainable }) => !trainable)
   if (state) {
     throw new ModelError(
-      `privacy does not go with BatchNormalization, which mixes the examples of a batch: freeze its running ` +
-        `statistics (${quoted(state.name)} and its like), or use another normalisation`,
+      'privacy is incompatible with BatchNormalization, which mixes the examples of a batch: freeze its running ' +
+        `statistics (such as ${quoted(state.name)}), or use another normalization`,
     )
   }
   const forward = emitForward(prepared, await discover(prepared, 1), 'training')
@@ -104,7 +104,7 @@ async function privateGradients(
   }
 }
 
-/** Nothing where the parts cannot be cut into as many segments. */
+/** Returns undefined if the micro-batch graph cannot be split into the requested segments. */
 async function microBatchGradients(
   prepared: Prepared,
   settings: TrainingConfiguration,

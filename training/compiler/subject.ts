@@ -1,6 +1,6 @@
 /*
- * Runs the prepared model with the configured batch sizes and fits it to the loss. Whatever trains, but probably not as
- * intended, becomes a warning.
+ * Runs the prepared model with the configured batch sizes and adapts its head to the loss. Returns warnings if the
+ * model will train, but probably not as intended.
  */
 import { probeBatchSize } from './batch-size.ts'
 import type { TrainingConfiguration } from '../configuration.ts'
@@ -10,7 +10,7 @@ import type { Prepared } from './prepare.ts'
 import { mixedRowsWarning, mixesTwoRows } from './rows.ts'
 
 export interface Subject {
-  /** With the ending that the loss takes off: `discover` runs the whole model. */
+  /** The model including the final activation, which `prepared` lacks. `discover` runs this one. */
   whole: Prepared
   prepared: Prepared
   discovered: Discovered

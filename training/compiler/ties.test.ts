@@ -1,5 +1,5 @@
-// Exporters merge equal values. Layers that only start as copies still learn apart, and a parameter that is used twice
-// stays one.
+// Exporters deduplicate equal values. Layers that merely start as copies must be trained separately, and a parameter
+// that is really used twice must stay tied.
 import { describe, expect, it } from 'vitest'
 
 import { type ExporterNotes, NO_NOTES } from '../model/exporter-notes.ts'
@@ -18,7 +18,7 @@ function model(
   return { ...read, notes: { ...NO_NOTES, layers: read.notes.layers, ...notes } }
 }
 
-/** The nodes that use each parameter. */
+/** Lists, for each parameter, the nodes that use it. */
 function usersOf(subject: Model): string[][] {
   const { parameters, nodes } = prepare(subject)
   return parameters.map(({ name }) =>
@@ -28,7 +28,7 @@ function usersOf(subject: Model): string[][] {
   )
 }
 
-/** A layer that adds a bias to a product, as PyTorch's older exporter names its nodes. */
+/** A linear layer (MatMul and Add) with node names in the style of PyTorch's older exporter. */
 function linear(layer: string, input: string, [matrix, bias]: [string, string]): Node[] {
   const product = { ...node('MatMul', [input, matrix], `${layer}*`), name: `/${layer}/MatMul` }
   return [product, { ...node('Add', [product.outputs[0] ?? '', bias], layer), name: `/${layer}/Add` }]
@@ -37,10 +37,10 @@ function linear(layer: string, input: string, [matrix, bias]: [string, string]):
 const identity = (from: string, to: string): Node => node('Identity', [from], to)
 const last = (from: string): Node => node('Relu', [from], 'y')
 
-describe("in a file of PyTorch's older exporter", () => {
+describe("tied parameters from PyTorch's older exporter", () => {
   const notes = { keepsNames: true }
 
-  it('a layer that starts as a copy of another learns apart', () => {
+  it('unties a layer that starts as a copy of another', () => {
     const subject = model(
       [
         identity('a.bias', 'b.bias'),
@@ -55,7 +55,7 @@ describe("in a file of PyTorch's older exporter", () => {
     expect(usersOf(subject)).toEqual([['a*'], ['b*'], ['a'], ['b']])
   })
 
-  it('one weight of two layers stays one: their biases differ', () => {
+  it('keeps a weight tied between two layers whose biases differ', () => {
     const subject = model(
       [
         identity('onnx::MatMul_1', 'onnx::MatMul_2'),
@@ -69,7 +69,7 @@ describe("in a file of PyTorch's older exporter", () => {
     expect(usersOf(subject)).toEqual([['a*', 'b*'], ['a'], ['b']])
   })
 
-  it('a copy of two layers that share a weight shares one of its own', () => {
+  it('keeps the tie within each copy of a block whose two layers share a weight', () => {
     const subject = model(
       [
         identity('0.a.bias', '1.a.bias'),
@@ -90,7 +90,7 @@ describe("in a file of PyTorch's older exporter", () => {
     ])
   })
 
-  it('a layer that runs twice has one weight and one bias, also a bias of zeros', () => {
+  it('keeps one weight and one bias for a layer that is called twice, even if the bias is zero', () => {
     const subject = model(
       [
         identity('onnx::MatMul_1', 'onnx::MatMul_2'),
@@ -108,7 +108,7 @@ describe("in a file of PyTorch's older exporter", () => {
   })
 })
 
-describe("in a file of PyTorch's newer exporter", () => {
+describe("tied parameters from PyTorch's newer exporter", () => {
   const nodes = [
     ...linear('a', 'x', ['val_0', 'a.bias']),
     ...linear('b', 'a', ['val_0', 'a.bias']),
@@ -122,7 +122,7 @@ describe("in a file of PyTorch's newer exporter", () => {
     operands: new Map(Object.entries({ 'a*': first, a: first, 'b*': second, b: second })),
   })
 
-  it('layers with parameters of their own in the framework learn apart', () => {
+  it('unties layers that have separate parameters in the framework', () => {
     expect(usersOf(model(nodes, initializers, operands(['b.weight', 'b.bias'])))).toEqual([
       ['a*'],
       ['b*'],
@@ -131,14 +131,14 @@ describe("in a file of PyTorch's newer exporter", () => {
     ])
   })
 
-  it('layers that share parameters in the framework learn as one', () => {
+  it('keeps layers tied that share parameters in the framework', () => {
     expect(usersOf(model(nodes, initializers, operands(first)))).toEqual([
       ['a*', 'b*'],
       ['a', 'b'],
     ])
   })
 
-  it('a learned number leaves an equal number of a formula alone', () => {
+  it('separates a learned scalar from an equal formula constant', () => {
     const formula = [node('Mul', ['x', 'scale'], 'h'), node('Add', ['h', 'scale'], 'y')]
     const notes = {
       parameters: new Set(['scale']),
@@ -149,17 +149,17 @@ describe("in a file of PyTorch's newer exporter", () => {
     expect(prepare(subject).constants).toEqual(new Set(['scale']))
   })
 
-  it('without notes on operations, only initializers with equal elements are separated', () => {
+  it('unties only uniformly filled initializers if the file has no operand metadata', () => {
     expect(usersOf(model(nodes, initializers, {}))).toEqual([['a*', 'b*'], ['a'], ['b']])
   })
 
-  it('layers with fresh biases of 0 and 1, as those of an LSTM in TensorFlow, learn apart', () => {
+  it('unties biases of only 0 and 1, like those of a fresh TensorFlow LSTM', () => {
     const parts = { ...initializers, 'a.bias': floatTensor([0, 1, 0], [3]) }
     expect(usersOf(model(nodes, parts, {}))).toEqual([['a*', 'b*'], ['a'], ['b']])
   })
 })
 
-describe('a fresh bias of which nodes take parts', () => {
+describe('a zero bias that is read through Slices', () => {
   const half = (name: string, layer: string): Node => ({
     ...node('Slice', ['bias', 'zero', 'three', 'zero'], name),
     name: `/${layer}/${name}`,
@@ -172,11 +172,11 @@ describe('a fresh bias of which nodes take parts', () => {
   ]
   const initializers = { bias: filled(0, 6), zero: int64Tensor([0]), three: int64Tensor([3]) }
 
-  it('is one parameter of one layer', () => {
+  it('stays one parameter if the Slices are in one layer', () => {
     expect(usersOf(model(nodes('a'), initializers, {}))).toEqual([['one', 'two']])
   })
 
-  it('is a parameter of each of two layers', () => {
+  it('becomes two parameters if the Slices are in two layers', () => {
     expect(usersOf(model(nodes('b'), initializers, {}))).toEqual([['one'], ['two']])
   })
 })

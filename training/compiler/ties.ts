@@ -1,21 +1,21 @@
 /*
- * Tells parameters apart that share an initializer. Exporters merge equal values, so layers that start as copies of
- * each other would learn as one for good. A parameter that the framework itself uses more than once stays one.
+ * Separates parameters that share an initializer. Exporters deduplicate equal values, so layers that start as copies of
+ * each other would otherwise stay tied forever. Parameters that the framework itself shares remain tied.
  */
 import { isMadeUp } from '../model/exporter-notes.ts'
 import type { FrameworkNames, Use } from '../model/framework-names.ts'
 import type { Model } from '../model/model.ts'
 import type { Role } from './roles.ts'
 
-/** Identifies a layer by its first parameter that shares nothing: the name that nodes read, and its initializer. */
+/** Identifies a layer by its first unshared parameter: the name that nodes read, and the underlying initializer. */
 interface Mark {
   name: string
   initializer: string
 }
 
 /**
- * PyTorch's older exporter renames matrices that it transposes, and merges equal ones. If the layers around them have
- * other parameters of their own with equal values, the layers are copies, and the matrices are two.
+ * PyTorch's older exporter renames the matrices that it transposes and deduplicates equal ones. If the enclosing layers
+ * have distinct parameters with equal values, they are copies of each other, so their matrices are distinct too.
  */
 class Copies {
   readonly #numbers = new Map<string, Map<string, number>>()
@@ -36,7 +36,7 @@ export class Ties {
   readonly #ownValues = new Set<string>()
   readonly #marks = new Map<string, Mark>()
 
-  /** @param uses of each initializer whose elements are not all the same */
+  /** @param uses the uses of each initializer that is not a default fill */
   constructor(model: Model, names: FrameworkNames, uses: Iterable<readonly [string, readonly Use[]]>) {
     this.#model = model
     this.#names = names
@@ -52,13 +52,13 @@ export class Ties {
     for (const layer of layersAround(mark.name)) if (!this.#marks.has(layer)) this.#marks.set(layer, mark)
   }
 
-  /** Keeps the uses by parameters. Exporters merge a learned 0.5 with the 0.5 of a formula. */
+  /** Keeps only the uses as a parameter, because exporters merge a learned 0.5 with a formula's 0.5. */
   ofParameters<Each extends Use>(initializer: string, uses: readonly Each[]): readonly Each[] {
     const known = uses.filter((use) => this.#names.ownerAt(initializer, use) !== undefined)
     return known.length === 0 ? uses : known
   }
 
-  /** The uses of each parameter, or nothing where the file does not tell them apart. */
+  /** Groups the uses by parameter. Returns undefined if the file does not distinguish them. */
   apart<Each extends Use & { role: Role }>(initializer: string, uses: readonly Each[]): Each[][] | undefined {
     const { keepsNames } = this.#model.notes
     const isOwn = this.#ownValues.has(initializer) || !keepsNames
@@ -76,15 +76,17 @@ export class Ties {
   }
 
   /**
-   * Each use learns on its own, apart from uses within one layer: an attention splits its one bias among queries, keys
-   * and values.
+   * Makes each use its own parameter, except for Slices within one layer: an attention layer slices a single bias into
+   * query, key and value parts.
    */
   eachApart<Each extends Use>(uses: readonly Each[]): Each[][] {
     const takesPart = ({ node }: Use): boolean => this.#model.nodes[node]?.op === 'Slice'
     return [...Map.groupBy(uses, (use) => (takesPart(use) && this.#layerOf(use)) || use).values()]
   }
 
-  /** The mark of the innermost layer that has one. A layer that runs again has a number behind its name. */
+  /**
+   * Returns the mark of the innermost enclosing layer that has one. A layer that is called again has a numeric suffix.
+   */
   #markAround(use: Use): Mark | undefined {
     const layer = this.#layerOf(use)
     const known = this.#marks.has(layer) ? layer : layer.replace(/_\d+$/, '')
@@ -102,10 +104,10 @@ export class Ties {
   }
 }
 
-/** Layers that deep are not looked for: names come from outside. */
+/** Limits the nesting depth searched, because names are untrusted input. */
 const DEPTH = 16
 
-/** From the innermost: `a.b` and `a` of `a.b.weight`. */
+/** Lists the enclosing layers, innermost first: `a.b` and `a` for `a.b.weight`. */
 function layersAround(name: string): string[] {
   const parts = name.split('.').slice(0, -1)
   return Array.from({ length: Math.min(parts.length, DEPTH) }, (_, index) =>

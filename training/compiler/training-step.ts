@@ -1,6 +1,6 @@
 /*
- * Compiles the training step by a plan: gradients, local objective, clipping and optimiser become one graph, which the
- * passes then improve.
+ * Compiles the training step for a memory plan: emits gradients, local objective, clipping and optimizer as one graph,
+ * then runs the optimization passes.
  */
 import { readingBase } from '../adapters/base-readers.ts'
 import type { Fusion } from './builder.ts'
@@ -52,22 +52,22 @@ export interface CompiledStep {
   graph: Graph
   bytes: Uint8Array
   plan: MemoryPlan
-  /** Nodes that run a second time in the backward pass. */
+  /** Number of nodes recomputed in the backward pass. */
   recomputedNodes: number
-  /** Nodes that were computed when it was compiled. */
+  /** Number of constant-folded nodes. */
   foldedNodes: number
-  /** Nodes that computed what others did, or turned what others turned back. */
+  /** Number of nodes removed as duplicates or canceling transposes. */
   repeatedNodes: number
-  /** What is computed together or in another way, and how often. */
+  /** How many times each fusion was applied. */
   fusions: ReadonlyMap<Fusion, number>
-  /** What a step costs, estimated. */
+  /** Estimated duration of one step. */
   microseconds: number
-  /** Most bytes in the runtime's arena. */
+  /** Peak size of ONNX Runtime's memory arena. */
   arenaBytes: number
   interface: Interface
 }
 
-/** Undefined if the plan wants cuts and the graph has no place for them. */
+/** Returns undefined if the plan requires recomputation but the graph has no suitable cut points. */
 export async function compileStep(
   prepared: Prepared,
   discovered: Discovered,
@@ -78,7 +78,7 @@ export async function compileStep(
     await compileStepWith(prepared, discovered, { ...settings, update }, plan)
   const { update, stepsPerCall: wanted } = settings
   const isFixed = update !== undefined || wanted !== undefined
-  // Where a call takes one step anyway, the optimiser's part of it is cheaper on the host.
+  // With one step per call anyway, the optimizer is cheaper on the host.
   if (!isFixed && (plan.singleStep || isLargeForGraph(prepared, settings.optimizer)))
     return await compiled('Host')
   const inGraph = await compiled(update ?? 'Graph')
@@ -93,7 +93,7 @@ function isLargeForGraph({ parameters }: Prepared, optimizer: TrainingConfigurat
 
 type Settings = TrainingConfiguration & Pick<TrainingManifest, 'update'>
 
-/** The step for GPUs, which keep parameters and optimiser state between calls. */
+/** Compiles the GPU step. Parameters and optimizer state stay on the GPU between calls. */
 export async function compileGpuStep(
   prepared: Prepared,
   discovered: Discovered,
@@ -101,7 +101,7 @@ export async function compileGpuStep(
   plan: MemoryPlan,
 ): Promise<{ bytes: Uint8Array; step: GpuStep }> {
   const one = await oneStep(prepared, discovered, { ...settings, update: 'Graph' }, plan)
-  if (!one) throw new Error('unreachable: the same plan has worked for the CPU')
+  if (!one) throw new Error('unreachable: the same plan compiled for the CPU')
   const { graph, shapes } = one.refined
   const { parameters, ...described } = one.described
   const lowered = readingBase(loweredForGpu(graph, shapes), prepared.base)
@@ -196,7 +196,7 @@ interface Refined extends Recomputation {
   repeated: number
 }
 
-/** The graph of one step after the passes, with its images described. */
+/** Returns the single-step graph after all passes, annotated with the shapes of its image tensors. */
 async function refinedGraph(
   step: Gradients,
   carried: readonly { output: string; shape: readonly number[] }[],
@@ -224,8 +224,7 @@ async function refinedGraph(
 }
 
 /**
- * As many as the cost of a step suggests, unless the configuration says. One for private steps, which are loops
- * themselves.
+ * Uses the configured value, or else the cost estimate. DP-SGD steps default to 1, because they already contain a Loop.
  */
 function stepsPerCallOf(
   { graph, shapes }: Recomputation,

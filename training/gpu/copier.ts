@@ -1,11 +1,11 @@
-/* Moves float32 tensors to the GPU or back. The binding has no call for that, so a graph of Identity nodes does it. */
+/* Copies float32 tensors to or from the GPU with a graph of Identity nodes, because the binding has no copy API. */
 import { InferenceSession, type Tensor } from '../runtime/onnx-runtime.ts'
 
 import type { Tensors } from '../runtime/feeds.ts'
 import { copyingGraph, gpuOptions } from './provider.ts'
 
 export interface Copier {
-  /** The copies have the same names. Those on the GPU must be disposed before the copier is released. */
+  /** Copies keep their names. GPU copies must be disposed before the copier is released. */
   copy: (tensors: Tensors) => Promise<Tensors>
   release: () => Promise<void>
 }

@@ -23,12 +23,12 @@ async function loadBoth(file: Uint8Array, configuration: TrainingConfigurationIn
   return { compiled, cpu, gpu, folder }
 }
 
-describe.skipIf(LACKS_GPU_PROVIDER)('a GPU', () => {
+describe.skipIf(LACKS_GPU_PROVIDER)('GPU engine', () => {
   it.each<[string, Settings]>([
     ['torch/resnet-script.onnx', {}],
     ['torch/lstm-script.onnx', {}],
     ['torch/transformer-script.onnx', { adapters: { type: 'LoRA', rank: 2, baseWeights: 'Int8' } }],
-  ])('trains and evaluates %s as the CPU does, and leaves it the labels alone', async (file, settings) => {
+  ])('trains %s like the CPU and runs only OneHot on the CPU', async (file, settings) => {
     const golden = goldenOf(file)
     const { compiled, cpu, gpu, folder } = await loadBoth(zooFile(file), {
       ...golden.configuration,
@@ -59,7 +59,7 @@ describe.skipIf(LACKS_GPU_PROVIDER)('a GPU', () => {
       objective: { type: 'Proximal', mu: 5 },
       memoryLimitBytes: 4_750_000,
     },
-  ])('gives the parameters of the CPU, also after a training that was stopped: %j', async (settings) => {
+  ])("produces the CPU's parameters, even after an aborted run: %j", async (settings) => {
     const configuration = {
       loss: { type: 'SoftmaxCrossEntropy' },
       optimizer: { type: 'SGD' },

@@ -1,4 +1,4 @@
-/* Loads a compiled model on the GPU. Results agree with the CPU's to float32 accuracy. */
+/* Loads a compiled model on the GPU. Results match the CPU's up to float32 rounding. */
 import { InferenceSession } from '../runtime/onnx-runtime.ts'
 
 import type { TrainingManifest } from '../manifest.ts'
@@ -21,7 +21,7 @@ export async function loadGpuEngine(artifacts: TrainingArtifacts, scratchFolder:
     loaded.push(await loading)
     return await loading
   }
-  // A session holds the inputs of its last run, so it goes before the session that made them.
+  // Release in reverse order: a session retains its last inputs, so it must go before the session that created them.
   const close = async (): Promise<void> => {
     for (const part of loaded.toReversed()) await part.release()
   }
@@ -49,7 +49,7 @@ export async function loadGpuEngine(artifacts: TrainingArtifacts, scratchFolder:
   }
 }
 
-/** The manifest as it describes the GPU's step. */
+/** Returns the graph descriptor with the GPU step's fields in place of the CPU step's. */
 function forGpu({ gpu, steps: _ofLoop, ...manifest }: TrainingManifest): TrainingManifest | undefined {
   if (!gpu) return undefined
   const { outputs, ...step } = gpu.step

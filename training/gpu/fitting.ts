@@ -1,4 +1,4 @@
-/* Fits a compiled graph to the WebGPU provider, which takes some nodes that it then fails on or computes wrongly. */
+/* Works around the WebGPU provider, which accepts some nodes and then fails on them or computes wrong results. */
 import { create, fromBinary } from '@bufbuild/protobuf'
 import { type GraphProto, ModelProtoSchema, type NodeProto, TensorProtoSchema } from 'onnx-buf'
 
@@ -10,7 +10,7 @@ import { dataTypeOf, readTensor } from '../model/tensor-proto.ts'
 import type { Tensors } from '../runtime/feeds.ts'
 import { gpuOptions } from './provider.ts'
 
-/** @param fixed inputs that never change. As constants, the runtime moves each once, to where its readers run */
+/** @param fixed inputs that never change. They become initializers, so ONNX Runtime uploads each only once. */
 export function fittedToGpu(
   compiled: Uint8Array,
   threads: number,
@@ -20,7 +20,7 @@ export function fittedToGpu(
   const { graph } = model
   if (!graph) throw new RangeError('the compiled file has no graph')
   const forCpu = nodesForCpu(graph)
-  // Nodes may have no name, and all of these go into one option.
+  // Nodes may be unnamed, and the names are joined into a single option, so assign short unique ones.
   for (const [index, node] of forCpu.entries()) node.name = `~${index}`
   graph.input = graph.input.filter(({ name }) => !Object.hasOwn(fixed, name))
   for (const [name, { type, dims, data }] of Object.entries(fixed)) {
@@ -45,7 +45,7 @@ function nodesForCpu(graph: GraphProto): NodeProto[] {
   ])
 }
 
-/** In the ONNX Runtime that package.json pins. compiler/gradients.test.ts has a case of each. */
+/** Known failures in the ONNX Runtime version pinned in package.json. gradients.test.ts has a case for each. */
 function failsOnGpu({ opType, input, output, attribute }: NodeProto, { initializer }: GraphProto): boolean {
   if (opType === 'MaxPool') return output.length > 1
   if (opType === 'Conv' || opType === 'ConvTranspose')

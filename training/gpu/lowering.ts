@@ -1,6 +1,6 @@
 /*
- * Rewrites operators that the WebGPU provider lacks into ones that it has. Each would otherwise run on the CPU, and
- * stop the GPU for a copy back and forth. The results are the same to float32 accuracy.
+ * Lowers operators that the WebGPU provider lacks to ones that it supports. Otherwise they would run on the CPU and
+ * stall the GPU for a round-trip copy. Results match up to float32 rounding.
  */
 import { GraphBuilder, type Shape } from '../compiler/builder.ts'
 import { withoutDead } from '../compiler/passes/dead.ts'
@@ -8,7 +8,7 @@ import { type Attribute, type Graph, int, intOf, type Node, valuesOf } from '../
 import type { Shapes } from '../model/infer.ts'
 import { maxPoolWithIndices } from './max-pool.ts'
 
-/** Adds nodes, and returns the values that stand for the node's outputs. Undefined leaves the node as it is. */
+/** Emits replacement nodes and returns their outputs, or returns undefined to keep the node. */
 type Lowering = (builder: GraphBuilder, node: Node, shapeOf: (name: string) => Shape) => string[] | undefined
 
 const LOWERINGS: Readonly<Record<string, Lowering>> = {

@@ -1,6 +1,6 @@
 /*
- * MaxPool with the places of its maxima, which the backward pass needs and the WebGPU provider does not give. Each
- * element of a window is compared with the maximum, and the first that equals it counts, as on the CPU.
+ * MaxPool with its Indices output, which the backward pass needs and the WebGPU provider lacks. Each window element is
+ * compared with the maximum and the first match wins, as on the CPU.
  */
 import type { GraphBuilder, Shape } from '../compiler/builder.ts'
 import { elementCount } from '../manifest.ts'
@@ -10,7 +10,7 @@ import { at, positionsIn, reachOf, type Window, windowOf } from '../operators/wi
 /** Each element of a window costs four nodes. Larger windows are left to the CPU. */
 const LARGEST_WINDOW = 27
 
-/** The places are int32, which GPUs have. Only the gradient's ScatterElements reads them. */
+/** Indices are int32, because GPUs lack int64. Only the gradient's ScatterElements reads them. */
 export function maxPoolWithIndices(
   builder: GraphBuilder,
   node: Node,
@@ -43,7 +43,7 @@ export function maxPoolWithIndices(
   return [maximum, builder.add('Add', [inPlane, whole(planes, [...x.slice(0, 2), ...ones])])]
 }
 
-/** For each element of the kernel, what it meets in all windows. */
+/** Returns one strided slice per kernel position, holding that position's element of every window. */
 function elementsOfWindows(
   builder: GraphBuilder,
   input: string,

@@ -1,4 +1,4 @@
-/* Which operators of a graph ran on the CPU although it has a GPU. ONNX Runtime tells that only in a profile. */
+/* Finds the operators of a GPU session that fell back to the CPU. ONNX Runtime reports this only in a profile. */
 import { mkdtemp, readdir, readFile, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 
@@ -17,7 +17,7 @@ export interface PlacedGraph extends LoadedGraph {
   operatorsOnCpu: () => readonly string[]
 }
 
-/** Profiles the first run. A profile holds names and shapes, no values. */
+/** Profiles the first run. The profile contains names and shapes but no tensor values. */
 export async function loadPlaced(
   file: Uint8Array,
   options: InferenceSession.SessionOptions,
@@ -36,7 +36,7 @@ export async function loadPlaced(
       const outputs = await session.run(feeds)
       if (operators) return outputs
       session.endProfiling()
-      // A full disk cuts the profile short. That is no reason to stop training.
+      // A full disk truncates the profile, which should not stop training.
       operators = await operatorsIn(folder).catch(() => [])
       await remove()
       return outputs

@@ -1,15 +1,15 @@
-/* ONNX Runtime's WebGPU provider, which reaches any GPU through its Vulkan driver, and whether this machine has one. */
+/* Configures ONNX Runtime's WebGPU provider, which uses any GPU with a Vulkan driver, and checks its availability. */
 import { InferenceSession, listSupportedBackends } from '../runtime/onnx-runtime.ts'
 
 import { COMPILED_OPSET, writeModel } from '../model/write.ts'
 import { sessionOptions } from '../runtime/session-options.ts'
 
-/** @param threads for the operators that the GPU lacks */
+/** @param threads CPU threads for operators that the GPU provider lacks */
 export function gpuOptions(
   threads: number,
   forceCpuNodeNames: readonly string[] = [],
 ): InferenceSession.SessionOptions {
-  // In the default layout, NHWC, convolutions of 6, 9, 15, … input channels give wrong numbers.
+  // In the default NHWC layout, convolutions with 6, 9, 15, … input channels give wrong results.
   const provider = {
     name: 'webgpu',
     preferredLayout: 'NCHW',
@@ -18,7 +18,7 @@ export function gpuOptions(
   return { ...sessionOptions(threads), executionProviders: [provider] }
 }
 
-/** Why nothing can run on a GPU here, with the remedy. Undefined if something can. */
+/** Returns why no GPU is usable, including the remedy, or undefined if one is. */
 export async function whyNoGpu(): Promise<string | undefined> {
   if (!listSupportedBackends().some(({ name }) => name === 'webgpu'))
     return 'this ONNX Runtime has no WebGPU provider: use an image with one that has (docs/gpu.md)'
@@ -31,7 +31,7 @@ export async function whyNoGpu(): Promise<string | undefined> {
   }
 }
 
-/** An ONNX file that copies its inputs `in.0`, `in.1`, … to `out.0`, `out.1`, … */
+/** Builds an ONNX file that copies its inputs `in.0`, `in.1`, … to `out.0`, `out.1`, … */
 export function copyingGraph(shapes: readonly (readonly number[])[]): Uint8Array {
   const side = (name: string) =>
     shapes.map((shape, index) => ({ name: `${name}.${index}`, type: 'float32' as const, shape }))

@@ -1,6 +1,6 @@
 /*
- * A training on the GPU. Parameters, optimiser state and the objective's vectors go there once and stay. A step sends
- * its batch and its random numbers, and gets its loss back.
+ * A training run on the GPU. Parameters, optimizer state and objective constants are uploaded once and stay there. Each
+ * step uploads its batch and random numbers and downloads its loss.
  */
 import { TrainingDiverged } from '../errors.ts'
 import { elementCount, type TrainingManifest } from '../manifest.ts'
@@ -28,7 +28,7 @@ export class GpuRun implements Run {
   private readonly inputs: StepInputs
   private readonly batch: Batch
   private readonly feeds: Tensors
-  /** On the GPU, by the names of the step's inputs. */
+  /** Tensors in GPU memory, keyed by step input name. */
   private resident: Tensors = {}
 
   constructor(manifest: TrainingManifest, parts: Parts, request: TrainRequest) {
@@ -37,14 +37,14 @@ export class GpuRun implements Run {
     this.request = request
     this.inputs = new StepInputs(manifest, request)
     this.batch = newBatch(manifest, manifest.batchSize)
-    // The step takes what a call of several steps takes for one of them.
+    // The GPU step takes the inputs of a multi-step call without their step axis.
     const ofOneStep = Object.entries(this.inputs.feeds).map(
       ([name, all]) => [name, all.reshape(all.dims.slice(1))] as const,
     )
     this.feeds = { ...batchTensors(manifest, this.batch), ...Object.fromEntries(ofOneStep) }
   }
 
-  /** Takes one step, over `order[first…]`. */
+  /** Runs one step on the batch that starts at `order[first]`. */
   async call(order: Uint32Array, first: number): Promise<Step[]> {
     const { manifest, request } = this
     request.signal?.throwIfAborted()

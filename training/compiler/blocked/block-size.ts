@@ -1,6 +1,6 @@
 /*
- * How many channels a block of ONNX Runtime's blocked layout has on this processor: 8, 16, or undefined where it has no
- * kernels for it.
+ * Detects the channel block size of ONNX Runtime's NCHWc layout on this CPU: 8, 16, or undefined if there are no NCHWc
+ * kernels.
  */
 import { create, toBinary } from '@bufbuild/protobuf'
 import { ModelProtoSchema, NodeProtoSchema, OperatorSetIdProtoSchema } from 'onnx-buf'
@@ -10,18 +10,18 @@ import { writeGraph } from '../../model/graph-proto.ts'
 import { COMPILED_OPSET, IR_VERSION } from '../../model/write.ts'
 import { BLOCKED_DOMAIN } from './rewriting.ts'
 
-/** The fewest that the runtime takes, and fewer than a block. */
+/** The smallest channel count that ONNX Runtime accepts. It is less than any block size. */
 const CHANNELS = 4
 
 let known: Promise<number | undefined> | undefined
 
-/** Asked once a process. */
+/** The result is cached for the lifetime of the process. */
 export function channelBlock(): Promise<number | undefined> {
   known ??= ask()
   return known
 }
 
-/** The runtime fills up the last block, so the shape of the result shows the size of a block. */
+/** ONNX Runtime pads the last block, so the output shape reveals the block size. */
 async function ask(): Promise<number | undefined> {
   const session = await ort.InferenceSession.create(question(), QUIET).catch(() => undefined)
   if (!session) return undefined
@@ -30,7 +30,7 @@ async function ask(): Promise<number | undefined> {
     const block = (await session.run({ x }))['y']?.dims[1] ?? CHANNELS
     return block > CHANNELS ? block : undefined
   } catch {
-    // Then graphs run as they are: slower, with the same results.
+    // Fall back to the unblocked graph, which is slower but gives the same results.
     return undefined
   } finally {
     await session.release()
@@ -43,7 +43,7 @@ const QUIET: ort.InferenceSession.SessionOptions = {
   logSeverityLevel: 4,
 }
 
-/** A model that lays out a few channels in blocks. */
+/** Builds a model that reorders a few channels into the blocked layout. */
 function question(): Uint8Array {
   const x = { name: 'x', type: 'float32', shape: [1, CHANNELS, 1, 1] } as const
   const graph = writeGraph(

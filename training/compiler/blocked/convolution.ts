@@ -1,7 +1,7 @@
 /*
- * Rewrites convolutions that are faster on blocks of channels. Data is reordered before and after, unless it is in
- * blocks already. The weight is laid out with blocks of outputs, and of inputs, innermost. A depthwise weight needs no
- * other order if it is made of data in blocks.
+ * Rewrites convolutions that run faster in the blocked channel layout (NCHWc). Data is reordered before and after
+ * unless it is already blocked. Weights are laid out with output and input blocks innermost. A depthwise weight that is
+ * a reshape of blocked data needs no further reordering.
  */
 import type { AttributeProto, GraphProto, NodeProto } from 'onnx-buf'
 
@@ -11,7 +11,7 @@ import { writeAttributes } from '../../model/graph-proto.ts'
 import { elementCount } from '../../manifest.ts'
 import { BLOCKED_DOMAIN, namesIn, Rewriting } from './rewriting.ts'
 
-/** Rewrites the graph and the bodies in it; false if it has no such convolution. */
+/** Rewrites the graph and its subgraphs in place. Returns false if no convolution qualifies. */
 export function withBlockedConvolutions(graph: GraphProto, block: number): boolean {
   return rewrite(graph, block, new Set(namesIn(graph)))
 }
@@ -28,10 +28,10 @@ function rewrite(graph: GraphProto, block: number, taken: Set<string>): boolean 
 }
 
 /**
- * How a convolution works on blocks. All but `perChannel` have blocks of outputs in the weight:
- *   blocks      blocks of inputs too
- *   fewInputs   fewer inputs than a block, which stay as they are
- *   perChannel  one input and one output for each channel (depthwise)
+ * The blocked form of a convolution. All forms except `perChannel` block the weight's output channels.
+ * - blocks: input channels are blocked too
+ * - fewInputs: there are fewer input channels than one block, and they stay unblocked
+ * - perChannel: depthwise, with one input and one output per channel
  */
 type Form = 'blocks' | 'fewInputs' | 'perChannel'
 
@@ -41,7 +41,7 @@ interface Described {
   bias: readonly string[]
   y: string
   form: Form
-  /** [outputs, inputs of a group, height, width] */
+  /** [outputs, inputs per group, height, width] */
   kernel: Shape
   attributes: readonly AttributeProto[]
 }
@@ -57,7 +57,7 @@ class BlockedConvolutions {
     this.block = block
   }
 
-  /** Adds the node, or what computes the same on blocks. */
+  /** Emits the node or its blocked equivalent. Returns whether it was rewritten. */
   visit(node: NodeProto): boolean {
     const described = this.describe(node)
     if (described) this.convolution(described)
@@ -84,7 +84,7 @@ class BlockedConvolutions {
     rewriting.add({ op: 'ReorderOutput', domain: BLOCKED_DOMAIN, inputs: [made], attributes: channels }, y)
   }
 
-  /** [batch, channels, height, width], with blocks of channels innermost. */
+  /** Reorders [batch, channels, height, width] so that channel blocks are innermost. */
   private inBlocks(value: string): string {
     const known = this.reordered.get(value)
     if (known !== undefined) return known
@@ -97,7 +97,7 @@ class BlockedConvolutions {
     return this.rewriting.add({ op: 'ReorderInput', domain: BLOCKED_DOMAIN, inputs: [value] })
   }
 
-  /** Samples and channels that share a dimension are in blocks if the channels were. */
+  /** A Reshape that merges the batch and channel axes preserves the blocked layout, so block its source instead. */
   private reshapedInBlocks(value: string): string | undefined {
     const { rewriting, block } = this
     const source = rewriting.source(value)
@@ -132,7 +132,7 @@ class BlockedConvolutions {
 
 function formOf(kernel: Shape, group: number, block: number): Form | undefined {
   const [outputs = 0, inputs = 0] = kernel
-  // A 1×1 kernel is a matrix product, which is as fast without reordering.
+  // A 1×1 kernel is a matrix product, which is just as fast without reordering.
   if (elementCount(kernel.slice(2)) === 1 || outputs % block !== 0) return undefined
   if (group > 1) return inputs === 1 && outputs === group ? 'perChannel' : undefined
   if (inputs % block === 0) return 'blocks'

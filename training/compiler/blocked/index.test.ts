@@ -1,6 +1,4 @@
-/*
- * Graphs fitted to this machine against the same graphs as they travel.
- */
+/* Compares graphs specialized for this CPU with the portable originals. */
 import { fromBinary } from '@bufbuild/protobuf'
 import { ModelProtoSchema } from 'onnx-buf'
 import { InferenceSession, Tensor } from '../../runtime/onnx-runtime.ts'
@@ -46,7 +44,7 @@ const CASES: Case[] = [
   },
   { name: 'three channels', x: [2, 3, 8, 8], w: [16, 3, 3, 3], attributes: { pads } },
   {
-    name: 'a kernel for each channel',
+    name: 'depthwise groups',
     x: [2, 32, 6, 6],
     w: [32, 1, 3, 3],
     bias: true,
@@ -54,26 +52,30 @@ const CASES: Case[] = [
   },
 ]
 const LEFT: Case[] = [
-  { name: 'one element', x: [2, 16, 4, 4], w: [16, 16, 1, 1] },
-  { name: 'channels that fill no block', x: [2, 16, 4, 4], w: [20, 16, 3, 3] },
-  { name: 'more inputs than a block, but no whole ones', x: [2, 20, 4, 4], w: [16, 20, 3, 3] },
+  { name: 'a 1×1 kernel', x: [2, 16, 4, 4], w: [16, 16, 1, 1] },
+  { name: 'output channels that are not a multiple of the block size', x: [2, 16, 4, 4], w: [20, 16, 3, 3] },
+  {
+    name: 'input channels above the block size but not a multiple of it',
+    x: [2, 20, 4, 4],
+    w: [16, 20, 3, 3],
+  },
   { name: 'groups of several channels', x: [2, 32, 4, 4], w: [32, 16, 3, 3], attributes: { group: int(2) } },
-  { name: 'one dimension', x: [2, 16, 9], w: [16, 16, 3] },
+  { name: 'one spatial dimension', x: [2, 16, 9], w: [16, 16, 3] },
 ]
 
-describe('a graph fitted to the machine', () => {
-  it.each(CASES)('computes the same convolution with $name', async (given) => {
+describe('specializeForCpu', () => {
+  it.each(CASES)('preserves the result of a convolution with $name', async (given) => {
     const graph = convolutionOf(given)
     expect(await operatorsOf(graph)).toContain((await hasBlocks()) ? 'com.microsoft.nchwc Conv' : ' Conv')
     expect(await difference(graph)).toBeLessThan(2e-6)
   })
 
-  it.each(LEFT)('leaves a convolution with $name as it is', async (given) => {
+  it.each(LEFT)('does not rewrite a convolution with $name', async (given) => {
     const file = write(convolutionOf(given))
     expect(await fittedToMachine(file)).toBe(file)
   })
 
-  it('leaves weights of unknown shape as they are, and takes those that the file describes', async () => {
+  it('rewrites a computed weight only if the file declares its shape', async () => {
     const described = doubledWeight()
     const { values: _, ...silent } = described
     expect(await operatorsOf(silent)).toContain(' Conv')
@@ -81,7 +83,7 @@ describe('a graph fitted to the machine', () => {
     expect(await difference(described)).toBeLessThan(2e-6)
   })
 
-  it('reorders a value once for all that read it', async () => {
+  it('reorders a value once even if it has several consumers', async () => {
     const first = convolutionOf({ name: '', x: [2, 16, 5, 5], w: [16, 16, 3, 3] })
     const again = first.nodes.map((node) => ({ ...node, outputs: ['again'] }))
     const graph = { ...first, nodes: [...first.nodes, ...again], outputs: [{ name: 'y' }, { name: 'again' }] }
@@ -92,7 +94,7 @@ describe('a graph fitted to the machine', () => {
     expect(await difference(graph)).toBeLessThan(2e-6)
   })
 
-  it('works inside a loop', async () => {
+  it('rewrites convolutions inside a Loop', async () => {
     const graph = looped(
       convolutionOf({ name: '', x: [2, 16, 5, 5], w: [16, 16, 3, 3], attributes: { pads } }),
     )
@@ -119,7 +121,7 @@ function doubledWeight(): Graph {
   return { ...graph, nodes: [double, ...nodes], values: [info('w2', [16, 16, 3, 3])] }
 }
 
-/** The convolution of its own result, three times. */
+/** Wraps the convolution in a Loop that applies it three times. */
 function looped(graph: Graph): Graph {
   const builder = new GraphBuilder(['x', 'w', 'y'])
   const count = builder.constant({ type: 'int64', shape: [], data: BigInt64Array.of(3n) })
@@ -156,13 +158,13 @@ function write(graph: Graph): Uint8Array {
   return writeModel(graph, 'test', COMPILED_OPSET)
 }
 
-/** Domain and operator of the fitted graph's nodes. */
+/** Lists the domain and operator of each node in the specialized graph. */
 async function operatorsOf(graph: Graph): Promise<string[]> {
   const model = fromBinary(ModelProtoSchema, await fittedToMachine(write(graph)))
   return (model.graph?.node ?? []).map(({ domain, opType }) => `${domain} ${opType}`)
 }
 
-/** The largest difference of a result, by the largest result. */
+/** Returns the largest output difference relative to the largest output. */
 async function difference(graph: Graph): Promise<number> {
   const random = new Random(1, 0)
   const feeds = Object.fromEntries(

@@ -1,8 +1,8 @@
 /*
- * Fits a compiled graph to the machine that runs it. Convolutions get ONNX Runtime's direct kernels, which work on
- * blocks of channels (NCHWc); the runtime itself uses them only for constant weights. The size of a block depends on
- * the processor, so this happens when a graph is loaded: the file that travels has standard operators only. Results
- * agree to float32 accuracy, and are the same each time on one machine.
+ * Specializes a compiled graph for the local CPU. Convolutions are rewritten to ONNX Runtime's direct NCHWc kernels,
+ * which the runtime itself uses only for constant weights. The block size depends on the CPU, so this happens at load
+ * time and the distributed file has only standard operators. Results match up to float32 rounding and are deterministic
+ * on one machine.
  */
 import { create, fromBinary, toBinary } from '@bufbuild/protobuf'
 import { type GraphProto, ModelProtoSchema, OperatorSetIdProtoSchema } from 'onnx-buf'
@@ -11,7 +11,7 @@ import { channelBlock } from './block-size.ts'
 import { withBlockedConvolutions } from './convolution.ts'
 import { BLOCKED_DOMAIN } from './rewriting.ts'
 
-/** The ONNX file for this machine; the same bytes where nothing is gained. */
+/** Returns the ONNX file specialized for this CPU, or the same array if nothing was rewritten. */
 export async function fittedToMachine(file: Uint8Array): Promise<Uint8Array> {
   const model = fromBinary(ModelProtoSchema, file)
   if (!model.graph || !hasConvolution(model.graph)) return file

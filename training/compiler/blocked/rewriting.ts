@@ -1,6 +1,6 @@
 /*
- * A decoded ONNX graph while its nodes are replaced. Keeps new nodes in order and new names unique, stores small
- * constants once, and knows the shapes that the file tells.
+ * Helper for replacing the nodes of a decoded ONNX graph. It keeps new nodes in order and new names unique,
+ * deduplicates small constants, and looks up the shapes that the file declares.
  */
 import { create } from '@bufbuild/protobuf'
 import {
@@ -16,7 +16,7 @@ import { ints, int64Tensor } from '../../model/graph.ts'
 import { writeAttributes } from '../../model/graph-proto.ts'
 import { writeTensor } from '../../model/tensor-proto.ts'
 
-/** ONNX Runtime's own operators on blocks of channels. */
+/** ONNX Runtime's operator domain for the blocked channel layout. */
 export const BLOCKED_DOMAIN = 'com.microsoft.nchwc'
 
 export interface Added {
@@ -34,7 +34,7 @@ export class Rewriting {
   private readonly constants = new Map<string, string>()
   private readonly reshaped: ReadonlyMap<string, string>
 
-  /** @param taken names that are in use in any graph of the file; new ones are added to it */
+  /** @param taken names used in any graph of the file; new names are added to it */
   constructor(graph: GraphProto, taken: Set<string>) {
     this.graph = graph
     this.taken = taken
@@ -46,17 +46,17 @@ export class Rewriting {
     )
   }
 
-  /** Undefined where the file does not tell the shape. */
+  /** Returns undefined if the file does not declare the shape. */
   shape(name: string): Shape | undefined {
     return this.shapes.get(name)
   }
 
-  /** The value that this one shows in another shape. */
+  /** Returns the input of the Reshape that produces this value, if any. */
   source(name: string): string | undefined {
     return this.reshaped.get(name)
   }
 
-  /** Adds a node; returns its output, which has the name given or a new one. */
+  /** Adds a node and returns its output name, which is generated unless given. */
   add({ op, domain = '', inputs, attributes = [] }: Added, output = this.fresh(op)): string {
     const node = { opType: op, domain, input: [...inputs], output: [output], attribute: [...attributes] }
     this.nodes.push(create(NodeProtoSchema, node))
@@ -71,7 +71,7 @@ export class Rewriting {
     return this.add({ op: 'Transpose', inputs: [value], attributes: writeAttributes({ perm: ints(perm) }) })
   }
 
-  /** Puts the new nodes into the graph. */
+  /** Replaces the graph's nodes with the new ones. */
   finish(): void {
     this.graph.node = this.nodes
   }
@@ -94,7 +94,7 @@ export class Rewriting {
   }
 }
 
-/** Every name in a graph, those in the bodies of its nodes included. */
+/** Lists every value name in a graph, including its subgraphs. */
 export function namesIn(graph: GraphProto): string[] {
   return [
     ...graph.input.map(({ name }) => name),
@@ -112,7 +112,7 @@ function shapesIn({ input, output, valueInfo, initializer }: GraphProto): Map<st
   return new Map([...known, ...initializer.map(({ name, dims }) => [name, dims.map(Number)] as const)])
 }
 
-/** Undefined where the file does not tell it, or leaves a dimension open. */
+/** Returns undefined if the shape is not declared or has a dynamic dimension. */
 function shapeOf({ type }: ValueInfoProto): Shape | undefined {
   const dimensions = type?.value.case === 'tensorType' ? type.value.value.shape?.dim : undefined
   const sizes = dimensions?.map(({ value }) => (value.case === 'dimValue' ? Number(value.value) : -1))

@@ -1,7 +1,7 @@
 /*
- * FedDyn (Acar et al., "Federated Learning Based on Dynamic Regularization", 2021, equation 1): the loss, less
- * ⟨h, w⟩, and α/2 · ‖w - reference‖². Its gradient is g - h + α(w - reference), where h is the gradient of this client's
- * loss where it ended last time, and zero at first.
+ * FedDyn (Acar et al., "Federated Learning Based on Dynamic Regularization", 2021, equation 1) minimizes loss - ⟨h, w⟩
+ * + α/2 · ‖w - reference‖². Its gradient is g - h + α(w - reference), where h is the gradient of this client's loss at
+ * the end of its previous round, initially zero.
  */
 import { plusScaled } from '../gradient.ts'
 import type { GradientRule, ObjectiveContext, ObjectiveOf } from './objective.ts'

@@ -1,6 +1,6 @@
 /*
- * The local objectives of federated strategies, one file each. What they add to a gradient comes before clipping
- * and before the optimiser's weight decay.
+ * Local objectives of federated strategies, one per file. Their terms are added to the gradient before clipping and
+ * before the optimizer's weight decay.
  */
 import type { GraphBuilder } from '../builder.ts'
 import type { Objective } from '../../configuration.ts'
@@ -12,7 +12,7 @@ import { proximal } from './proximal.ts'
 import { scaffold } from './scaffold.ts'
 
 export interface LocalObjective {
-  /** The parameters with the gradients of the whole objective. */
+  /** The parameters, each with the gradient of the whole objective. */
   trainable: Trainable[]
   constants: Constant[]
 }

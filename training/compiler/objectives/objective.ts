@@ -1,7 +1,6 @@
 /*
- * What a local objective is: a rule that adds its own term to the gradient of a parameter. Vectors that stay the
- * same during a round (the model that the round started from, control variates) enter the graph as constants,
- * which the host fills in once.
+ * A local objective is a rule that adds a term to a parameter's gradient. Vectors that are constant during a round (the
+ * round's starting model, control variates) are graph inputs that the host fills once.
  */
 import type { GraphBuilder } from '../builder.ts'
 import type { Objective } from '../../configuration.ts'
@@ -12,9 +11,9 @@ export type ObjectiveOf<Type extends Objective['type']> = Extract<Objective, { t
 
 export interface ObjectiveContext {
   builder: GraphBuilder
-  /** A graph input of the parameter's shape that holds its part of the vector of this role. */
+  /** Declares the graph input that holds this parameter's slice of the vector with the given role. */
   constant: (parameter: Trainable, role: ConstantRole) => string
 }
 
-/** Returns the gradient with the objective's term. */
+/** Returns the gradient including the objective's term. */
 export type GradientRule = (parameter: Trainable) => string

@@ -1,6 +1,6 @@
 /*
- * torch.optim.Adagrad without decay of the rate (Duchi, Hazan and Singer, 2011):
- *   s' = s + g²;  w' = w - rate · g / (√s' + ε)
+ * torch.optim.Adagrad without learning rate decay (Duchi, Hazan and Singer, 2011):
+ * s' = s + g²;  w' = w - rate · g / (√s' + ε)
  */
 import { type OptimizerContext, type OptimizerOf, square, type UpdateRule } from './optimizer.ts'
 

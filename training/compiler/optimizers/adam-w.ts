@@ -1,6 +1,6 @@
 /*
- * torch.optim.AdamW (Loshchilov and Hutter, 2019): Adam whose weight decay shrinks the parameter itself,
- * w · (1 - rate · decay), and does not pass through the moments.
+ * torch.optim.AdamW (Loshchilov and Hutter, 2019): Adam with decoupled weight decay, which scales the parameter by (1 -
+ * rate · decay) and bypasses the moments.
  */
 import { adamStep } from './adam.ts'
 import type { OptimizerContext, OptimizerOf, UpdateRule } from './optimizer.ts'

@@ -1,8 +1,8 @@
 /*
  * torch.optim.Adam (Kingma and Ba, 2015):
- *   m' = β₁m + (1 - β₁)g;  v' = β₂v + (1 - β₂)g²;  w' = w - rate · c₁m' / (√(c₂v') + ε)
- * with c₁ = 1/(1 - β₁ᵗ) and c₂ = 1/(1 - β₂ᵗ). The state tensors hold m/(1 - β₁) and v/(1 - β₂); what that leaves
- * over is scalars, which are worked out once a step and not once an element.
+ * m' = β₁m + (1 - β₁)g;  v' = β₂v + (1 - β₂)g²;  w' = w - rate · c₁m' / (√(c₂v') + ε)
+ * with c₁ = 1/(1 - β₁ᵗ) and c₂ = 1/(1 - β₂ᵗ). The state tensors hold m/(1 - β₁) and v/(1 - β₂), so the remaining
+ * factors are scalars that are computed once per step instead of once per element.
  */
 import type { Trainable } from '../gradient.ts'
 import { decayingSum, type OptimizerContext, type OptimizerOf, square, type UpdateRule } from './optimizer.ts'
@@ -13,7 +13,7 @@ export function adam(options: OptimizerOf<'Adam'>, context: OptimizerContext): U
     context.builder.add('Sub', [parameter.name, stepOf(parameter)], {}, `${parameter.name}.next`)
 }
 
-/** What Adam subtracts from a parameter. */
+/** Returns a function that emits the amount Adam subtracts from a parameter. */
 export function adamStep(
   { beta1, beta2, epsilon }: Pick<OptimizerOf<'Adam'>, 'beta1' | 'beta2' | 'epsilon'>,
   { builder, learningRate, corrections, state }: OptimizerContext,

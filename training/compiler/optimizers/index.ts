@@ -1,6 +1,4 @@
-/*
- * The optimisers, as torch.optim has them, one file each. Weight decay is added to the gradient, except in AdamW.
- */
+/* The optimizers, one per file, matching torch.optim. Weight decay is added to the gradient, except in AdamW. */
 import type { GraphBuilder } from '../builder.ts'
 import type { Optimizer } from '../../configuration.ts'
 import { plusScaled, type Trainable } from '../gradient.ts'
@@ -18,14 +16,14 @@ const RULES: {
 } = { SGD: sgd, Adam: adam, AdamW: adamW, Adagrad: adagrad, RMSProp: rmsProp, Yogi: yogi }
 
 export interface Update {
-  /** Parameter name → its new value. */
+  /** Maps each parameter name to its new value. */
   parameters: Map<string, string>
   state: StateTensor[]
   learningRate: string
   corrections?: Corrections
 }
 
-/** The gradients as outputs of their own, for the host to take the step; nothing else is needed of the graph then. */
+/** For host updates: gives each gradient its own distinct graph output and emits no optimizer. */
 export function emitGradientOutputs(
   builder: GraphBuilder,
   trainable: readonly Trainable[],

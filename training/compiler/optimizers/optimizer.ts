@@ -1,6 +1,6 @@
 /*
- * What an optimiser is: a rule that adds, for one parameter, the nodes that make its new value. Its state is
- * tensors of the parameter's shape that the host keeps between steps; the host fills them before the first one.
+ * An optimizer is a rule that emits the nodes computing one parameter's new value. Its state tensors have the
+ * parameter's shape. The host initializes them and keeps them between steps.
  */
 import type { GraphBuilder } from '../builder.ts'
 import type { Optimizer } from '../../configuration.ts'
@@ -15,11 +15,11 @@ export interface Corrections {
 }
 
 export interface StateRule {
-  /** Names the tensor, after the parameter. */
+  /** Suffix that is appended to the parameter name to name the tensor. */
   kind: string
-  /** Every element before the first step; 0 when absent. */
+  /** Initial value of every element. Defaults to 0. */
   initial?: number
-  /** Adds the nodes that make the new value from the previous one. */
+  /** Emits the nodes that compute the new value from the previous one. */
   next: (previous: string) => string
 }
 
@@ -27,9 +27,9 @@ export interface OptimizerContext {
   builder: GraphBuilder
   /** Scalar graph input. */
   learningRate: string
-  /** Asking for them makes them graph inputs. */
+  /** Declares the bias correction inputs on first use. */
   corrections: () => Corrections
-  /** A state tensor of the parameter; returns its new value. */
+  /** Declares a state tensor for the parameter and returns its new value. */
   state: (parameter: Trainable, rule: StateRule) => string
 }
 

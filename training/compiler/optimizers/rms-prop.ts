@@ -1,8 +1,8 @@
 /*
- * torch.optim.RMSprop (Tieleman and Hinton, 2012; centred as in Graves, 2013):
- *   v' = αv + (1 - α)g²;  d = g / (√v' + ε);  w' = w - rate · d, or with momentum b' = μb + d, w' = w - rate · b'
- * Centred, v' is lessened by the square of ā' = αā + (1 - α)g. Rounding can make that difference less than 0, whose
- * root is not a number in PyTorch; here it counts as 0. The state holds v/(1 - α) and ā/(1 - α).
+ * torch.optim.RMSprop (Tieleman and Hinton, 2012; centered as in Graves, 2013):
+ * v' = αv + (1 - α)g²;  d = g / (√v' + ε);  w' = w - rate · d, or with momentum b' = μb + d, w' = w - rate · b'
+ * The centered variant subtracts the square of ā' = αā + (1 - α)g from v'. Rounding can make the difference negative,
+ * which gives NaN in PyTorch; here it is clamped to 0. The state holds v/(1 - α) and ā/(1 - α).
  */
 import type { Trainable } from '../gradient.ts'
 import {

@@ -1,7 +1,7 @@
 /*
- * torch.optim.SGD without dampening: m' = momentum · m + g;  w' = w - rate · m', or with Nesterov's look-ahead
- * w' = w - rate · (g + momentum · m'). The new moment, or the new parameter where there is no momentum, is made
- * within the matrix product that makes the gradient, where there is one.
+ * torch.optim.SGD without dampening: m' = momentum · m + g;  w' = w - rate · m', or with Nesterov momentum w' = w -
+ * rate · (g + momentum · m'). If a Gemm produces the gradient, the momentum update (or, without momentum, the parameter
+ * update) is fused into it.
  */
 import type { GraphBuilder } from '../builder.ts'
 import { plainProduct, plusScaled, type Trainable } from '../gradient.ts'
@@ -27,7 +27,7 @@ export function sgd({ momentum, nesterov }: OptimizerOf<'SGD'>, context: Optimiz
   }
 }
 
-/** w - rate · gradient. Where the gradient is a matrix product that is needed for nothing else, within it. */
+/** Emits w - rate · gradient, fused into the gradient's Gemm if there is one. */
 function descendAlong(builder: GraphBuilder, { name, gradient }: Trainable, learningRate: string): string {
   const product = plainProduct(builder, gradient)
   if (!product) return descend(builder, name, { direction: gradient, rate: learningRate })
@@ -38,8 +38,8 @@ function descendAlong(builder: GraphBuilder, { name, gradient }: Trainable, lear
 }
 
 /**
- * g + momentum · m' = (1 + momentum) · m' - momentum · m, because g = m' - momentum · m. So the gradient itself is
- * not needed a second time.
+ * g + momentum · m' = (1 + momentum) · m' - momentum · m, because g = m' - momentum · m. This form avoids reading the
+ * gradient a second time.
  */
 function lookAhead(
   momentum: number,

@@ -1,8 +1,7 @@
 /*
  * Yogi, algorithm 2 of Zaheer, Reddi, Sachan, Kale and Kumar, "Adaptive Methods for Nonconvex Optimization" (2018):
- *   m' = β₁m + (1 - β₁)g;  v' = v - (1 - β₂) · sign(v - g²) · g²;  w' = w - rate · m' / (√v' + ε)
- * There is no correction of the first steps in it. The state holds m/(1 - β₁) and v, which starts at
- * `initialAccumulator`.
+ * m' = β₁m + (1 - β₁)g;  v' = v - (1 - β₂) · sign(v - g²) · g²;  w' = w - rate · m' / (√v' + ε)
+ * It has no bias correction. The state holds m/(1 - β₁) and v, which starts at `initialAccumulator`.
  */
 import { decayingSum, type OptimizerContext, type OptimizerOf, square, type UpdateRule } from './optimizer.ts'
 

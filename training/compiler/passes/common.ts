@@ -1,6 +1,6 @@
 /*
- * Merges nodes that do the same with the same inputs. Outputs of the graph keep their names, and nodes with a body are
- * left alone. All operators of a compiled graph are deterministic.
+ * Common subexpression elimination. Graph outputs keep their names, and nodes with subgraphs are skipped. This is safe
+ * because all operators in a compiled graph are deterministic.
  */
 import type { Attribute, Graph, Node } from '../../model/graph.ts'
 

@@ -1,4 +1,4 @@
-/* Removes nodes that no output depends on. Inputs stay, as they are the graph's interface. */
+/* Dead code elimination: removes nodes that no output depends on. Inputs are kept as part of the graph's interface. */
 import { type Graph, type Node, valuesRead } from '../../model/graph.ts'
 
 export function withoutDead(graph: Graph): Graph {

@@ -25,14 +25,14 @@ const GRAPH: Graph = {
 }
 
 describe('constant folding', () => {
-  it('computes what depends on constants alone, and keeps outputs and large values as they are made', async () => {
+  it('folds constant nodes except graph outputs and large values', async () => {
     const { nodes, initializers } = await folded(GRAPH)
     expect(nodes.map(({ outputs }) => outputs[0])).toEqual(['large', 'total', 'c', 'y', 'z'])
     expect(initializers.get('b')).toEqual(floatTensor([2, 6], [2]))
     expect([...initializers.keys()].sort()).toEqual(['all', 'b', 'size', 'two'])
   })
 
-  it('leaves a graph without such nodes alone', async () => {
+  it('returns a graph without constant nodes unchanged', async () => {
     const graph = { ...GRAPH, nodes: [node('Relu', ['x'], 'y')], outputs: [{ name: 'y' }] }
     expect(await folded(graph)).toBe(graph)
   })

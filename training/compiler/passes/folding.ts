@@ -1,6 +1,6 @@
 /*
- * Constant folding: the runtime computes once, at compile time, what depends on constants alone. Large results are left
- * to the graph, so that the file does not grow.
+ * Constant folding: ONNX Runtime evaluates constant subgraphs at compile time. Large results are not folded, so that
+ * the file does not grow.
  */
 import * as ort from '../../runtime/onnx-runtime.ts'
 
@@ -11,7 +11,7 @@ import { COMPILED_OPSET, writeModel } from '../../model/write.ts'
 
 import { withoutDead } from './dead.ts'
 
-/** Elements of a value that is folded. */
+/** Maximum number of elements in a folded value. */
 const ELEMENT_LIMIT = 4096
 const TYPES: ReadonlySet<string> = new Set(['float32', 'int32', 'int64', 'bool'])
 
@@ -32,7 +32,7 @@ export async function folded(graph: Graph): Promise<Graph> {
   })
 }
 
-/** Nodes that depend on initializers alone and do not make an output of the graph. */
+/** Returns the nodes that depend only on initializers and produce no graph output. */
 function constantNodes({ initializers, outputs, nodes }: Graph): Node[] {
   const known = new Set([...initializers.keys(), ''])
   const wanted = new Set(outputs.map(({ name }) => name))
@@ -46,7 +46,7 @@ function constantNodes({ initializers, outputs, nodes }: Graph): Node[] {
   })
 }
 
-/** With all that the nodes make as outputs, and the constants that they read. */
+/** Makes every node output a graph output, and drops unused initializers. */
 function withoutUnused(graph: Graph): Graph {
   const outputs = graph.nodes.flatMap((node) =>
     node.outputs.filter((name) => name !== '').map((name) => ({ name })),

@@ -1,6 +1,6 @@
 /*
- * The passes over a compiled graph, in the order in which they are applied. Each is a function from a graph to a
- * graph that computes the same, bit by bit. Folding, which asks the runtime, and recomputation come after them.
+ * The optimization passes, in order of application. Each maps a graph to one with bit-identical results. Constant
+ * folding, which needs ONNX Runtime, and recomputation run afterwards.
  */
 import type { Graph } from '../../model/graph.ts'
 import { withoutRepetition } from './common.ts'

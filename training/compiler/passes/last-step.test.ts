@@ -21,7 +21,7 @@ interface Picking {
   between?: Node[]
 }
 
-/** sequence → a layer of 3 units → Squeeze → Transpose to [batch, time, 3] → a step of it → y */
+/** sequence → layer with 3 units → Squeeze → Transpose to [batch, time, 3] → Gather of one step → y */
 function picking({ op = 'LSTM', layer = {}, outputs = ['all'], between = [] }: Picking): Node[] {
   const attributes = { hidden_size: int(3), ...layer }
   return [
@@ -44,35 +44,39 @@ function known({ directions = 1, index = -1 }: Picking): Known {
   }
 }
 
-describe('picking the last step of a recurrent layer', () => {
+describe('rewriteLastSteps', () => {
   const reads = (given: Picking): Node | undefined =>
     lastSteps(picking(given), known(given), (base) => `${base}.new`).nodes.at(-1)
   const cases: { name: string; given: Picking; want: string[] }[] = [
-    { name: 'reads its last state', given: {}, want: ['Flatten', 'last_state.new'] },
-    { name: 'by its position', given: { index: STEPS - 1 }, want: ['Flatten', 'last_state.new'] },
+    { name: 'reads the final state for index -1', given: {}, want: ['Flatten', 'last_state.new'] },
     {
-      name: 'under the name that it has',
+      name: 'reads the final state for the explicit last index',
+      given: { index: STEPS - 1 },
+      want: ['Flatten', 'last_state.new'],
+    },
+    {
+      name: 'reuses an existing final state output',
       given: { op: 'GRU', outputs: ['all', 'h'] },
       want: ['Flatten', 'h'],
     },
     {
-      name: 'where the last is the first in time',
+      name: 'reads the final state for index 0 of a reverse layer',
       given: { op: 'RNN', layer: { direction: string('reverse') }, index: 0 },
       want: ['Flatten', 'last_state.new'],
     },
     {
-      name: 'stays where it is not the last that the layer takes',
+      name: 'keeps the Gather for index -1 of a reverse layer',
       given: { layer: { direction: string('reverse') } },
       want: ['Gather', 'turned'],
     },
-    { name: 'stays where it is another step', given: { index: STEPS - 2 }, want: ['Gather', 'turned'] },
+    { name: 'keeps the Gather for any other step', given: { index: STEPS - 2 }, want: ['Gather', 'turned'] },
     {
-      name: 'stays where the layer goes both ways',
+      name: 'keeps the Gather for a bidirectional layer',
       given: { layer: { direction: string('bidirectional') }, directions: 2 },
       want: ['Gather', 'turned'],
     },
     {
-      name: 'stays where something is computed between',
+      name: 'keeps the Gather if another operator lies in between',
       given: { between: [node('Tanh', ['squeezed'], 'same')] },
       want: ['Gather', 'turned'],
     },
@@ -82,7 +86,7 @@ describe('picking the last step of a recurrent layer', () => {
     expect([last?.op, last?.inputs[0]]).toEqual(want)
   })
 
-  it('gives the layer the output and the output its shape', () => {
+  it('adds the final state output to the layer and returns its shape', () => {
     const { nodes, shapes } = lastSteps(picking({}), known({}), (base) => `${base}.new`)
     expect(nodes[1]?.outputs).toEqual(['all', 'last_state.new'])
     expect(shapes).toEqual(new Map([['last_state.new', [1, 2, 3]]]))
@@ -92,7 +96,7 @@ describe('picking the last step of a recurrent layer', () => {
     { op: 'LSTM', gates: 4 },
     { op: 'GRU', gates: 3 },
     { op: 'RNN', gates: 1 },
-  ])('trains $op to the same bits as picking it out of all steps', async ({ op, gates }) => {
+  ])('trains $op bit-identically to a Gather over all steps', async ({ op, gates }) => {
     const trained = async (between: Node[]): Promise<unknown> => {
       const bytes = modelBytes({
         inputs: [x('batch', STEPS, 2)],

@@ -1,6 +1,6 @@
 /*
- * A model that picks the last step out of all outputs of a recurrent layer reads the layer's last hidden state instead.
- * That is an output of its own, and saves the gradients of all other steps, which are zero.
+ * Replaces a Gather of the last time step of a recurrent layer with the layer's final hidden state output. This avoids
+ * computing the all-zero output gradients of the other steps.
  */
 import type { Shape } from '../builder.ts'
 import { int, intOf, intsOf, type Node, stringOf, type TensorValue, RECURRENT } from '../../model/graph.ts'
@@ -10,16 +10,15 @@ export interface Known {
   constants: ReadonlyMap<string, TensorValue>
 }
 
-/** Where a value comes from. Its axes are named after those of a layer's output: time, direction, batch, hidden. */
+/** The recurrent layer behind a value. `axes` maps the value's axes to the layer's: time, direction, batch, hidden. */
 interface Origin {
   layer: Node
   axes: readonly number[]
 }
 
 /**
- * Returns the forward pass with these nodes replaced, and the shapes of new values.
- *
- * @param fresh gives an unused name like the one given
+ * Returns the rewritten nodes and the shapes of the new values.
+ * @param fresh generates an unused name from a base name
  */
 export function lastSteps(
   nodes: readonly Node[],
@@ -46,7 +45,7 @@ export function lastSteps(
   return { nodes: withStates, shapes }
 }
 
-/** The layer whose last step this Gather takes; undefined if it takes something else. The layer has one direction. */
+/** Returns the unidirectional layer whose last step this Gather selects, or undefined if it selects anything else. */
 function layerOf(gather: Node, makers: ReadonlyMap<string, Node>, known: Known): Node | undefined {
   const [from = '', which = ''] = gather.inputs
   const origin = originOf(from, makers, known)

@@ -1,10 +1,9 @@
 /*
- * The order of nodes: one in which they can run, and one in which the runtime needs little memory. Neither changes what
- * is computed.
+ * Node ordering: a topological sort, and an order that lowers ONNX Runtime's peak memory. Neither changes the results.
  */
 import { type Graph, type Node, valuesRead } from '../../model/graph.ts'
 
-/** As near as possible to the order they are in. */
+/** Sorts topologically while staying as close as possible to the given order. */
 export function inTopologicalOrder(nodes: readonly Node[]): Node[] {
   const makers = new Map(nodes.flatMap((node) => node.outputs.map((name) => [name, node] as const)))
   makers.delete('')
@@ -16,7 +15,7 @@ export function inTopologicalOrder(nodes: readonly Node[]): Node[] {
     if (!done.has(first)) stack.push(first)
     for (let node = stack.at(-1); node; node = stack.at(-1)) {
       const next = missing(node)
-      if (stack.length > nodes.length) throw new Error(`unreachable: ${node.name} waits for itself`)
+      if (stack.length > nodes.length) throw new Error(`unreachable: ${node.name} depends on itself`)
       if (next) stack.push(next)
       else done.add(stack.pop() ?? node)
     }
@@ -25,9 +24,8 @@ export function inTopologicalOrder(nodes: readonly Node[]): Node[] {
 }
 
 /**
- * Lists the nodes that nothing reads from last, in the order of the graph's outputs. ONNX Runtime works towards the last
- * of them first: with parameters in order, the gradients of the last layers are finished, and what they need is free,
- * before those of the first layers are begun.
+ * Moves nodes without consumers to the end, in graph output order. ONNX Runtime schedules the last of them first, so
+ * the gradients of the last layers finish and free their inputs before those of the first layers start.
  */
 export function resultsInOrder(graph: Graph): Graph {
   const read = new Set(graph.nodes.flatMap((node) => [...valuesRead(node)]))

@@ -1,6 +1,4 @@
-/*
- * What every pass guarantees: a step computes the same with it and without it, bit by bit, for every family of the zoo.
- */
+/* Every pass must leave a step's results bit-identical, for every model family in the zoo. */
 import { readdirSync, readFileSync } from 'node:fs'
 
 import * as ort from '../../runtime/onnx-runtime.ts'
@@ -32,7 +30,7 @@ const FILES = ['torch', 'tensorflow'].flatMap((folder) =>
     .map((file) => `${folder}/${file}`),
 )
 
-/** A step's gradients as they were emitted, and what to feed. */
+/** Returns the unoptimized gradient graph and its feeds. */
 async function emitted(file: string): Promise<{ graph: Graph; feeds: Tensors }> {
   const settings = readConfiguration({
     loss: { type: 'MeanSquaredError' },
@@ -59,7 +57,7 @@ async function emitted(file: string): Promise<{ graph: Graph; feeds: Tensors }> 
   return { graph, feeds }
 }
 
-/** The outputs as ONNX Runtime makes them from the nodes as they are. */
+/** Runs the graph with ONNX Runtime's own optimizations disabled. */
 async function outputsOf(graph: Graph, feeds: Tensors): Promise<Record<string, unknown>> {
   const session = await ort.InferenceSession.create(writeModel(graph, 'pass', COMPILED_OPSET), {
     graphOptimizationLevel: 'disabled',
@@ -72,18 +70,21 @@ async function outputsOf(graph: Graph, feeds: Tensors): Promise<Record<string, u
   return Object.fromEntries(Object.entries(outputs).map(([name, value]) => [name, value.data]))
 }
 
-describe('a step computes the same to the bit', () => {
-  it.each(FILES)('%s, with each pass alone and with all', async (file) => {
-    const { graph, feeds } = await emitted(file)
-    const want = await outputsOf(graph, feeds)
-    const passes: [string, Pass][] = [...Object.entries(PASSES), ['all', (given) => optimized(given)]]
-    for (const [name, pass] of passes)
-      expect([name, await outputsOf(pass(graph), feeds)]).toEqual([name, want])
-    expect(['folding', await outputsOf(await folded(graph), feeds)]).toEqual(['folding', want])
-  })
+describe('optimization passes', () => {
+  it.each(FILES)(
+    'keeps the results of %s bit-identical, with each pass alone and with all passes',
+    async (file) => {
+      const { graph, feeds } = await emitted(file)
+      const want = await outputsOf(graph, feeds)
+      const passes: [string, Pass][] = [...Object.entries(PASSES), ['all', (given) => optimized(given)]]
+      for (const [name, pass] of passes)
+        expect([name, await outputsOf(pass(graph), feeds)]).toEqual([name, want])
+      expect(['folding', await outputsOf(await folded(graph), feeds)]).toEqual(['folding', want])
+    },
+  )
 })
 
-describe('Relu after pooling', () => {
+describe('moveReluAfterPooling', () => {
   const pool = { kernel_shape: ints([2, 2]), strides: ints([2, 2]) }
   const nodes = (between: Node[], pooled: string): Node[] => [
     node('Conv', ['x', 'w'], 'c', { kernel_shape: ints([3, 3]), pads: ints([1, 1, 1, 1]) }),
@@ -93,17 +94,17 @@ describe('Relu after pooling', () => {
     node('Flatten', ['p'], 'f'),
     node('Gemm', ['f', 'v'], 'y'),
   ]
-  /** Something between the two keeps them in order. */
+  /** A node between Relu and MaxPool prevents the swap. */
   const cases = { swapped: nodes([], 'r'), asWritten: nodes([node('Identity', ['r'], 'i')], 'i') }
 
-  it('is swapped where nothing else reads between the two', () => {
+  it('swaps Relu and MaxPool only if MaxPool reads the Relu directly', () => {
     const order = (given: Node[]): string[] =>
       reluAfterPooling(given, new Map(), 'y').nodes.map(({ op }) => op)
     expect(order(cases.swapped)).toEqual(['Conv', 'MaxPool', 'Relu', 'Flatten', 'Gemm'])
     expect(order(cases.asWritten)).toEqual(cases.asWritten.map(({ op }) => op))
   })
 
-  it('trains to the same bits as Relu before pooling', async () => {
+  it('trains bit-identically to Relu before pooling', async () => {
     const [swapped, asWritten] = await Promise.all(
       [cases.swapped, cases.asWritten].map(async (given) => {
         const initializers = { w: weight(3, 1, 3, 3), v: weight(48, 2) }

@@ -1,10 +1,9 @@
 /*
- * Recomputation (Chen et al., "Training Deep Nets with Sublinear Memory Cost", 2016). The forward pass is cut into
- * segments, and only the values at the cuts are kept. The backward pass computes the others again, to the same bits.
- * The last segment needs no second run.
- *
- * Runtimes must neither merge the second run with the first nor start it early. So the values at a cut are multiplied
- * by a 1 that is made from the gradient which has arrived there. No optimiser can know that it is 1.
+ * Activation checkpointing (Chen et al., "Training Deep Nets with Sublinear Memory Cost", 2016). The forward pass is
+ * cut into segments and only the values at the cuts are kept. The backward pass recomputes the others bit-identically.
+ * The last segment is not recomputed.
+ * The runtime must neither merge the recomputation with the first run nor start it early. To prevent both, values at a
+ * cut are multiplied by a 1 derived from the incoming gradient, which no graph optimizer can prove to be 1.
  */
 import { GraphBuilder } from '../builder.ts'
 import { type Graph, int, type Node, renamed, valuesOf, valuesRead } from '../../model/graph.ts'
@@ -16,7 +15,7 @@ import { inTopologicalOrder } from './order.ts'
 export interface Recomputation {
   graph: Graph
   shapes: Map<string, Inferred>
-  /** How many run a second time. */
+  /** Number of recomputed nodes. */
   nodes: number
 }
 
@@ -27,7 +26,7 @@ export interface StepValues {
   results: readonly string[]
 }
 
-/** Nothing where the graph cannot be cut into so many segments. */
+/** Returns undefined if the graph has no suitable cut points. */
 export function recomputed(
   graph: Graph,
   shapes: Shapes,
@@ -46,7 +45,7 @@ class Sweep {
   /** Nodes of the forward pass that depend on the batch, in order. */
   private readonly forward: readonly Node[]
   private readonly backward: readonly Node[]
-  /** Value → index of the forward node that makes it. */
+  /** Maps each value to the index of the forward node that produces it. */
   private readonly madeAt: ReadonlyMap<string, number>
   private readonly batch: ReadonlySet<string>
   private readonly clones = new Map<string, string>()
@@ -68,7 +67,7 @@ class Sweep {
     )
   }
 
-  /** Chooses cuts that divide the saved values evenly, and that few bytes cross. */
+  /** Chooses cuts that split the saved activations evenly and have few bytes crossing them. */
   cuts(segments: number): number[] {
     const read = new Set(this.backward.flatMap((node) => reads(node)))
     const saved = this.forward.map(({ outputs }) =>
@@ -110,7 +109,7 @@ class Sweep {
     return this.result()
   }
 
-  /** Adds the second run of the values that `isFree` names, for the backward pass. */
+  /** Emits the recomputation of the values selected by `isFree`, for use in the backward pass. */
   private again(flowing: ReadonlySet<Node>, isFree: (name: string) => boolean): void {
     const wanted = new Set(this.backward.flatMap((node) => reads(node).filter(isFree)))
     const after = descendants(this.backward, wanted)
@@ -118,8 +117,8 @@ class Sweep {
       this.backward,
       this.backward.flatMap((node) => (after.has(node) ? reads(node) : [])),
     )
-    // Gradients are listed as they flow. This one came before all nodes that read the segment, so it does not wait for
-    // any of them.
+    // Backward nodes are in gradient flow order. The chosen gradient precedes all readers of the segment, so it cannot
+    // depend on any of them.
     const first = this.backward.findIndex((node) => flowing.has(node) && after.has(node))
     const arrived = this.backward
       .slice(0, Math.max(first, 0))
@@ -136,7 +135,7 @@ class Sweep {
     return { builder, shapes, forward, madeAt, batch }
   }
 
-  /** 1, whatever the gradient is, as [1]. */
+  /** Emits a tensor of shape [1] that always equals 1 but has a data dependency on the gradient. */
   private oneFrom(gradient: string): string {
     const { builder } = this
     const rank = this.shapes.get(gradient)?.shape.length ?? 0
@@ -150,7 +149,7 @@ class Sweep {
     return one
   }
 
-  /** Nodes of the backward pass that come after the loss, unlike those that only prepare something for it. */
+  /** Returns the backward nodes that depend on the last segment, as opposed to those that only prepare operands. */
   private gradientsFlowing(isLast: (index: number) => boolean): Set<Node> {
     const last = this.forward.flatMap(({ outputs }, index) => (isLast(index) ? outputs : []))
     return descendants(this.backward, new Set(last))
@@ -198,12 +197,12 @@ interface SegmentTools {
   forward: readonly Node[]
   madeAt: ReadonlyMap<string, number>
   batch: ReadonlySet<string>
-  /** Whether a value is computed again, instead of being kept. */
+  /** Whether a value is recomputed instead of kept. */
   isFree: (name: string) => boolean
   one: string
 }
 
-/** The nodes of a segment for the second time. */
+/** Emits a second copy of one segment's nodes. */
 class Segment {
   count = 0
   private readonly tools: SegmentTools
@@ -224,7 +223,7 @@ class Segment {
   private repeat(name: string): void {
     const { builder, forward, madeAt, shapes } = this.tools
     const node = forward[madeAt.get(name) ?? -1]
-    if (!node) throw new Error(`unreachable: nothing makes ${name}`)
+    if (!node) throw new Error(`unreachable: no node produces ${name}`)
     const inputs = new Map(reads(node).map((each) => [each, this.value(each)]))
     const outputs = node.outputs.map((each) => (each === '' ? '' : builder.fresh(`${each}.again`)))
     for (const [index, each] of node.outputs.entries()) {
@@ -237,7 +236,7 @@ class Segment {
     this.count += 1
   }
 
-  /** A kept value. If it depends on the batch, it is readable only once the gradient has arrived. */
+  /** Returns a kept value. If it depends on the batch, it is gated so that it is available only after the gradient. */
   private atCut(name: string): string {
     const { builder, shapes, madeAt, batch, one } = this.tools
     const value = shapes.get(name)
@@ -253,7 +252,7 @@ function reads(node: Node): string[] {
   return [...valuesRead(node)].filter((name) => name !== '')
 }
 
-/** The node with other names for what it reads. */
+/** Returns the node with its inputs renamed. */
 function reading(node: Node, names: ReadonlyMap<string, string>): Node {
   const graph: Graph = { inputs: [], outputs: [], initializers: new Map(), nodes: [node] }
   const [other = node] = renamed(graph, names).nodes

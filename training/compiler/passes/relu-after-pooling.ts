@@ -1,13 +1,11 @@
 /*
- * MaxPool of Relu is Relu of MaxPool, with fewer elements to cut off. The gradient is the same as well: where the
- * maximum is not positive nothing flows back either way.
+ * MaxPool(Relu(x)) equals Relu(MaxPool(x)), and the latter applies Relu to fewer elements. The gradients are equal too:
+ * both are zero where the maximum is not positive.
  */
 import type { Shape } from '../builder.ts'
 import { intOf, type Node } from '../../model/graph.ts'
 
-/**
- * Swaps Relu and MaxPool in the forward pass. Returns the nodes, the shapes of their values, and how many were swapped.
- */
+/** Swaps Relu and MaxPool in the forward pass. Returns the nodes, the updated shapes and the number of swaps. */
 export function reluAfterPooling(
   nodes: readonly Node[],
   shapes: ReadonlyMap<string, Shape>,

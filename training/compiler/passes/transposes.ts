@@ -1,7 +1,4 @@
-/*
- * Moves transpositions behind elementwise operators, and removes pairs that undo each other. The elements stay the
- * same, bit by bit, in another place.
- */
+/* Sinks Transpose nodes below elementwise operators and removes pairs that cancel. Results are bit-identical. */
 import type { Graph, Node } from '../../model/graph.ts'
 import { intsOf, ints, valuesOf } from '../../model/graph.ts'
 import { elementCount } from '../../manifest.ts'
@@ -94,8 +91,8 @@ class Sweep {
   }
 
   /**
-   * The transposition of all inputs with more than one element. Or that of some inputs, if the output is only used with
-   * the transposition undone; then the others are transposed instead.
+   * Returns the permutation shared by all non-scalar inputs. If only some inputs are transposed, returns theirs
+   * provided that every consumer undoes it; the other inputs are then transposed instead.
    */
   private commonTransposition(node: Node): readonly number[] | undefined {
     const large = node.inputs.filter((name) => name !== '' && !this.single.has(name))
@@ -117,7 +114,7 @@ class Sweep {
     )
   }
 
-  /** The value that becomes the named one by this transposition. */
+  /** Returns the value whose transpose by `perm` is the named value. */
   private before(name: string, perm: readonly number[]): string {
     if (name === '' || this.single.has(name)) return name
     const known = this.turned.get(name)?.source
