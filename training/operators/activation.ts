@@ -1,6 +1,6 @@
 /*
- * Elementwise activations, and softmax along an axis. At a kink the gradient is that of PyTorch: 0 at 0 for
- * Relu, the negative slope at 0 for LeakyRelu, 0 on the bounds of Clip.
+ * Elementwise activations and softmax. Gradients at kinks follow PyTorch: 0 for Relu at 0, the negative slope for
+ * LeakyRelu at 0, and 0 at the bounds of Clip.
  */
 import { floatOf, intOf, type Node } from '../model/graph.ts'
 import { emitAsIs, type Emitter, input, type Operator, positiveAxis } from './operator.ts'

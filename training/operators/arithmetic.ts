@@ -1,6 +1,6 @@
 /*
- * Add, Sub, Mul, Div, Pow, and Sum and Mean of any number of inputs, with broadcasting. Pow's gradients are PyTorch's
- * where a power is 0 or a base is.
+ * Add, Sub, Mul, Div, Pow, and variadic Sum and Mean, with broadcasting. Pow's gradients follow PyTorch where the base
+ * or exponent is 0.
  */
 import type { GraphBuilder } from '../compiler/builder.ts'
 import { unbroadcast } from './broadcast.ts'
@@ -8,7 +8,7 @@ import { emitAsIs, type Emitter, input, type Operator } from './operator.ts'
 
 type Step = (values: { dy: string; a: string; b: string; y: string }) => string
 
-/** Both gradients: some steps at the output's shape, then the sum over the axes that were broadcast. */
+/** Builds a binary operator. Each gradient is computed at the output shape, then summed over the broadcast axes. */
 function elementwise(rules: (emitter: Emitter) => { a: Step; b: Step }): Operator {
   return {
     emit: (node, emitter) => {
@@ -39,7 +39,7 @@ function sum(factor: (inputs: number) => number): Operator {
   }
 }
 
-/** xᵉ; the exponent may be of integers. */
+/** xᵉ. The exponent may be an integer tensor. */
 const pow: Operator = {
   emit: (node, emitter) => {
     const y = emitAsIs(node, emitter)

@@ -1,6 +1,6 @@
 /*
- * What Attention may have is in the golden cases, ONNX's own and the random ones; here is what is refused, and where the
- * kernel that serves the model decides.
+ * Tests unsupported Attention variants and edge cases defined by the serving kernel. Supported variants are covered by
+ * the golden cases, ONNX's node tests and the random cases.
  */
 import { InferenceSession, Tensor } from '../runtime/onnx-runtime.ts'
 import { describe, expect, it } from 'vitest'
@@ -12,18 +12,18 @@ import { filled, modelBytes, node, weight, x } from '../testdata/models.ts'
 import { runGraph } from '../testing/graph-run.ts'
 
 interface Given {
-  /** From the mask on. */
+  /** The inputs from the mask onward. */
   inputs?: string[]
   precision?: number
   cap?: number
   mask?: [number, number]
-  /** Whether the runtime has to run it to tell the model's shapes. */
+  /** Whether shape discovery must run the model. */
   runs?: boolean
 }
 
 const masked = (...mask: [number, number]): Given => ({ inputs: ['mask'], mask })
 
-/** Three queries, each of which is a key, too; a head of size 2. */
+/** Self-attention over three positions with one head of size 2. */
 function model(given: Given): Uint8Array {
   const { inputs = [], precision = 1, cap = 0, mask = [3, 3], runs = false } = given
   const made = runs ? 'attention' : 'y'
@@ -42,11 +42,11 @@ function model(given: Given): Uint8Array {
   })
 }
 
-describe('Attention is refused', () => {
+describe('unsupported Attention nodes', () => {
   it.each([
-    { name: 'with a cache', given: { inputs: ['', 'past', 'past'] }, want: /it has the input past_key/ },
+    { name: 'with a KV cache', given: { inputs: ['', 'past', 'past'] }, want: /it has the input past_key/ },
     {
-      name: 'with a cache of its own',
+      name: 'with an external KV cache',
       given: { inputs: ['', '', '', 'past'] },
       want: /the input nonpad_kv_seqlen/,
     },
@@ -56,9 +56,9 @@ describe('Attention is refused', () => {
       want: /softmax_precision is 10; supported is 1, float32/,
     },
     {
-      name: 'with a negative cap',
+      name: 'with a negative softcap',
       given: { cap: -2 },
-      want: /its softcap is -2; supported are 0, .* positive/,
+      want: /its softcap is -2; supported are 0 \(disabled\) and positive/,
     },
     {
       name: 'with a mask for fewer keys',
@@ -66,16 +66,16 @@ describe('Attention is refused', () => {
       want: /its mask has shape \[3, 2\]; .* end in \[3, 3\]/,
     },
     {
-      name: 'with one row for all queries',
+      name: 'with one mask row for all queries',
       given: masked(1, 3),
       want: /its mask has shape \[1, 3\]; .* end in \[3, 3\]/,
     },
     {
-      name: 'by the runtime, which says why',
+      name: "that ONNX Runtime fails on, with the runtime's message",
       given: { ...masked(1, 3), runs: true },
       want: /\(Attention\): .*inconsistent q_sequence_length \(between attn_mask and Q\)/,
     },
-  ])('$name', async ({ given, want }) => {
+  ])('rejects a node $name', async ({ given, want }) => {
     const configuration = {
       loss: { type: 'MeanSquaredError' },
       optimizer: { type: 'SGD' },
@@ -88,15 +88,15 @@ describe('Attention is refused', () => {
   })
 })
 
-describe('a mask of the lowest numbers', () => {
+describe('Attention masks with the lowest float32', () => {
   const lowest = -LARGEST_FLOAT32
   it.each([
-    { name: 'forbids a row of nothing else', row: [lowest, lowest], causal: 0 },
-    { name: 'forbids a row beside -Infinity', row: [lowest, -Infinity], causal: 0 },
-    { name: 'forbids what a causal mask leaves', row: [lowest, 0], causal: 1 },
-    { name: 'leaves other keys of the row', row: [lowest, 0], causal: 0 },
-    { name: 'is no mask of nearly the lowest', row: [-3.4e38, -3.4e38], causal: 0 },
-  ])('$name, as where the model is served', async ({ row, causal }) => {
+    { name: 'masks a row of only the lowest value', row: [lowest, lowest], causal: 0 },
+    { name: 'masks a row of the lowest value and -Infinity', row: [lowest, -Infinity], causal: 0 },
+    { name: 'masks the only key that a causal mask allows', row: [lowest, 0], causal: 1 },
+    { name: 'leaves the other keys of the row unmasked', row: [lowest, 0], causal: 0 },
+    { name: 'does not mask values just above the lowest', row: [-3.4e38, -3.4e38], causal: 0 },
+  ])('$name, like the serving kernel', async ({ row, causal }) => {
     const nodes = [node('Attention', ['x', 'x', 'x', 'mask'], 'y', { is_causal: int(causal) })]
     const mask = floatTensor([...row, 0, 0], [2, 2])
     const value = weight(1, 1, 2, 2)

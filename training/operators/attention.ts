@@ -1,6 +1,6 @@
 /*
- * Attention without a cache: softmax(softcap(q · kᵀ · scale) + mask) · v, spelled out, as the operator is younger than the
- * compiled graph's opset. Where several heads of queries share a head of keys, their rows are those of one product.
+ * Attention without a KV cache: softmax(softcap(q · kᵀ · scale) + mask) · v. It is decomposed because the operator is
+ * newer than the compiled graph's opset. Query heads that share a key head are stacked into one matrix product.
  */
 import type { GraphBuilder, Shape } from '../compiler/builder.ts'
 import { ModelError } from '../errors.ts'
@@ -24,9 +24,9 @@ const LOWEST_FLOAT32 = -LARGEST_FLOAT32
 const attentionOperator: Operator = {
   refuse: (node) => {
     const cached = CACHE.find((_, index) => input(node, 4 + index) !== '')
-    if (cached !== undefined) return `it has the input ${cached}; supported is attention without a cache`
+    if (cached !== undefined) return `it has the input ${cached}; only attention without a cache is supported`
     const cap = floatOf(node, 'softcap', 0)
-    if (cap < 0) return `its softcap is ${cap}; supported are 0, which is none, and positive numbers`
+    if (cap < 0) return `its softcap is ${cap}; supported are 0 (disabled) and positive numbers`
     const precision = intOf(node, 'softmax_precision', FLOAT32)
     return precision === FLOAT32 ? undefined : `softmax_precision is ${precision}; supported is 1, float32`
   },
@@ -76,12 +76,12 @@ function matrices(builder: GraphBuilder): {
   }
 }
 
-/** A value of the node, which may have its heads side by side in the last dimension: [batch, rows, heads · size]. */
+/** Layout conversions for an input or output whose heads may be packed as [batch, rows, heads · size]. */
 interface Heads {
   /** [batch, heads, rows, size] */
   shape: Shape
   apart: (value: string) => string
-  /** From elements in the order of `shape` to the order of the node's value. */
+  /** Transposes from the layout of `shape` to the node's own element order. */
   turned: (value: string) => string
   together: (value: string) => string
 }
@@ -108,9 +108,9 @@ interface AllHeads {
   keys: Heads
   values: Heads
   result: Heads
-  /** [batch, heads of queries, queries, keys] */
+  /** [batch, query heads, queries, keys] */
   scores: Shape
-  /** From [batch, heads of queries, queries, …] to [batch, heads of keys, heads that share these · queries, …]. */
+  /** Reshapes [batch, query heads, queries, …] to [batch, key heads, group size · queries, …]. */
   grouped: (value: string) => string
 }
 
@@ -132,7 +132,7 @@ function headsOf(node: Node, { builder, shape }: Emitter): AllHeads {
   }
 }
 
-/** cap · tanh(value / cap); 0 is no cap. */
+/** cap · tanh(value / cap). A cap of 0 disables it. */
 function softcap(
   builder: GraphBuilder,
   value: string,
@@ -150,11 +150,11 @@ function softcap(
 }
 
 interface Mask {
-  /** What is added to the scores. It is finite, so that a row of which nothing may be attended to is no NaN. */
+  /** Added to the scores. It is finite, so that a fully masked row does not produce NaN. */
   bias: string
   /**
-   * 0 for such rows, whose result is 0, and 1 for others; absent where there can be none. To ONNX Runtime's kernel the
-   * lowest number forbids as -Infinity does: exporters write masks with either.
+   * 0 for fully masked rows, whose result is 0, and 1 otherwise. Absent if no row can be fully masked. ONNX Runtime's
+   * kernel treats the lowest float32 like -Infinity, and exporters use either.
    */
   attended?: string
 }
@@ -174,8 +174,8 @@ function maskOf(node: Node, emitter: Emitter, scores: Shape): Mask | undefined {
 }
 
 /**
- * As numbers to add: a mask of truth values says what may be attended to. ONNX's masks broadcast, but ONNX Runtime's
- * kernel, which serves the trained model, wants a row for each query.
+ * Returns the mask in additive form. In a boolean mask, true means "may attend". ONNX allows masks to broadcast, but
+ * the ONNX Runtime kernel that serves the trained model requires one row per query.
  */
 function maskInput(node: Node, { builder, shape, type }: Emitter, scores: Shape): string | undefined {
   const mask = input(node, 3)

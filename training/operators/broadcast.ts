@@ -1,14 +1,14 @@
-/* Gradients of broadcast values: a value that was repeated along an axis gets the sum of the gradients along it. */
+/* Gradients under broadcasting: a value repeated along an axis receives the sum of the gradients along that axis. */
 import type { GraphBuilder, Shape } from '../compiler/builder.ts'
 
-/** The gradient, of shape `from`, of a value of shape `to` that was broadcast to `from`. */
+/** Reduces a gradient of shape `from` to the shape `to` of the value before broadcasting. */
 export function unbroadcast(builder: GraphBuilder, gradient: string, from: Shape, to: Shape): string {
   if (sameShape(from, to)) return gradient
   const missing = from.length - to.length
   const axes = from
     .map((_, axis) => axis)
     .filter((axis) => axis < missing || to[axis - missing] !== from[axis])
-  // Where only axes that are not in `to` are summed, as for a bias, the sum has its shape already.
+  // If only leading axes absent from `to` are summed, as for a bias, the result already has the right shape.
   if (axes.length > 0 && axes.length === missing) return builder.reduceSum(gradient, axes, false)
   const summed = axes.length > 0 ? builder.reduceSum(gradient, axes, true) : gradient
   return missing > 0 ? builder.reshape(summed, to) : summed

@@ -1,12 +1,9 @@
-/*
- * Inputs that are parameters in all but form, such as axes or sizes: their values must be known when the graph is
- * compiled.
- */
+/* Reads inputs that act as attributes, such as axes or sizes. Their values must be known at compile time. */
 import { ModelError } from '../errors.ts'
 import { describeNode, type Node } from '../model/graph.ts'
 import { type Emitter, input } from './operator.ts'
 
-/** The numbers of such an input; undefined where it is absent. */
+/** Returns the input's values, or undefined if it is omitted. Throws if it is not constant. */
 export function integersOf(
   node: Node,
   index: number,

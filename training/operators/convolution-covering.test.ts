@@ -1,6 +1,5 @@
 /*
- * Gradients of convolutions with a kernel as wide as an axis agree with differences, and cost no more than a matrix
- * product.
+ * If a kernel spans a whole axis, its gradients must match finite differences and cost no more than a matrix product.
  */
 import { describe, expect, it } from 'vitest'
 
@@ -14,22 +13,22 @@ const CASES: { name: string; x: number[]; w: number[]; attributes?: Attributes }
   { name: 'the last axis', x: [2, 1, 5, 4], w: [3, 1, 2, 4] },
   { name: 'the first axis', x: [2, 2, 3, 4], w: [2, 2, 3, 2], attributes: { strides: ints([1, 2]) } },
   { name: 'all axes', x: [2, 2, 3, 2], w: [3, 2, 3, 2] },
-  { name: 'all of one', x: [3, 2, 4], w: [2, 2, 4] },
+  { name: 'the only axis', x: [3, 2, 4], w: [2, 2, 4] },
   {
-    name: 'one of three',
+    name: 'one of three axes',
     x: [1, 2, 3, 2, 4],
     w: [2, 2, 2, 2, 3],
     attributes: { pads: ints([1, 0, 0, 0, 0, 1]) },
   },
 ]
 
-describe('a kernel that covers', () => {
-  it.each(CASES)('$name has the gradients of a convolution', async ({ x, w, attributes = {} }) => {
+describe('a convolution kernel that spans a whole axis', () => {
+  it.each(CASES)('has correct gradients if it spans $name', async ({ x, w, attributes = {} }) => {
     const inputs = [weight(...x), weight(...w), weight(w[0] ?? 1)]
     expect(await mismatches([{ op: 'Conv', inputs, learning: [0, 1, 2], attributes }])).toEqual([])
   })
 
-  it('a wide embedding takes no more multiplications for the gradient than for the convolution', async () => {
+  it('compiles a convolution over a wide embedding without a Slice per kernel element', async () => {
     const { report } = await compileTraining(
       readModel(
         modelBytes({

@@ -1,7 +1,7 @@
 /*
- * Convolutions whose kernel covers a whole axis, as text models cover the embedding. There is one window along it, so
- * its positions can count as channels. The convolution then has fewer axes, or is a matrix product. Its gradients need
- * none of the padding that a wide kernel takes.
+ * Convolutions whose kernel spans a whole axis, such as the embedding axis in text models. That axis has a single
+ * window, so it can be merged into the channels. The result is a lower-rank convolution or a matrix product, whose
+ * gradients avoid the large padding that a wide kernel needs.
  */
 import { int, ints, type Node } from '../model/graph.ts'
 import { elementCount } from '../manifest.ts'
@@ -10,7 +10,7 @@ import { gradientOfWeight } from './convolution-weight.ts'
 import { type Backward, emitInstead, type Emitter, input } from './operator.ts'
 import { allBut, type Convolution, at, type Window } from './window.ts'
 
-/** Adds the node in this way if its kernel covers an axis, or returns undefined. */
+/** Emits the node in this form if its kernel spans an axis. Otherwise returns undefined. */
 export function emitCovering(node: Node, convolution: Convolution): Backward | undefined {
   const { emitter, window, group, x, w, y } = convolution
   const covered = window.kernel.map((_, axis) => axis).filter((axis) => isCovered(convolution, axis))
@@ -90,7 +90,7 @@ interface Joining {
   back: (value: string, full: readonly number[]) => string
 }
 
-/** Data and weights with the covered axes as channels, and back. */
+/** Returns conversions that merge the spanned axes into the channel axis and split them out again. */
 function joining({ builder }: Emitter, covered: readonly number[], left: readonly number[]): Joining {
   const order = [0, 1, ...[...covered, ...left].map((axis) => axis + 2)]
   const isInOrder = order.every((axis, position) => axis === position)

@@ -1,11 +1,8 @@
-/*
- * The two directions of a convolution apart from its weight: from the data to the windows, and gradients back
- * from the windows to the data.
- */
+/* The forward convolution and its gradient with respect to the input data. */
 import { floatTensor, int, ints } from '../model/graph.ts'
 import { at, type Convolution, transposeAttributes, type Window } from './window.ts'
 
-/** y of this x. */
+/** Emits the forward convolution that computes y from x. */
 export function windowed({ emitter, window, group }: Convolution, values: { w: string; x: string }): string {
   return emitter.builder.add('Conv', [values.x, values.w], {
     group: int(group),
@@ -15,7 +12,7 @@ export function windowed({ emitter, window, group }: Convolution, values: { w: s
   })
 }
 
-/** The gradient of x, given that of y. */
+/** Emits the gradient of x from the gradient of y. */
 export function gradientOfWindowed(convolution: Convolution, values: { w: string; dy: string }): string {
   const { emitter, window, group, x, w, y } = convolution
   const pads = flippedPads(window)
@@ -23,7 +20,7 @@ export function gradientOfWindowed(convolution: Convolution, values: { w: string
   const perChannel = group > 1 && at(w, 1) === 1
   const suitable = oneDimensional || group === 1 || perChannel
   if (pads && suitable && window.strides.every((stride) => stride === 1)) {
-    // At stride 1 a convolution does the same as ONNX Runtime's ConvTranspose, and sooner.
+    // At stride 1, Conv with a flipped kernel equals ConvTranspose and is faster in ONNX Runtime.
     return emitter.builder.add('Conv', [values.dy, flippedKernel(convolution, values.w)], {
       group: int(group),
       dilations: ints(window.dilations),
@@ -36,12 +33,12 @@ export function gradientOfWindowed(convolution: Convolution, values: { w: string
   return emitter.builder.add('ConvTranspose', [values.dy, values.w], attributes)
 }
 
-/** Beyond this, the product that spreads a row costs more than it saves. */
+/** Above this width, the product that inserts zeros into a row costs more than it saves. */
 const WIDEST_SPREAD = 64
 
 /**
- * ONNX Runtime's ConvTranspose takes a depthwise convolution channel by channel. It is faster to put zeros between the
- * gradients, which a product does for all rows at once, and to convolve at stride 1. Undefined where that cannot be done.
+ * ONNX Runtime's depthwise ConvTranspose runs channel by channel. It is faster to insert zeros between the gradients
+ * with one matrix product and then convolve at stride 1. Returns undefined if that is not possible.
  */
 function spreadOut(convolution: Convolution, values: { w: string; dy: string }): string | undefined {
   const { emitter, window, group, x, y } = convolution
@@ -51,7 +48,7 @@ function spreadOut(convolution: Convolution, values: { w: string; dy: string }):
   const after = sizes.map((size, axis) => at(x, axis + 2) + at(window.before, axis) - size)
   if (!before || sizes.length !== 2 || at(y, 3) > WIDEST_SPREAD || after.some((size) => size < 0))
     return undefined
-  // A row of gradients becomes a row with gaps, and the rows of zeros below it.
+  // Expand each gradient row into a row with gaps, followed by the zero rows below it.
   const [width, made] = [at(y, 3), at(window.strides, 0) * at(sizes, 1)]
   const places = new Float32Array(width * made)
   for (let column = 0; column < width; column++) places[column * (made + at(window.strides, 1))] = 1
@@ -64,14 +61,16 @@ function spreadOut(convolution: Convolution, values: { w: string; dy: string }):
   })
 }
 
-/** The padding with which the flipped kernel undoes the window; undefined where it would be negative. */
+/**
+ * Returns the padding at which the flipped kernel acts as the transposed convolution, or undefined if it is negative.
+ */
 function flippedPads({ kernel, dilations, before, after }: Window): number[] | undefined {
   const reach = kernel.map((size, axis) => at(dilations, axis) * (size - 1))
   const pads = [before, after].flatMap((side) => reach.map((size, axis) => size - at(side, axis)))
   return pads.every((size) => size >= 0) ? pads : undefined
 }
 
-/** The weight with its kernel reversed, and with outputs and inputs exchanged within each group. */
+/** Reverses the kernel spatially and swaps output and input channels within each group. */
 function flippedKernel(convolution: Convolution, weight: string): string {
   const { emitter, window, group, w } = convolution
   const { builder } = emitter

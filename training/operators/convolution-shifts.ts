@@ -1,7 +1,7 @@
 /*
- * The gradient of a 2-D convolution's weight from shifted copies: one of the data for each row of the kernel, and one
- * of the windows' gradients for each column. One product of the two stacks then has all elements of the kernel. A
- * kernel of 3×3 takes six copies instead of nine, no axis moves, and threads share all of it.
+ * Computes a 2-D convolution's weight gradient from shifted copies: one copy of the data per kernel row and one copy of
+ * the output gradient per kernel column. A single product of the two stacks yields all kernel elements. A 3×3 kernel
+ * needs six copies instead of nine, no axes are transposed, and all the work is multithreaded.
  */
 import type { GraphBuilder } from '../compiler/builder.ts'
 import { elementCount } from '../manifest.ts'
@@ -9,7 +9,7 @@ import { floatTensor, int, ints } from '../model/graph.ts'
 import { at, type Convolution } from './window.ts'
 import { zerosLike } from './zeros.ts'
 
-/** Rows of data and windows must be as long. It pays where a sample's product is small beside its copies. */
+/** Requires equal input and output widths. It is faster if the per-sample product is small relative to the copies. */
 export function shiftsPay({ window, group, x, w, y }: Convolution): boolean {
   const { kernel, strides } = window
   const isDense = group === 1 && strides.every((stride) => stride === 1) && kernel.every((size) => size > 1)
@@ -34,7 +34,7 @@ export function gradientByShifts(convolution: Convolution, values: { x: string; 
   }
   const data = builder.reshape(values.x, [batch, at(x, 1), inData])
   const gradient = builder.reshape(values.dy, [batch, at(y, 1), inWindows])
-  // A window at the end of a row would meet the next row's data, where it should meet padding.
+  // Mask windows at the end of a row, which would otherwise read the next row instead of padding.
   const masked = (shift: number): string => {
     const isInside = (place: number): boolean => Math.floor(((place % width) + shift) / width) === 0
     const row = builder.constant(
@@ -68,7 +68,7 @@ export function gradientByShifts(convolution: Convolution, values: { x: string; 
   return builder.reshape(builder.add('Transpose', [total], { perm: ints([0, 2, 1]) }), w)
 }
 
-/** [batch, channels · copies, end - first]: each copy begins at its shift, with zeros around it. */
+/** Stacks zero-padded copies, each offset by its shift, into [batch, channels · copies, end - first]. */
 function stacked(
   builder: GraphBuilder,
   copies: readonly { value: string; shift: number }[],

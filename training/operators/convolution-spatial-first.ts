@@ -1,7 +1,7 @@
 /*
- * Convolutions that are fastest with their spatial dimensions first. Large kernels over many channels use Winograd's
- * filtering. Large kernels over very few channels are one matrix product over all windows, which also serves the
- * weight's gradient.
+ * Convolutions that are fastest in the spatial-first layout. Large kernels with many channels use Winograd. Large
+ * kernels with very few channels use one matrix product over all windows (im2col), whose operand is reused for the
+ * weight gradient.
  */
 import type { GraphBuilder } from '../compiler/builder.ts'
 import { int, ints, type Node } from '../model/graph.ts'
@@ -15,7 +15,7 @@ import { Winograd, winogradPays } from './winograd.ts'
 const FEW_CHANNELS = 4
 const LARGE_KERNEL = 25
 
-/** Adds the node in this way if that is fastest, or returns undefined. */
+/** Emits the node in this form if that is fastest. Otherwise returns undefined. */
 export function emitSpatialFirst(node: Node, convolution: Convolution): Backward | undefined {
   const { emitter, window, group, w, y } = convolution
   if (emitter.mode !== 'training' || group !== 1 || w.length !== 4) return undefined
@@ -73,7 +73,9 @@ function emitWindows(node: Node, convolution: Convolution): Backward {
   }
 }
 
-/** [kernel height · kernel width · channels, height, width, batch]: what each element of the kernel meets. */
+/**
+ * im2col: returns [kernel height · kernel width · channels, height, width, batch], the inputs of each kernel element.
+ */
 function windowValues(node: Node, { emitter: { builder }, window, y }: Convolution): string {
   const outermost = builder.add('Transpose', [input(node, 0)], { perm: ints([1, 2, 3, 0]) })
   const pads = [0, ...window.before, 0, 0, ...window.after, 0]

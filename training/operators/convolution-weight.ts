@@ -1,14 +1,13 @@
 /*
- * The gradient of a convolution's weight: for each element of the kernel ("tap") the products of the data that it
- * meets with the gradients of the windows, summed over windows and samples. In one of four ways:
- *   by shifts     one product for each sample, of a few shifted copies (convolution-shifts.ts)
- *   batch last    one product of matrices for each tap, with the batch as the last axis, where a tap's data
- *                 are long runs of memory
- *   batch first   one product of matrices for each sample with all taps side by side, then their sum. It moves no
- *                 axes, and so is faster where the kernel has few elements and there are many windows.
- *   per channel   a depthwise one is in turn a depthwise convolution, of as many channels as there are in the batch, with
- *                 the gradients of the windows as its kernels. Where channels fill whole blocks this is fast, and needs
- *                 no other order of the data than the convolution itself (blocked/).
+ * The gradient of a convolution's weight. For each kernel element ("tap") it is the sum, over windows and samples, of
+ * the tap's input times the output gradient. There are four strategies:
+ * - shifts: one product per sample over a few shifted copies (shifts.ts).
+ * - batch last: one matrix product per tap, with the batch as the last axis so that a tap's data is contiguous.
+ * - batch first: one product per sample over all taps, then a sum. It transposes no data, so it is faster for small
+ * kernels with many windows.
+ * - per channel: a depthwise gradient is itself a depthwise convolution over batch · channels, with the output
+ * gradients as kernels. It is fast if channels fill whole blocks, and reuses the forward pass's blocked layout
+ * (compiler/blocked/).
  */
 import type { Shape } from '../compiler/builder.ts'
 import { int, ints } from '../model/graph.ts'
@@ -28,7 +27,7 @@ export function gradientOfWeight(convolution: Convolution, values: Values): stri
   return shiftsPay(convolution) ? gradientByShifts(convolution, values) : batchLast(convolution, values)
 }
 
-/** Channels in a block are 8 or 16, by the processor. */
+/** A channel block has 8 or 16 channels, depending on the CPU. */
 const LARGEST_BLOCK = 16
 
 function isPerChannel({ group, w, window }: Convolution): boolean {
@@ -53,7 +52,7 @@ function perChannel(convolution: Convolution, { x, dy }: Values): string {
   return builder.reduceSum(each, [0], false)
 }
 
-/** Removes what positions that no window reaches would add to the kernel. */
+/** Crops the extra kernel positions caused by input that no window reaches. */
 function withinKernel(convolution: Convolution, sums: string): string {
   const { emitter, window, x, y } = convolution
   const { builder } = emitter
@@ -66,7 +65,7 @@ function withinKernel(convolution: Convolution, sums: string): string {
   return builder.add('Slice', [sums, ...bounds.map((each) => builder.int64(each))])
 }
 
-/** Measured: where the products for each sample are small beside what they are made of. */
+/** Measured heuristic: batch first is faster if the per-sample products are small relative to their operands. */
 function prefersBatchFirst({ group, w, y }: Convolution): boolean {
   const [outputs = 1, inputs = 1] = w
   const taps = elementCount(w.slice(2))
@@ -109,7 +108,7 @@ function batchLast(convolution: Convolution, { x, dy }: Values): string {
   return builder.reshape(concat(emitter, products, 2), w)
 }
 
-/** Channels as rows: of all, or of each group. */
+/** Reshapes to a matrix with one row per channel, or to one such matrix per group. */
 function matrices({ emitter: { builder }, group }: Convolution, value: string, columns: number): string {
   return builder.reshape(value, group === 1 ? [-1, columns] : [group, -1, columns])
 }
@@ -120,7 +119,7 @@ function productOf({ emitter: { builder }, group }: Convolution, a: string, b: s
   return builder.add('MatMul', [a, builder.add('Transpose', [b], { perm: ints([0, 2, 1]) })])
 }
 
-/** The data with its padding, as far as windows reach. `spatial`: its spatial axes. */
+/** Pads the data as far as the windows reach. `spatial` lists its spatial axes. */
 function padded(convolution: Convolution, data: string, spatial: Shape): string {
   const { emitter, window, x } = convolution
   const { builder } = emitter
@@ -130,14 +129,14 @@ function padded(convolution: Convolution, data: string, spatial: Shape): string 
   return builder.add('Pad', [data, builder.int64(pads)])
 }
 
-/** The padding after the data, as far as windows reach. */
+/** Returns the trailing padding that the windows actually reach. */
 function afterIn({ window, x, y }: Convolution): number[] {
   return window.kernel.map((_, axis) => {
     return Math.max(0, reachOf(window, y, axis) - at(x, axis + 2) - at(window.before, axis))
   })
 }
 
-/** For each element of the kernel, in order, the data that it meets, window after window. */
+/** Returns one strided slice per tap, holding that tap's input in every window. */
 function tapsOf({ emitter: { builder }, window, y }: Convolution, data: string, spatial: Shape): string[] {
   const { kernel, strides, dilations } = window
   if ([...kernel, ...strides].every((size) => size === 1)) return [data]

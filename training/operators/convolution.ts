@@ -1,7 +1,7 @@
 /*
- * Conv and ConvTranspose over one to three spatial dimensions, with groups, stride, padding and dilation. A
- * ConvTranspose is how gradients flow back through a Conv, and the other way round, so both are one Convolution
- * here: windows slide over x, the side with more positions, and each gives one position of y.
+ * Conv and ConvTranspose in one to three spatial dimensions, with groups, stride, padding and dilation. Each is the
+ * other's backward pass, so both use one Convolution type: windows slide over x, the larger side, and each window
+ * yields one position of y.
  */
 import { intOf, intsOf, type Node } from '../model/graph.ts'
 import { emitCovering } from './convolution-covering.ts'

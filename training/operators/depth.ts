@@ -1,6 +1,4 @@
-/*
- * DepthToSpace and SpaceToDepth: blocks of pixels to channels and back.
- */
+/* DepthToSpace and SpaceToDepth, which move pixel blocks out of and into channels. */
 import { int, intOf, ints, stringOf } from '../model/graph.ts'
 import { emitAsIs, input, type Operator } from './operator.ts'
 

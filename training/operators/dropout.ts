@@ -1,7 +1,7 @@
 /*
- * Dropout. Its random numbers come from outside, so that the same seed gives the same training anywhere; an
- * operator that draws its own would depend on the runtime. Elements whose number is below the ratio are
- * dropped, the others scaled by 1 / (1 - ratio). In evaluation it passes its input on.
+ * Dropout. The host supplies the random numbers, so a seed gives the same training on any runtime. Elements whose
+ * random number is below the ratio are dropped, and the rest are scaled by 1 / (1 - ratio). In evaluation it is the
+ * identity.
  */
 import { ModelError } from '../errors.ts'
 import { describeNode, type Node } from '../model/graph.ts'

@@ -1,6 +1,6 @@
 /*
- * Einsum. The gradient of an operand is another Einsum, of the output's gradient and the other operands; what was
- * summed in the operand alone is spread over it.
+ * Einsum. An operand's gradient is another Einsum of the output gradient and the other operands, broadcast along the
+ * indices that occur only in that operand.
  */
 import type { Shape } from '../compiler/builder.ts'
 import { ModelError } from '../errors.ts'
@@ -13,7 +13,7 @@ const einsumOperator: Operator = {
     const repeated = operands.find((labels) => new Set(labels).size !== labels.length)
     return repeated === undefined
       ? undefined
-      : `its equation repeats an index in ${quoted(repeated)}; supported are different indices in an operand`
+      : `its equation repeats an index in ${quoted(repeated)}; the indices of an operand must be distinct`
   },
   emit: (node, emitter) => {
     emitAsIs(node, emitter)
@@ -28,7 +28,7 @@ interface Equation {
   output: string
 }
 
-/** '...' is kept as one character, '.'. */
+/** Represents the ellipsis '...' as the single character '.'. */
 function parse(node: Node): Equation {
   const text = stringOf(node, 'equation', '').replaceAll(/\s/g, '').replaceAll('...', '.')
   const [left = '', output] = text.split('->')
@@ -41,7 +41,7 @@ function lettersOf(labels: string): string[] {
   return Array.from(labels)
 }
 
-/** Without an arrow: the indices that occur once, in alphabetical order. */
+/** Without '->', the output consists of the indices that occur once, in alphabetical order. */
 function implicitOutput(operands: readonly string[]): string {
   const all = lettersOf(operands.join(''))
   const once = all.filter((label) => label !== '.' && all.indexOf(label) === all.lastIndexOf(label))
@@ -50,7 +50,7 @@ function implicitOutput(operands: readonly string[]): string {
 
 const LETTERS = lettersOf('ABCDEFGHIJKLMNOPQRSTUVWXYZ')
 
-/** The axes that an ellipsis stands for get letters of their own, aligned at the end. */
+/** Replaces each ellipsis with unused letters, aligned at the last axis. */
 function withoutEllipsis(node: Node, { shape }: Emitter): Equation {
   const { operands, output } = parse(node)
   const ranks = operands.map((labels, index) => {
@@ -89,7 +89,7 @@ function gradientOf(index: number, { node, emitter, operands, output, dy }: Term
   return builder.add('Expand', [builder.reshape(gradient, kept), builder.int64(whole)])
 }
 
-/** Size of every index; operands that broadcast over one another are refused. */
+/** Returns the size of every index. Rejects operands that broadcast against each other. */
 function sizesOf(node: Node, operands: readonly string[], { shape }: Emitter): Map<string, number> {
   const sizes = new Map<string, number>()
   for (const [index, labels] of operands.entries()) {

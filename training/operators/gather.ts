@@ -1,6 +1,6 @@
 /*
- * Operators that pick elements by computed or constant indices, such as the rows of an embedding's table, and those
- * that put elements in place. An element that was picked more than once gets the sum of the gradients.
+ * Gather and Scatter operators with computed or constant indices, such as embedding lookups. An element that is
+ * gathered several times receives the sum of the gradients.
  */
 import type { Shape } from '../compiler/builder.ts'
 import { int, int64Tensor, intOf, type Node, stringOf } from '../model/graph.ts'
@@ -74,7 +74,7 @@ const gatherND: Operator = {
   },
 }
 
-/** Positions in a row-major array, from index tuples in the last axis. Indices may be negative. */
+/** Converts index tuples in the last axis to row-major offsets. Indices may be negative. */
 function linearIndices({ builder }: Emitter, indices: string, sizes: Shape): string {
   const known = builder.constant(int64Tensor(sizes))
   const isNegative = builder.add('Less', [indices, builder.constant(int64Tensor([0], []))])
@@ -84,7 +84,7 @@ function linearIndices({ builder }: Emitter, indices: string, sizes: Shape): str
   return builder.reduceSum(parts, [-1], false)
 }
 
-/** Elements of the first input are replaced by those of the third; each place at most once. */
+/** Replaces elements of the first input with those of the third. Each position may be written at most once. */
 function scatter(op: 'ScatterElements' | 'ScatterND', picking: 'GatherElements' | 'GatherND'): Operator {
   return {
     refuse: (node) => {

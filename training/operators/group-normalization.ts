@@ -1,6 +1,6 @@
 /*
- * InstanceNormalization and GroupNormalization: every sample's channels, alone or in groups, are normalised by their
- * own mean and deviation, so padding rows change nothing. Computed from its parts, as the backward pass needs them.
+ * InstanceNormalization and GroupNormalization. Statistics are per sample, so padding rows have no effect. The forward
+ * pass is decomposed because the backward pass needs its intermediate values.
  */
 import type { GraphBuilder, Shape } from '../compiler/builder.ts'
 import { int, intOf, type Node } from '../model/graph.ts'
@@ -50,13 +50,13 @@ function mean(builder: GraphBuilder, rows: string): string {
 }
 
 interface Affine {
-  /** Of a scale or bias: for each channel, so that it broadcasts. */
+  /** Reshapes a scale or bias to one value per channel, ready for broadcasting. */
   spread: (value: string) => string
-  /** The sum over everything that a scale or bias was broadcast to. */
+  /** Sums a gradient over all axes that the scale or bias was broadcast to. */
   gather: (value: string) => string
 }
 
-/** Scale and bias are one for each channel, or for each group as GroupNormalization had before opset 21. */
+/** Scale and bias have one value per channel, or one per group for GroupNormalization before opset 21. */
 function affineOf(
   builder: GraphBuilder,
   { value, channels, rank }: { value: Shape; channels: number; rank: number },

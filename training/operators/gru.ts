@@ -1,6 +1,7 @@
 /*
- * The GRU cell: z, r = sigmoid(…), h̃ = tanh(…), h' = h̃ + z · (h - h̃). In h̃ the reset gate r scales either what h and
- * its bias give (linear_before_reset 1, as PyTorch has it), or h itself before the product (0, ONNX's default).
+ * The GRU cell: z, r = sigmoid(…), h̃ = tanh(…), h' = h̃ + z · (h - h̃). In h̃, the reset gate r scales either the
+ * projection of h including its bias (linear_before_reset 1, as in PyTorch) or h before the projection (0, ONNX's
+ * default).
  */
 import type { GraphBuilder } from '../compiler/builder.ts'
 import { int } from '../model/graph.ts'
@@ -21,14 +22,14 @@ import {
   transposedProduct,
 } from './recurrent-cell.ts'
 
-/** What the backward pass needs of all steps: [time · batch, …]. */
+/** Activations of all steps, saved for the backward pass: [time · batch, …]. */
 interface Kept {
-  /** z and r side by side. */
+  /** z and r, concatenated along the columns. */
   gates: string
   /** h̃ */
   candidate: string
   y: string
-  /** h before the first step. */
+  /** The initial h. */
   start: string
 }
 
@@ -70,7 +71,7 @@ function zerosLike(builder: GraphBuilder, value: string): string {
   return builder.add('ConstantOfShape', [builder.add('Shape', [value])])
 }
 
-/** Each gradient before an activation is the gradient of h' times a factor that is known beforehand. */
+/** Each pre-activation gradient is the gradient of h' times a factor that can be precomputed for all steps. */
 function backwardAfter(
   direction: Direction,
   kept: Kept & { ofH: string },
@@ -112,10 +113,10 @@ function backwardAfter(
 interface Factors {
   z: string
   reset: string
-  /** What the gradient of h' is multiplied by for those of z and h̃ before their activation. */
+  /** Factors that turn the gradient of h' into the pre-activation gradients of z and h̃. */
   ofZ: string
   ofCandidate: string
-  /** h of the step before. */
+  /** h of the previous step. */
   before: string
 }
 

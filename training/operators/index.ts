@@ -1,6 +1,4 @@
-/*
- * The registry: every operator that can be trained, by its ONNX name.
- */
+/* The registry of all trainable operators, keyed by ONNX name. */
 import { activation } from './activation.ts'
 import { arithmetic } from './arithmetic.ts'
 import { attention } from './attention.ts'
@@ -65,8 +63,8 @@ export const OPERATORS: ReadonlyMap<string, Operator> = new Map(
 )
 
 /**
- * Operators that may also occur where nothing depends on the input or the parameters, as in the arithmetic on
- * shapes that exporters leave behind: they run once, at compile time. All are deterministic.
+ * Additional operators that are allowed in constant subgraphs, such as an exporter's shape arithmetic. They are
+ * evaluated once at compile time. All are deterministic.
  */
 export const FOLDABLE_OPERATORS: ReadonlySet<string> = new Set(
   (

@@ -1,6 +1,6 @@
 /*
- * LayerNormalization and RMSNormalization: over the axes from `axis` to the last one, for each position of the others
- * alone, so that padding rows change nothing.
+ * LayerNormalization and RMSNormalization. They normalize over the axes from `axis` to the last, independently for each
+ * position of the other axes, so padding rows have no effect.
  */
 import type { GraphBuilder, Shape } from '../compiler/builder.ts'
 import { floatOf, int, intOf, type Node } from '../model/graph.ts'
@@ -19,7 +19,7 @@ interface Normalized {
   axes: readonly number[]
   /** (x - mean) / σ, or x / √(mean of squares). */
   value: string
-  /** 1 / σ, broadcasting over it. */
+  /** 1 / σ, broadcastable to `value`. */
   inverse: string
 }
 
@@ -72,7 +72,7 @@ function centredGradient(normalized: Normalized, g: string): string {
   return builder.add('Mul', [centred, inverse])
 }
 
-/** What flows back from the mean: the same to each element. */
+/** Backpropagates the gradient of the mean output, which is spread equally over all elements. */
 function share({ builder, axes }: Normalized, dMean: string, shape: Shape): string {
   const count = axes.reduce((product, axis) => product * (shape[axis] ?? 1), 1)
   const each = builder.add('Mul', [dMean, builder.scalar(1 / count)])
@@ -112,7 +112,7 @@ function affineGradients(
   }
 }
 
-/** Spelled out: the operator is younger than the compiled graph's opset. */
+/** Decomposed, because the operator is newer than the compiled graph's opset. */
 const rmsNormalization: Operator = {
   emit: (node, emitter) => {
     const { builder } = emitter

@@ -1,6 +1,6 @@
 /*
- * Operators through which no gradient flows: comparisons, logic, positions of extreme values, and functions that are
- * constant between jumps. Masks and indices that are computed from data are made of these.
+ * Non-differentiable operators: comparisons, boolean logic, ArgMax, ArgMin and step functions. Models use them to
+ * compute masks and indices from data.
  */
 import { int, type Node } from '../model/graph.ts'
 import { dataTypeOf } from '../model/tensor-proto.ts'
@@ -13,7 +13,7 @@ const withoutGradient: Operator = {
   },
 }
 
-/** Between floating-point types gradients flow; from and to others nothing is asked of it. */
+/** Passes the gradient through. The backward pass only requests it for casts between floating-point types. */
 function casting(node: Node, emitter: Emitter): (dy: string) => (() => string)[] {
   const to = int(dataTypeOf(emitter.type(output(node))))
   emitInstead(node, emitter, { op: 'Cast', inputs: [input(node, 0)], attributes: { to } })

@@ -1,7 +1,7 @@
 /*
  * The LSTM cell: i, o, f = sigmoid(…), c̃ = tanh(…), c' = f · c + i · c̃, h' = o · tanh(c'), where … is x · wᵀ + h · rᵀ
- * + biases. Backwards, gradients of h' and c' are multiplied by factors that do not depend on them. These factors are
- * computed for all steps at once, so that each step has few products left.
+ * + biases. The backward pass multiplies the gradients of h' and c' by factors that do not depend on them. These
+ * factors are precomputed for all steps at once, which leaves few products per step.
  */
 import type { GraphBuilder } from '../compiler/builder.ts'
 import { int } from '../model/graph.ts'
@@ -20,7 +20,7 @@ import {
   zeros,
 } from './recurrent-cell.ts'
 
-/** What the backward pass needs of all steps: [time · batch, hidden]. */
+/** Activations of all steps, saved for the backward pass: [time · batch, hidden]. */
 interface Kept {
   i: string
   o: string
@@ -40,7 +40,7 @@ interface Kept {
 
 export const lstm: Cell = (direction, [h = '', c = '']): EmittedCell => {
   const { builder, steps, batch, backwards, r } = direction
-  // A product for each gate costs less than one product that is split.
+  // One product per gate is cheaper than a single product followed by a Split.
   const [ri = '', ro = '', rf = '', rc = ''] = rowsOfGates(builder, r)
   const { states, outputs } = emitRecurrence(builder, {
     steps,
@@ -67,7 +67,7 @@ export const lstm: Cell = (direction, [h = '', c = '']): EmittedCell => {
     },
   })
   const [i = '', o = '', f = '', candidate = '', remembered = '', added = '', squashed = ''] = outputs
-  // Computes h' of all steps at once: a step that also returned its state would copy it each time.
+  // Compute h' for all steps at once, because a step that also output its state would copy it each time.
   const y = builder.add('Mul', [o, squashed])
   const kept = { i, o, f, candidate, remembered, added, squashed, y, start: h }
   return { y, states, backward: (gradients) => backward(direction, kept, gradients) }
@@ -81,7 +81,7 @@ function projectedGates(direction: Direction): string[] {
   return rowsOfGates(builder, w).map((rows, gate) => projectedInput({ ...direction, w: rows }, biases[gate]))
 }
 
-/** Of i, o, f, c̃. */
+/** Splits a weight or bias into its parts for i, o, f and c̃. */
 function rowsOfGates(builder: GraphBuilder, value: string): string[] {
   return builder.addSeveral('Split', [value], 4, { axis: int(0), num_outputs: int(4) })
 }
@@ -114,14 +114,14 @@ function backward(direction: Direction, kept: Kept, gradients: CellGradients): C
 }
 
 /**
- * factors: what gradients of c', h', c', c' are multiplied by for those of i, o, f, c̃ before their activation;
- * throughCell: what the gradient of h' is multiplied by for that of c'.
+ * `factors` turns the gradients of c', h', c', c' into the pre-activation gradients of i, o, f, c̃. `throughCell` turns
+ * the gradient of h' into its contribution to the gradient of c'.
  */
 function factorsOf(
   builder: GraphBuilder,
   { i, o, f, candidate, remembered, added, squashed, y }: Kept,
 ): { factors: string; throughCell: string } {
-  // The slope of a gate times what the gate opens to is the gate's share of the sum times one minus the gate.
+  // For a sigmoid gate g applied to v: g(1 - g) · v = (g · v)(1 - g), and g · v was already saved.
   const closed = (share: string, gate: string): string =>
     builder.add('Mul', [share, builder.add('Sub', [builder.scalar(1), gate])])
   const slope = (gate: string, share: string, tanh: string): string =>

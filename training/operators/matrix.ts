@@ -1,6 +1,4 @@
-/*
- * MatMul with every rank and broadcasting of NumPy's matmul, and Gemm with all its attributes.
- */
+/* MatMul with all ranks and broadcasting rules of NumPy's matmul, and Gemm with all its attributes. */
 import type { Shape } from '../compiler/builder.ts'
 import { type Attributes, float, floatOf, int, intOf } from '../model/graph.ts'
 import { elementCount } from '../manifest.ts'
@@ -13,7 +11,7 @@ const matMul: Operator = {
     const { builder, shape } = emitter
     const [a, b] = [input(node, 0), input(node, 1)]
     const shapes = asMatrices(shape(a), shape(b))
-    /** A vector takes part as a matrix of one row or column; the gradient's shape follows. */
+    /** Treats a vector as a single-row or single-column matrix, and converts its gradient back. */
     const asMatrix = (value: string, now: Shape, want: Shape): string =>
       now.length === want.length ? value : builder.reshape(value, want)
     const matrix = (): { a: string; b: string } => ({
@@ -53,7 +51,7 @@ function asMatrices(a: Shape, b: Shape): MatrixShapes {
 function gradientOfRight(emitter: Emitter, values: { a: string; dy: string }, shapes: MatrixShapes): string {
   const { builder } = emitter
   if (shapes.b.length === 2) {
-    // One product over all rows, instead of a product for each matrix of the batch and their sum.
+    // Use one product over all rows instead of one per batch entry followed by a sum.
     const rows = (shape: Shape): Shape => [elementCount(shape.slice(0, -1)), shape.at(-1) ?? 1]
     const flat = (value: string, shape: Shape): string =>
       shape.length === 2 ? value : builder.reshape(value, rows(shape))

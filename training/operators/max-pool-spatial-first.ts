@@ -1,7 +1,7 @@
 /*
- * MaxPool over windows that lie side by side, with the spatial dimensions first: the maximum of as many slices as a
- * window has elements. Backwards each slice in turn takes the gradient where it holds the maximum and no earlier one
- * did, so that the first of equal maxima gets it, as the runtime's own indices would say.
+ * MaxPool for non-overlapping windows in the spatial-first layout: the elementwise maximum of one slice per window
+ * element. In the backward pass the first slice that holds the maximum gets the gradient, which matches ONNX Runtime's
+ * Indices output.
  */
 import type { Shape } from '../compiler/builder.ts'
 import type { Node } from '../model/graph.ts'
@@ -9,7 +9,7 @@ import { type Backward, type Emitter, input } from './operator.ts'
 import { batchFirst, concat, emitBatchFirst, slice, spatialFirst } from './spatial-first.ts'
 import { at, type Window } from './window.ts'
 
-/** Windows next to one another that cover the whole of a two-dimensional input, and are small. */
+/** Whether the windows are small and exactly tile a 2-D input. */
 export function liesSideBySide({ kernel, strides, dilations, before, after }: Window, x: Shape): boolean {
   const covers = kernel.every((size, axis) => size === at(strides, axis) && at(x, axis + 2) % size === 0)
   const plain = [...before, ...after].every((size) => size === 0) && dilations.every((each) => each === 1)
@@ -45,7 +45,7 @@ export function emitSideBySide(node: Node, emitter: Emitter, window: Window): Ba
   ]
 }
 
-/** The gradient's share for each element of the windows. */
+/** Routes the gradient to the first maximum of each window. Returns one gradient per window element. */
 function shared(
   { builder }: Emitter,
   { elements, y }: { elements: readonly string[]; y: string },

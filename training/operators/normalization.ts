@@ -1,8 +1,7 @@
 /*
- * BatchNormalization. In training its statistics are those of the batch's real samples, padding left out, and
- * the running statistics move as the operator's standard says: running · momentum + batch · (1 - momentum),
- * with the population variance. (PyTorch keeps the sample variance instead; after training the two differ by
- * the factor n / (n - 1).) With frozen running statistics they are used in training too.
+ * BatchNormalization. Training uses the batch's statistics, excluding padding rows, and updates the running statistics
+ * as ONNX specifies: running · momentum + batch · (1 - momentum), with the population variance. (PyTorch uses the
+ * sample variance, so the results differ by n / (n - 1).) Frozen running statistics are also used in training.
  */
 import type { GraphBuilder } from '../compiler/builder.ts'
 import { ModelError } from '../errors.ts'
@@ -35,7 +34,7 @@ function emitNormalized(node: Node, emitter: Emitter, [x = '', ...others]: reado
     emitInstead(node, emitter, { op: 'BatchNormalization', inputs: [x, ...others], attributes })
     return
   }
-  // Without an axis behind the channels, the WebGPU provider gives neighbouring channels the statistics of one.
+  // Add a spatial axis: without one, the WebGPU provider applies one channel's statistics to its neighbors.
   const y = builder.add('BatchNormalization', [builder.reshape(x, [...shape(x), 1]), ...others], attributes)
   emitInstead(node, emitter, { op: 'Reshape', inputs: [y, builder.int64(shape(x))], attributes: {} })
 }
@@ -76,7 +75,7 @@ function emitWithBatch(node: Node, inputs: Inputs, emitter: Emitter): Backward {
   const mask = builder.reshape(emitter.rowMask(), [shape[0], ...shape.slice(1).map(() => 1)])
   const spatial = elementCount(shape.slice(2))
   const count = builder.add('Mul', [builder.sumAll(emitter.rowMask()), builder.scalar(spatial)])
-  // Passes over the whole input take the time. So padding is masked after each plane has been summed.
+  // Passes over the whole input dominate the cost, so sum each plane first and mask the padding rows afterwards.
   const meanOf = (value: string): string => {
     const planes = shape.length > 2 ? builder.reduceSum(value, [...shape.keys()].slice(2), true) : value
     return builder.add('Div', [builder.reduceSum(builder.add('Mul', [planes, mask]), [0], true), count])
@@ -112,7 +111,7 @@ function emitWithBatch(node: Node, inputs: Inputs, emitter: Emitter): Backward {
   }
 }
 
-/** value · slope + offset, with both numbers for each sample and channel. BatchNormalization does it in one pass. */
+/** Emits value · slope + offset per sample and channel, using BatchNormalization to do it in a single pass. */
 function linearInPlanes(
   builder: GraphBuilder,
   value: string,
@@ -124,7 +123,7 @@ function linearInPlanes(
   const zeros = zerosLike(builder, [planes])
   const numbers = [slope, offset].map((each) => builder.reshape(each, [planes]))
   const inputs = [builder.reshape(value, [1, planes, elementCount(shape.slice(2))]), ...numbers, zeros, zeros]
-  // A variance of 0 and an epsilon of 1 divide by 1.
+  // Variance 0 and epsilon 1 make the divisor 1.
   return builder.reshape(builder.add('BatchNormalization', inputs, { epsilon: float(1) }), shape)
 }
 
@@ -140,7 +139,7 @@ function moved(builder: GraphBuilder, running: string, batch: string, momentum: 
   return builder.add('Add', [kept, moving], {}, `${running}.next`)
 }
 
-/** [1, channels, 1, …]: broadcasts along every other axis. */
+/** Returns [1, channels, 1, …], which broadcasts along all other axes. */
 function channelShape(shape: readonly number[]): number[] {
   return shape.map((size, axis) => (axis === 1 ? size : 1))
 }

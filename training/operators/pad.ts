@@ -1,6 +1,6 @@
 /*
- * Pad in all its modes. The gradient of what constants were put around is what lies inside; values that were repeated
- * from the edge, mirrored or wrapped get the sum of their copies.
+ * Pad in all modes. In constant mode the gradient is the unpadded region. In edge, reflect and wrap modes each element
+ * receives the sum of the gradients of its copies.
  */
 import type { GraphBuilder, Shape } from '../compiler/builder.ts'
 import { int64Tensor, type Node, stringOf } from '../model/graph.ts'
@@ -28,7 +28,7 @@ interface Padding {
   before: readonly number[]
 }
 
-/** Padding before each axis; negative numbers crop. */
+/** Returns the leading padding of each axis. Negative values crop. */
 function padsBefore(node: Node, emitter: Emitter, rank: number): number[] {
   const pads = integersOf(node, 1, { emitter, what: 'pads' }) ?? []
   const axes =
@@ -38,14 +38,14 @@ function padsBefore(node: Node, emitter: Emitter, rank: number): number[] {
   return before
 }
 
-/** Padding the other way round: what was added is cropped, what was cropped gets zeros. */
+/** Inverts the padding: added regions are cropped, and cropped regions are filled with zeros. */
 function inside(builder: GraphBuilder, dy: string, { x, y, before }: Padding): string {
   const after = x.map((size, axis) => (y[axis] ?? 0) - size - (before[axis] ?? 0))
   const pads = [...before, ...after].map((size) => (size === 0 ? 0 : -size))
   return builder.add('Pad', [dy, builder.int64(pads)])
 }
 
-/** Sums of copies, axis after axis. */
+/** Sums the gradients of each element's copies, one axis at a time. */
 function copies(builder: GraphBuilder, dy: string, { mode, x, y, before }: Padding): string {
   let [value, shape] = [dy, y]
   for (const [axis, size] of x.entries()) {
@@ -63,7 +63,7 @@ interface Line {
   before: number
 }
 
-/** For each position of the output, the input's position that it shows. */
+/** Maps each output position to the input position that it copies. */
 function sourcesOf(mode: string, { size, count, before }: Line): number[] {
   const period = mode === 'wrap' ? size : 2 * (size - 1)
   return Array.from({ length: count }, (_, position) => {

@@ -1,7 +1,4 @@
-/*
- * Mathematical functions of one number. Those that are constant between jumps have a gradient of zero, which is the
- * same as none.
- */
+/* Unary math functions. Step functions have zero gradient and are in logic.ts. */
 import type { GraphBuilder } from '../compiler/builder.ts'
 import type { Operator } from './operator.ts'
 import { unary } from './unary.ts'

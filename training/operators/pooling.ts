@@ -1,6 +1,6 @@
 /*
- * MaxPool and AveragePool, also over everything (GlobalMaxPool, GlobalAveragePool). Of equal maxima in a window the
- * first one gets the gradient, as the runtime reports it.
+ * MaxPool, AveragePool and their global variants. If a window has several maxima, the first gets the gradient, as in
+ * ONNX Runtime's Indices output.
  */
 import type { Shape } from '../compiler/builder.ts'
 import { ModelError } from '../errors.ts'
@@ -24,7 +24,7 @@ const maxPool: Operator = {
   emit: (given, emitter) => {
     const { builder } = emitter
     assertSize(given, emitter)
-    // The order of Indices, which only this backward pass uses.
+    // Force row-major Indices. Only this backward pass reads them.
     const node = { ...given, attributes: { ...given.attributes, storage_order: int(0) } }
     if (emitter.mode === 'evaluation') {
       builder.append({ ...node, outputs: [output(node)] })
@@ -46,7 +46,7 @@ const maxPool: Operator = {
   },
 }
 
-/** If windows overlap, gradients must be added. Otherwise writing them is faster. */
+/** Overlapping windows need their gradients summed. Otherwise a plain write is faster. */
 function scatterAttributes(node: Node, emitter: Emitter): Attributes {
   const { kernel, strides, dilations } = poolWindow(node, emitter)
   const apart = kernel.every((size, axis) => at(strides, axis) > (size - 1) * at(dilations, axis))
@@ -54,9 +54,9 @@ function scatterAttributes(node: Node, emitter: Emitter): Attributes {
 }
 
 /**
- * With ceil_mode a window that would begin behind the input and the padding before it is left out. The runtime does so
- * when it runs, but not in its shape inference: a graph with such a node fails wherever memory is reused by the inferred
- * shapes, and a training step reuses memory.
+ * With ceil_mode, a window that would start past the end of the input must be dropped. ONNX Runtime drops it at run
+ * time but not in shape inference, so such a node fails whenever buffers are reused based on inferred shapes, as they
+ * are in a training step.
  */
 function assertSize(node: Node, emitter: Emitter): void {
   if (intOf(node, 'ceil_mode', 0) === 0 || emitter.mode === 'evaluation') return
@@ -69,8 +69,8 @@ function assertSize(node: Node, emitter: Emitter): void {
   })
   if (axis < 0) return
   throw new ModelError(
-    `${describeNode(node)}: with ceil_mode its last window along spatial dimension ${axis} would begin behind the input, ` +
-      'where ONNX Runtime and its shape inference count differently; export the model with ceil_mode 0',
+    `${describeNode(node)}: with ceil_mode its last window along spatial dimension ${axis} would start past the end ` +
+      'of the input, where ONNX Runtime and its shape inference disagree; export the model with ceil_mode 0',
   )
 }
 
@@ -105,7 +105,7 @@ const averagePool: Operator = {
   },
 }
 
-/** For each output position, one over the number of elements that its mean is taken of. */
+/** Returns, for each output position, the reciprocal of the number of elements averaged. */
 function shares(node: Node, window: Window, shapes: { x: Shape; y: Shape }): number[] {
   const withPadding = intOf(node, 'count_include_pad', 0) === 1
   const counts = window.kernel.map((_, axis) => {
@@ -121,7 +121,7 @@ function shares(node: Node, window: Window, shapes: { x: Shape; y: Shape }): num
     .map((count) => 1 / count)
 }
 
-/** With ceil_mode the last window may lie partly beyond even the padding, which is never counted. */
+/** With ceil_mode the last window may extend past the padding. That part is never counted. */
 function elementsWithin(
   window: Window,
   axis: number,
@@ -135,7 +135,7 @@ function elementsWithin(
   return taps.filter((tap) => tap >= from && tap < to).length
 }
 
-/** One window that covers everything. */
+/** A MaxPool with a single window over the whole input. */
 const globalMaxPool: Operator = {
   emit: (node, emitter) => {
     const kernel = emitter.shape(input(node, 0)).slice(2)

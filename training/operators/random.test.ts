@@ -1,4 +1,4 @@
-/* The model's own random numbers: as they should be spread, and the same from the same seed. */
+/* Random operators must have the specified distribution and be reproducible from the seed. */
 import { describe, expect, it } from 'vitest'
 
 import { compileTraining } from '../compiler/compile.ts'
@@ -29,7 +29,7 @@ async function drawn(made: Node): Promise<{ mean: number; deviation: number }> {
   return { mean, deviation: Math.sqrt(variance) }
 }
 
-/** x · encoder + noise, decoded: noise of the shape of a row, and of the batch's. */
+/** Decodes x · encoder + noise, with one per-sample noise term and one shared across the batch. */
 const AUTOENCODER: ModelParts = {
   nodes: [
     node('MatMul', ['x', 'encoder'], 'code'),
@@ -66,7 +66,7 @@ async function lossesOf(seed: number, more: Partial<TrainingConfigurationInput> 
   }
 }
 
-describe('random numbers of the model', () => {
+describe('random operators', () => {
   it.each([
     {
       made: node('RandomNormalLike', ['w'], 'y', { mean: float(1), scale: float(2) }),
@@ -85,13 +85,13 @@ describe('random numbers of the model', () => {
       made: node('Bernoulli', ['w'], 'y', { dtype: int(1) }),
       want: { mean: 0.3, deviation: Math.sqrt(0.21) },
     },
-  ])('are spread as $made.op says', async ({ made, want }) => {
+  ])('draws $made.op with the specified mean and standard deviation', async ({ made, want }) => {
     const { mean, deviation } = await drawn(made)
     expect(Math.abs(mean - want.mean)).toBeLessThan(0.05)
     expect(Math.abs(deviation - want.deviation)).toBeLessThan(0.05)
   })
 
-  it('come from the seed, and stay in the published model', async () => {
+  it('is reproducible from the seed and keeps the operators in the published model', async () => {
     const [first, again, other] = [await lossesOf(1), await lossesOf(1), await lossesOf(2)]
     expect(again).toEqual(first)
     expect(other.epochLosses).not.toEqual(first.epochLosses)
@@ -99,7 +99,7 @@ describe('random numbers of the model', () => {
     expect(operators).toEqual(AUTOENCODER.nodes.map(({ op }) => op))
   })
 
-  it('are drawn for each example where training is private', async () => {
+  it('trains a model with random operators under DP-SGD', async () => {
     const privacy = { clippingNorm: 1, noiseMultiplier: 0.01 }
     const { epochLosses } = await lossesOf(1, { privacy }, 60)
     const meanOf = (losses: readonly number[]): number =>

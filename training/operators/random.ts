@@ -1,7 +1,7 @@
 /*
- * Random numbers of the model itself, as in variational autoencoders and stochastic depth. In training the host feeds
- * them, as for Dropout, so that the same seed gives the same training anywhere. In evaluation and in published models
- * the node draws them. No gradient flows into them.
+ * Random operators, as used by variational autoencoders and stochastic depth. In training the host supplies the
+ * numbers, as for Dropout, so a seed gives the same training anywhere. In evaluation and in published models the node
+ * draws its own. No gradient flows through them.
  */
 import type { Shape } from '../compiler/builder.ts'
 import { floatOf, int, type Node } from '../model/graph.ts'
@@ -9,7 +9,7 @@ import { elementCount } from '../manifest.ts'
 import { dataTypeOf } from '../model/tensor-proto.ts'
 import { emitAsIs, emitInstead, type Emitter, input, type Operator, output } from './operator.ts'
 
-/** @returns the node's numbers, made of uniform ones */
+/** Emits the node's output from uniform random inputs. */
 type Draw = (node: Node, emitter: Emitter) => string
 
 function random(draw: Draw): Operator {
@@ -25,7 +25,7 @@ function random(draw: Draw): Operator {
   }
 }
 
-/** If the shape begins with the batch, each sample gets numbers of its own. Otherwise all samples share them. */
+/** If the first axis is the batch, each sample gets its own numbers. Otherwise all samples share them. */
 function uniform({ uniform: fill, builder, batchSize }: Emitter, shape: Shape): string {
   return shape[0] === batchSize ? fill(shape) : builder.reshape(fill([1, ...shape]), shape)
 }
@@ -37,7 +37,7 @@ const uniformNumbers = random((node, emitter) => {
   return builder.add('Add', [scaled, builder.scalar(low)])
 })
 
-/** √(-2 · ln(1 - u)) · cos(2π · v), of two uniform numbers each (Box and Muller, 1958) */
+/** Box-Muller transform (1958): √(-2 · ln(1 - u)) · cos(2π · v) for uniform u and v. */
 const normalNumbers = random((node, emitter) => {
   const { builder } = emitter
   const shape = emitter.shape(output(node))
@@ -65,7 +65,7 @@ export const randoms: Record<string, Operator> = {
   Bernoulli: truths,
 }
 
-/** Whether the operator gives other values each time. */
+/** Whether the operator returns different values on each run. */
 export function isRandom({ op }: Node): boolean {
   return Object.hasOwn(randoms, op)
 }

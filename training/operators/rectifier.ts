@@ -1,6 +1,4 @@
-/*
- * Activations made of pieces. At a kink the gradient is that of PyTorch.
- */
+/* Piecewise activations. Gradients at kinks follow PyTorch. */
 import type { GraphBuilder } from '../compiler/builder.ts'
 import { float, floatOf } from '../model/graph.ts'
 import { unbroadcast } from './broadcast.ts'
@@ -70,7 +68,7 @@ const hardSwish: Operator = {
   },
 }
 
-/** Its slope for negative numbers is an input, broadcast to the first one. */
+/** The slope for negative values is the second input, broadcast to the first. */
 const pRelu: Operator = {
   emit: (node, emitter) => {
     const y = emitAsIs(node, emitter)

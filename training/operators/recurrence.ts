@@ -1,43 +1,43 @@
 /*
- * Repeats a step along time, each time from the states that the step before left. Short sequences are written out; long
- * ones become a Scan, so that neither the graph nor its loading time grows with their length.
+ * Repeats a step along the time axis, passing each step's states to the next. Short sequences are unrolled. Long ones
+ * use Scan, so that graph size and load time do not grow with sequence length.
  */
 import type { GraphBuilder } from '../compiler/builder.ts'
 import { type Attribute, int, ints } from '../model/graph.ts'
 
 export interface Recurrence {
   steps: number
-  /** Rows of each step: the batch. */
+  /** Rows per step, which is the batch size. */
   rows: number
-  /** From the last step to the first. */
+  /** If true, runs from the last time step to the first. */
   backwards: boolean
-  /** The states before the step that is taken first, each [rows, …]. */
+  /** The initial states, each [rows, …]. */
   states: readonly string[]
-  /** What each step reads: [steps · rows, …], in the order of time. */
+  /** Per-step inputs, [steps · rows, …] in time order. */
   sequences: readonly string[]
   step: (builder: GraphBuilder, values: StepValues) => Stepped
 }
 
 interface StepValues {
   states: readonly string[]
-  /** This step's part, [rows, …], of each sequence. */
+  /** This step's slice, [rows, …], of each sequence. */
   elements: readonly string[]
 }
 
-/** The step must make all of them itself: ONNX Runtime's Scan does not pass on rightly what it was given. */
+/** Every value must be produced by a node of the step. ONNX Runtime's Scan mishandles passed-through inputs. */
 interface Stepped {
   states: readonly string[]
   outputs: readonly string[]
 }
 
 export interface Recurred {
-  /** The states after the step that is taken last. */
+  /** The final states. */
   states: readonly string[]
-  /** The outputs of all steps: [steps · rows, …], in the order of time. */
+  /** The outputs of all steps, [steps · rows, …] in time order. */
   outputs: readonly string[]
 }
 
-/** Measured: from 12 steps on a Scan is as fast or faster, and loads in a third of the time. */
+/** Measured: from 12 steps up, Scan is at least as fast and loads in a third of the time. */
 const LONGEST_UNROLLED = 8
 
 export function emitRecurrence(builder: GraphBuilder, recurrence: Recurrence): Recurred {
@@ -94,7 +94,7 @@ function bodyOf(builder: GraphBuilder, recurrence: Recurrence): { body: Attribut
   const before = inputs(states, 'state')
   const stepped = step(body, { states: before, elements: inputs(sequences, 'element') })
   const after = [...stepped.states, ...stepped.outputs]
-  // What is both a state and an output needs two names.
+  // A value that is both a state and an output needs two distinct names.
   const names = after.map((name, index) =>
     after.indexOf(name) < index ? body.add('Identity', [name]) : name,
   )

@@ -1,7 +1,6 @@
 /*
- * What LSTM, GRU and RNN have in common: a cell, seen in one direction of time. Rows of matrices are time steps and
- * samples, [time · batch, …] in the order of time; everything that does not depend on the step before is
- * computed for all steps at once.
+ * Types and helpers shared by the LSTM, GRU and RNN cells, for one direction. Matrices are [time · batch, …] in time
+ * order. Everything that does not depend on the previous step is computed for all steps at once.
  */
 import type { GraphBuilder } from '../compiler/builder.ts'
 import { int } from '../model/graph.ts'
@@ -12,7 +11,7 @@ export interface Direction {
   batch: number
   hidden: number
   inputs: number
-  /** From the last step to the first. */
+  /** If true, runs from the last time step to the first. */
   backwards: boolean
   /** [time · batch, inputs] */
   x: string
@@ -20,40 +19,40 @@ export interface Direction {
   w: string
   /** [gates · hidden, hidden] */
   r: string
-  /** The biases beside w and beside r, each [gates · hidden]. */
+  /** The input bias (w) and recurrent bias (r), each [gates · hidden]. */
   biases: { w: string; r: string } | undefined
 }
 
-/** Gradients of a cell's outputs; undefined: none flows back. */
+/** Gradients of a cell's outputs. undefined means that no gradient reaches that output. */
 export interface CellGradients {
   /** [time · batch, hidden] */
   y: string | undefined
-  /** Of the states after the last step, each [batch, hidden]. */
+  /** Gradients of the final states, each [batch, hidden]. */
   states: readonly (string | undefined)[]
 }
 
 export interface CellBackward {
   /** Gradient of x · wᵀ: [time · batch, gates · hidden]. */
   projected: string
-  /** Gradient of what is multiplied by r, and so of its bias; often the same. */
+  /** Gradient of the product with r, and therefore of its bias. Often identical to `projected`. */
   recurrent: string
-  /** h of the step before, for all steps: [time · batch, hidden]. */
+  /** The previous step's h, for all steps: [time · batch, hidden]. */
   before: string
-  /** Gradient of r, where it is not recurrentᵀ · before. */
+  /** Gradient of r, if it differs from recurrentᵀ · before. */
   r?: () => string
-  /** Of the states before the first step. */
+  /** Gradients of the initial states. */
   states: readonly string[]
 }
 
 export interface EmittedCell {
   /** [time · batch, hidden] */
   y: string
-  /** After the last step: h, and for LSTM c; each [batch, hidden]. */
+  /** The final states: h, and c for LSTM. Each is [batch, hidden]. */
   states: readonly string[]
   backward: (gradients: CellGradients) => CellBackward
 }
 
-/** `states` are those before the first step. */
+/** `states` are the initial states. */
 export type Cell = (direction: Direction, states: readonly string[]) => EmittedCell
 
 /** x · wᵀ + bias, for all steps at once. */
@@ -65,7 +64,7 @@ export function sumOfBiases({ builder, biases }: Direction): string | undefined 
   return biases && builder.add('Add', [biases.w, biases.r])
 }
 
-/** For each step the value of the step before, and `first` for the first. */
+/** Shifts a sequence by one step: each step gets the previous step's value, and the first gets `first`. */
 export function shifted(direction: Direction, value: string, first: string): string {
   const { builder, steps, batch, backwards } = direction
   if (steps === 1) return first
@@ -75,8 +74,8 @@ export function shifted(direction: Direction, value: string, first: string): str
 }
 
 /**
- * How gradients of h enter the backward pass: before its first step, that of the last h; and at every step, that of
- * the h before it (undefined where nothing but the last h is used).
+ * Returns the incoming gradients of h. `start` seeds the backward pass with the gradient of the final h. `before`
+ * holds, for each step, the output gradient of the previous h, or is undefined if only the final h is used.
  */
 export function hiddenGradients(
   direction: Direction,
@@ -101,7 +100,7 @@ function rowsOf(builder: GraphBuilder, value: string, rows: readonly number[]): 
   return builder.add('Slice', [value, ...[[start], [end], [0]].map((bounds) => builder.int64(bounds))])
 }
 
-/** Columns, each part as wide as given. */
+/** Splits the columns into parts of the given widths. */
 export function columns(builder: GraphBuilder, value: string, widths: readonly number[]): string[] {
   return builder.addSeveral('Split', [value, builder.int64(widths)], widths.length, { axis: int(1) })
 }

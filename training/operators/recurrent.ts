@@ -1,6 +1,6 @@
 /*
- * LSTM, GRU and RNN: forward, reverse and bidirectional, with initial states, and any of their outputs used. In
- * evaluation they stay as they are; in training they are computed from their parts, which the backward pass needs.
+ * LSTM, GRU and RNN: forward, reverse and bidirectional, with initial states and any combination of outputs. Evaluation
+ * uses the native operators. Training decomposes them, because the backward pass needs the intermediate values.
  */
 import type { GraphBuilder } from '../compiler/builder.ts'
 import { ModelError } from '../errors.ts'
@@ -31,9 +31,9 @@ import { rnn } from './rnn.ts'
 interface Kind {
   cell: (node: Node) => Cell
   gates: number
-  /** Positions of the states among the inputs; their last values are outputs 1 and following. */
+  /** Input positions of the initial states. The final states are the outputs from index 1 on. */
   states: readonly number[]
-  /** Of one direction. */
+  /** The default activations of one direction. */
   activations: readonly string[]
 }
 
@@ -113,7 +113,7 @@ function emitDirections(node: Node, kind: Kind, emitter: Emitter): Backward {
   return { ofOutputs: (dys) => inputGradients(node, kind, { emitter, parts, dys }) }
 }
 
-/** The node's output with this index, if it is used: the directions side by side. */
+/** Emits the node's output at `index`, if it is used, by concatenating the directions. */
 function emitJoined(
   node: Node,
   index: number,
@@ -150,7 +150,7 @@ function directionsOf(node: Node, { gates }: Kind, { builder, shape }: Emitter):
   }))
 }
 
-/** One slice of the axis for each direction. */
+/** Splits the axis into one slice per direction. */
 function parted(
   builder: GraphBuilder,
   value: string,
@@ -166,7 +166,7 @@ function biasesOf(builder: GraphBuilder, value: string, size: number): Direction
   return { w, r }
 }
 
-/** For each direction: as given, or zeros. */
+/** Returns each direction's initial state, or zeros if the input is omitted. */
 function initialStates(
   node: Node,
   position: number,
@@ -188,7 +188,7 @@ interface OneDirection {
 
 type Gradient = string | undefined
 
-/** Gradients of X, W, R, B and, at their positions, of the initial states. */
+/** Returns the gradients of X, W, R, B and the initial states, indexed by input position. */
 function inputGradients(
   node: Node,
   kind: Kind,
@@ -236,7 +236,7 @@ function weightGradients({ builder, hidden, inputs, x }: Direction, back: CellBa
       r: r ?? (() => transposedProduct(builder, recurrent, before)),
     }
   }
-  // Both in one product, which reads the gradients of all steps once.
+  // Compute both in one product, which reads the gradients of all steps only once.
   let parts: string[] | undefined
   const part = (index: number): string => {
     parts ??= columns(builder, transposedProduct(builder, recurrent, sideBySide(builder, [x, before])), [
@@ -248,7 +248,7 @@ function weightGradients({ builder, hidden, inputs, x }: Direction, back: CellBa
   return { w: () => part(0), r: () => part(1) }
 }
 
-/** The gradients of the node's outputs, for each direction. */
+/** Splits the node's output gradients by direction. */
 function cellGradients(
   builder: GraphBuilder,
   parts: readonly OneDirection[],

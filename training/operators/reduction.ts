@@ -1,6 +1,6 @@
 /*
- * The reductions. The compiled graph has their axes as a constant input. Where several elements are the largest or
- * the smallest, each gets an equal share of the gradient, as in PyTorch.
+ * The Reduce operators. In the compiled graph their axes are a constant input. Tied maxima or minima share the gradient
+ * equally, as in PyTorch.
  */
 import type { GraphBuilder, Shape } from '../compiler/builder.ts'
 import { ModelError } from '../errors.ts'
@@ -17,7 +17,7 @@ interface Values {
   dy: string
   shape: Shape
   axes: readonly number[]
-  /** Elements that are reduced to one. */
+  /** Number of input elements per output element. */
   count: number
 }
 
@@ -56,7 +56,7 @@ const PASSING: ReadonlySet<string> = new Set([
   'ReduceProd',
 ])
 
-/** Without axes, by noop_with_empty_axes. */
+/** Handles a reduction over no axes (noop_with_empty_axes). */
 function passOn(node: Node, emitter: Emitter): (dy: string) => (() => string)[] {
   if (!PASSING.has(node.op)) {
     throw new ModelError(`${describeNode(node)}: it reduces no axis, by noop_with_empty_axes; leave it out`)
@@ -90,7 +90,10 @@ const extreme: Gradient = ({ builder, x, y, dy, axes }) => {
   return builder.add('Mul', [chosen, share])
 }
 
-/** The product of all other elements. If one element is 0, only it has a gradient; if more are, none has. */
+/**
+ * The gradient is the product of all other elements. With one zero, only that element has a gradient; with more, none
+ * has.
+ */
 const product: Gradient = ({ builder, x, dy, axes }) => {
   const one = builder.scalar(1)
   const isZero = builder.add('Equal', [x, builder.scalar(0)])
@@ -105,7 +108,7 @@ const product: Gradient = ({ builder, x, dy, axes }) => {
 
 const l1: Gradient = ({ builder, x, dy }) => builder.add('Mul', [dy, builder.add('Sign', [x])])
 
-/** x / y, and 0 where all elements are. */
+/** x / y, or 0 if all elements are 0. */
 const l2: Gradient = ({ builder, x, y, dy }) => {
   const isZero = builder.add('Equal', [y, builder.scalar(0)])
   const safe = builder.add('Where', [isZero, builder.scalar(1), y])

@@ -23,7 +23,7 @@ const tile: Operator = {
     const repeats = integersOf(node, 1, { emitter, what: 'repeats' }) ?? []
     return (dy) => [
       () => {
-        // Each axis becomes its copies and itself.
+        // Split each tiled axis into [repeats, size].
         const split = x.flatMap((size, axis) =>
           (repeats[axis] ?? 1) === 1 ? [size] : [repeats[axis] ?? 1, size],
         )

@@ -1,7 +1,7 @@
 /*
- * Resize by nearest neighbour or linear interpolation, along any axes. Every output position is a weighted sum of
- * input positions, axis by axis, so each axis is a matrix that is known at compile time; gradients go back through
- * its transpose. The weights follow the operator's standard, as the runtime applies it.
+ * Resize with nearest-neighbor or linear interpolation along any axes. Along each axis the output is a weighted sum of
+ * inputs, which is a matrix known at compile time; the gradient uses its transpose. The weights follow the ONNX
+ * specification as ONNX Runtime implements it.
  */
 import type { Shape } from '../compiler/builder.ts'
 import { ModelError } from '../errors.ts'
@@ -37,7 +37,7 @@ const resize: Operator = {
       const what = position === 3 ? 'sizes are' : 'scales are'
       throw new ModelError(`${describeNode(node)}: its ${what} computed from data; expected a constant`)
     }
-    // No supported mode has a roi.
+    // No supported mode uses the roi input.
     const inputs = [input(node, 0), '', ...(bySize ? ['', name] : [name])]
     emitInstead(node, emitter, { op: 'Resize', inputs, attributes: node.attributes })
     const scales = x.map((size, axis) => at(y, axis) / size)
@@ -46,7 +46,7 @@ const resize: Operator = {
         intsOf(node, 'axes')?.map((axis) => positiveAxis(axis, x.length)) ?? x.map((_, axis) => axis)
       for (const [index, axis] of axes.entries()) scales[axis] = Number(target.data[index])
     }
-    // Where no size changes the runtime hands the input on, whatever the scales say.
+    // If no size changes, ONNX Runtime copies the input and ignores the scales.
     const isCopied = x.every((size, axis) => size === at(y, axis))
     const resized = x.map((_, axis) => axis).filter((axis) => !isCopied && scales[axis] !== 1)
     return (dy) => [
@@ -89,7 +89,7 @@ interface Sizes {
   scale: number
 }
 
-/** [inputs, outputs], row by row: how much of each input position is in each output position. */
+/** Returns the row-major [inputs, outputs] matrix of each input position's weight in each output position. */
 function weightsOf(node: Node, sizes: Sizes): Float32Array {
   const weights = new Float32Array(sizes.from * sizes.to)
   const add = (from: number, to: number, weight: number): void => {
@@ -118,7 +118,7 @@ function clamp(position: number, last: number): number {
 
 type Coordinate = (to: number, sizes: Sizes) => number
 
-/** Rounded to float32 at every step, as the runtime computes them: it decides which side of a tie is nearest. */
+/** Rounds to float32 after every operation, like ONNX Runtime, because rounding decides nearest-neighbor ties. */
 const halfPixel: Coordinate = (to, { scale }) =>
   Math.fround(Math.fround((to + 0.5) / Math.fround(scale)) - 0.5)
 

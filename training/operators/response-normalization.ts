@@ -1,6 +1,6 @@
 /*
- * LRN, local response normalisation (Krizhevsky et al. 2012): y = x / s^β with s = bias + α / size · Σ x² over
- * neighbouring channels. The sum over channels is a product with a constant matrix of ones near the diagonal.
+ * LRN, local response normalization (Krizhevsky et al. 2012): y = x / s^β with s = bias + α / size · Σ x² over
+ * neighboring channels. The channel sum is a product with a constant band matrix of ones.
  */
 import { floatOf, floatTensor, intOf, type Node } from '../model/graph.ts'
 import { elementCount } from '../manifest.ts'
@@ -15,7 +15,7 @@ const localResponse: Operator = {
     const [alpha, beta] = [floatOf(node, 'alpha', 0.0001), floatOf(node, 'beta', 0.75)]
     return (dy) => [
       () => {
-        // dy / s^β - 2 α β / size · x · Σ dy · y / s, the sum over the channels in whose neighbourhood x is
+        // dy / s^β - 2 α β / size · x · Σ dy · y / s, summed over the channels whose neighborhood contains x
         const squared = builder.add('Mul', [x, x])
         const scaled = builder.add('Mul', [neighbours(node, emitter, squared), builder.scalar(alpha / size)])
         const s = builder.add('Add', [scaled, builder.scalar(floatOf(node, 'bias', 1))])
@@ -29,7 +29,7 @@ const localResponse: Operator = {
   },
 }
 
-/** For each channel the sum over its neighbourhood; sizes are odd, so being a neighbour is mutual. */
+/** Sums over each channel's neighborhood. Sizes are odd, so the neighbor relation is symmetric. */
 function neighbours(node: Node, { builder, shape }: Emitter, value: string): string {
   const x = shape(input(node, 0))
   const [batch = 1, channels = 1, ...spatial] = x

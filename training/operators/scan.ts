@@ -1,6 +1,4 @@
-/*
- * Running sums along an axis, sequences from their ends, and triangles of matrices.
- */
+/* CumSum, ReverseSequence and Trilu. */
 import { type Attributes, int, intOf } from '../model/graph.ts'
 import { integersOf } from './constants.ts'
 import { emitAsIs, input, type Operator } from './operator.ts'
@@ -26,7 +24,7 @@ const trilu: Operator = {
   },
 }
 
-/** What was turned around is turned back. */
+/** The gradient is the same reversal applied to dy. */
 const reverseSequence: Operator = {
   emit: (node, emitter) => {
     emitAsIs(node, emitter)

@@ -1,6 +1,6 @@
 /*
- * Choices between values: Where, Min and Max of any number of inputs, and TopK. Equal values share the gradient of a
- * minimum or maximum, as in PyTorch: of two each gets half; more are taken two at a time.
+ * Where, variadic Min and Max, and TopK. Tied values share the gradient of Min or Max as in PyTorch: each of two gets
+ * half, and more inputs are compared pairwise.
  */
 import type { Shape } from '../compiler/builder.ts'
 import { int, intOf, type Node } from '../model/graph.ts'
@@ -43,7 +43,7 @@ function extreme(op: 'Min' | 'Max'): Operator {
       const { builder } = emitter
       const values = node.inputs.map((name) => ({ name, shape: emitter.shape(name) }))
       const pairs = pairwise(op, node, { emitter, values })
-      /** 1 where the first of a pair is chosen, a half where both are equal. */
+      /** Returns 1 where the first of the pair is selected, 0.5 where both are equal, and 0 otherwise. */
       const share = ({ before, value }: Pair): string => {
         const both = [wins, ties].map((comparison) =>
           builder.cast(builder.add(comparison, [before.name, value.name]), 'float32'),
@@ -69,12 +69,12 @@ function extreme(op: 'Min' | 'Max'): Operator {
 }
 
 interface Pair {
-  /** The extreme of all earlier inputs. */
+  /** The minimum or maximum of all earlier inputs. */
   before: Value
   value: Value
 }
 
-/** Adds the extreme of many values as a chain of pairs. The last pair has the node's name. */
+/** Emits a variadic Min or Max as a chain of binary nodes. The last one produces the node's output. */
 function pairwise(
   op: string,
   node: Node,
@@ -97,7 +97,7 @@ function pairwise(
   })
 }
 
-/** Its values are elements of the input; its indices say which. */
+/** The gradient of the values is scattered back to the input positions given by the indices output. */
 const topK: Operator = {
   outputs: 2,
   emit: (node, emitter) => {

@@ -1,6 +1,6 @@
 /*
- * Operators that move elements and change none. Sizes are fixed in a compiled graph, so Reshape, Flatten,
- * Squeeze and Unsqueeze all become a Reshape to a constant shape, whatever computed it in the user's graph.
+ * Operators that rearrange elements without changing them. Compiled graphs have fixed sizes, so Reshape, Flatten,
+ * Squeeze and Unsqueeze all become a Reshape to a constant shape.
  */
 import { intOf, ints, intsOf } from '../model/graph.ts'
 import { emitAsIs, emitInstead, input, type Operator, output, positiveAxis } from './operator.ts'
@@ -20,7 +20,7 @@ const transpose: Operator = {
     const { builder, shape } = emitter
     const rank = shape(input(node, 0)).length
     const perm = intsOf(node, 'perm') ?? Array.from({ length: rank }, (_, axis) => rank - 1 - axis)
-    // The passes know no ranks, so the default is written out.
+    // The passes do not know ranks, so make the default permutation explicit.
     emitAsIs({ ...node, attributes: { perm: ints(perm) } }, emitter)
     const inverse = perm.map((_, axis) => perm.indexOf(axis))
     return (dy) => [() => builder.add('Transpose', [dy], { perm: ints(inverse) })]

@@ -1,4 +1,4 @@
-/* Slice with any steps, and Split. The gradient puts the elements back in their places, among zeros. */
+/* Slice with arbitrary steps, and Split. The gradient scatters elements back to their positions and fills in zeros. */
 import type { GraphBuilder, Shape } from '../compiler/builder.ts'
 import { int, intOf, type Node } from '../model/graph.ts'
 import { integersOf } from './constants.ts'
@@ -6,8 +6,7 @@ import { emitAsIs, type Emitter, input, type Operator, output, positiveAxis } fr
 import { zerosLike } from './zeros.ts'
 
 /**
- * The elements that are taken along one axis: first, first + step, … If `step` would be negative, the order is
- * reversed.
+ * The elements selected along one axis: first, first + step, … `step` is positive; `reversed` marks a negative step.
  */
 interface Taken {
   axis: number
@@ -70,7 +69,7 @@ function reversedAlong(builder: GraphBuilder, value: string, axes: readonly numb
   return builder.add('Slice', [value, from, to, builder.int64(axes), every(-1)])
 }
 
-/** Puts step - 1 zeros between elements. */
+/** Inserts step - 1 zeros between elements. */
 function apart(
   builder: GraphBuilder,
   value: string,
@@ -112,7 +111,7 @@ const split: Operator = {
   },
 }
 
-/** As given, or equal but for the last one, which may be smaller. */
+/** Returns the given sizes, or equal sizes of which the last may be smaller. */
 function sizesOf(node: Node, emitter: Emitter, size: number): number[] {
   const given = integersOf(node, 1, { emitter, what: 'sizes' })
   if (given) return given

@@ -1,6 +1,4 @@
-/*
- * Activations without kinks: Gelu in both forms, Softplus, Softsign, Mish and Swish.
- */
+/* Smooth activations: Gelu (exact and tanh), Softplus, Softsign, Mish and Swish. */
 import type { GraphBuilder } from '../compiler/builder.ts'
 import { floatOf, type Node, stringOf } from '../model/graph.ts'
 import { emitInstead, type Emitter, input, type Operator, output } from './operator.ts'
@@ -14,7 +12,7 @@ function chain(builder: GraphBuilder): Record<'add' | 'multiply', (a: string, b:
   }
 }
 
-/** Φ(x) + x·φ(x), with the distribution function and the density of the normal distribution. */
+/** Φ(x) + x·φ(x), where Φ and φ are the standard normal CDF and density. */
 function exactGeluSlope(builder: GraphBuilder, x: string): string {
   const { add, multiply } = chain(builder)
   const erf = builder.add('Erf', [multiply(x, Math.SQRT1_2)])
@@ -63,7 +61,7 @@ const mish = unary(({ dy, x, builder }) => {
   return multiply(dy, add(t, second))
 })
 
-/** x · sigmoid(α·x), spelled out: the operator is younger than the compiled graph's opset. */
+/** x · sigmoid(α·x). Decomposed, because the operator is newer than the compiled graph's opset. */
 const swish: Operator = {
   emit: (node: Node, emitter: Emitter) => {
     const { builder } = emitter

@@ -1,6 +1,6 @@
 /*
- * The operators that work with the spatial dimensions first against the plain ones, forward and backward, alone and
- * between one another.
+ * Compares spatial-first operators with the native ones, forward and backward, and tests the passes that remove the
+ * transposes between them.
  */
 import { InferenceSession, Tensor } from '../runtime/onnx-runtime.ts'
 import { describe, expect, it } from 'vitest'
@@ -14,10 +14,10 @@ import { COMPILED_OPSET, writeModel } from '../model/write.ts'
 import { spatialFirst, batchFirst } from './spatial-first.ts'
 import { Winograd, winogradPays } from './winograd.ts'
 
-describe("Winograd's filtering", () => {
+describe('Winograd convolution', () => {
   const table = [
     {
-      name: 'of a square image',
+      name: 'on a square image',
       batch: 3,
       inputs: [8, 8],
       before: [2, 2],
@@ -35,7 +35,7 @@ describe("Winograd's filtering", () => {
       made: 32,
     },
     {
-      name: 'in parts of the batch',
+      name: 'with the batch split into chunks',
       batch: 23,
       inputs: [14, 14],
       before: [2, 2],
@@ -44,7 +44,7 @@ describe("Winograd's filtering", () => {
       made: 64,
     },
     {
-      name: 'padded more on one side',
+      name: 'with asymmetric padding',
       batch: 2,
       inputs: [9, 8],
       before: [1, 3],
@@ -53,7 +53,7 @@ describe("Winograd's filtering", () => {
       made: 32,
     },
   ]
-  it.each(table)('$name is the convolution, and so are its gradients', async (shapes) => {
+  it.each(table)('matches the output and gradients of Conv $name', async (shapes) => {
     const { batch, inputs, before, outputs, channels, made } = shapes
     const kernel = [made, channels, 5, 5]
     expect(winogradPays({ outputs, kernel })).toBe(true)
@@ -69,15 +69,15 @@ describe("Winograd's filtering", () => {
     for (const [index, want] of plain.entries()) expect(distance(fast[index] ?? [], want)).toBeLessThan(5e-6)
   })
 
-  it('is left to kernels and images for which it pays', () => {
+  it('is not used for kernels and images where it would be slower', () => {
     expect(winogradPays({ outputs: [14, 14], kernel: [64, 32, 3, 3] })).toBe(false)
     expect(winogradPays({ outputs: [13, 14], kernel: [64, 32, 5, 5] })).toBe(false)
     expect(winogradPays({ outputs: [14, 14], kernel: [64, 8, 5, 5] })).toBe(false)
   })
 })
 
-describe('the passes', () => {
-  it('leave no transposition between two elementwise operators, and change no bit', async () => {
+describe('transpose and duplicate elimination', () => {
+  it('removes transposes between elementwise operators and keeps results bit-identical', async () => {
     const builder = new GraphBuilder([])
     for (const name of ['a', 'b']) builder.input(name, [2, 3, 4, 5])
     const [a, b] = [spatialFirst(builder, 'a'), spatialFirst(builder, 'b')]
@@ -101,7 +101,7 @@ describe('the passes', () => {
     }
   })
 
-  it('sink a transposition through an elementwise operator', () => {
+  it('sinks a transpose through an elementwise operator', () => {
     const builder = new GraphBuilder([])
     builder.input('a', [2, 3, 4, 5])
     const y = builder.add('MatMul', [builder.add('Exp', [spatialFirst(builder, 'a')]), builder.scalar(1)])
@@ -116,8 +116,12 @@ describe('the passes', () => {
   })
 
   const mixed = [
-    { name: 'turn the other input where the output would be turned back', shape: [2, 3, 4, 5], turned: true },
-    { name: 'leave an input of another rank alone', shape: [4, 5], turned: false },
+    {
+      name: 'transposes the other input if the output would be transposed back',
+      shape: [2, 3, 4, 5],
+      turned: true,
+    },
+    { name: 'does not transpose an input of a different rank', shape: [4, 5], turned: false },
   ]
   it.each(mixed)('$name', async ({ shape, turned }) => {
     const builder = new GraphBuilder([])
@@ -142,7 +146,7 @@ describe('the passes', () => {
     expect(await runGraph(optimized(graph), values, shapes)).toEqual(await runGraph(graph, values, shapes))
   })
 
-  it('keep the names of outputs', () => {
+  it('keeps the names of graph outputs', () => {
     const builder = new GraphBuilder([])
     builder.input('a', [2, 3, 4, 5])
     const same = [builder.add('Exp', ['a']), builder.add('Exp', ['a'])]
@@ -167,7 +171,7 @@ interface Shapes {
   before: Shape
 }
 
-/** The convolution by the runtime's own operators; its weight's gradient by the convolution of x with dy. */
+/** The reference, using native operators. The weight gradient is the convolution of x with dy. */
 function plainConvolution(builder: GraphBuilder, { inputs, outputs, before }: Shapes): string[] {
   const after = inputs.map((size, axis) => (outputs[axis] ?? 0) + 4 - size - (before[axis] ?? 0))
   const pads = { pads: ints([...before, ...after]) }
@@ -215,7 +219,7 @@ function numbers(shape: Shape, seed: number): Float32Array {
   return values.map((value) => value - 0.5)
 }
 
-/** The largest difference, as a share of the largest element. */
+/** Returns the largest difference relative to the largest element. */
 function distance(got: readonly number[], want: readonly number[]): number {
   expect(got.length).toBe(want.length)
   const [worst, largest] = want.reduce(

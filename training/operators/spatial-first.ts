@@ -1,7 +1,7 @@
 /*
- * Images as [height, width, batch, channels]. Cutting windows out of them copies long runs of memory, and a
- * transformation along height or width is one matrix product. Operators that work so convert their input and output.
- * passes/transposes.ts removes the conversions between two of them.
+ * The spatial-first layout, [height, width, batch, channels]. Slicing windows copies long contiguous runs, and a
+ * transform along height or width is one matrix product. Operators that use it transpose their input and output;
+ * passes/transposes.ts removes the transposes between consecutive ones.
  */
 import type { GraphBuilder, Shape } from '../compiler/builder.ts'
 import { int, ints, type Node } from '../model/graph.ts'
@@ -18,7 +18,7 @@ export function batchFirst(builder: GraphBuilder, value: string): string {
   return builder.add('Transpose', [value], SPATIAL_FIRST)
 }
 
-/** Makes the node's output out of the same with its spatial dimensions first. */
+/** Emits the node's output by transposing a spatial-first value back to batch-first. */
 export function emitBatchFirst(node: Node, emitter: Emitter, value: string): void {
   emitInstead(node, emitter, { op: 'Transpose', inputs: [value], attributes: SPATIAL_FIRST })
 }

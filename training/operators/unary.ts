@@ -1,7 +1,4 @@
-/*
- * What operators of one input have in common: the gradient is some steps on the output's gradient, from the input and
- * the output.
- */
+/* Helper for unary operators, whose gradient is computed from the output gradient, the input and the output. */
 import type { GraphBuilder } from '../compiler/builder.ts'
 import type { Node } from '../model/graph.ts'
 import { emitAsIs, type Emitter, input, type Operator } from './operator.ts'

@@ -5,7 +5,7 @@ import type { Node } from '../model/graph.ts'
 
 import { sumOfGradients } from './whole.ts'
 
-/** The node that makes the sum of gradients of a value [6, 2], each padded so, or, where undefined, a whole by itself. */
+/** Returns the node that sums the gradients of a [6, 2] value. Each has the given padding, or none if undefined. */
 function sumOf(...pads: (readonly number[] | undefined)[]): Node | undefined {
   const builder = new GraphBuilder([])
   const gradients = pads.map((given, index) => {
@@ -15,11 +15,11 @@ function sumOf(...pads: (readonly number[] | undefined)[]): Node | undefined {
   return builder.producer(sumOfGradients(builder, gradients, [6, 2]))
 }
 
-/** Rows `from` to `to` among 6. */
+/** Pads that place a slice at rows [from, to) of 6. */
 const rows = (from: number, to: number): number[] => [from, 0, 6 - to, 0]
 
-describe('gradients of the parts of a value', () => {
-  it('are put together in the order of the parts where they are the whole', () => {
+describe('sumGradients', () => {
+  it('concatenates slices in order if they tile the value', () => {
     const whole = sumOf(rows(0, 1), rows(4, 6), rows(1, 4))
     expect(whole).toMatchObject({ op: 'Concat', inputs: ['g0', 'g2', 'g1'] })
     expect(whole?.attributes).toEqual({ axis: { kind: 'int', value: 0 } })
@@ -27,16 +27,16 @@ describe('gradients of the parts of a value', () => {
 
   const added: { name: string; pads: (readonly number[] | undefined)[] }[] = [
     { name: 'overlap', pads: [rows(0, 4), rows(3, 6)] },
-    { name: 'leave something out between them', pads: [rows(0, 2), rows(3, 6)] },
-    { name: 'leave the end out', pads: [rows(0, 2), rows(2, 5)] },
-    { name: 'leave the start out', pads: [rows(1, 2), rows(2, 6)] },
-    { name: 'are parts along different axes', pads: [rows(0, 3), [0, 1, 0, 0]] },
-    { name: 'are parts along two axes', pads: [[0, 0, 3, 1], rows(3, 6)] },
-    { name: 'are taken twice', pads: [rows(0, 3), rows(0, 3), rows(3, 6)] },
-    { name: 'come with one of the whole', pads: [rows(0, 3), rows(3, 6), undefined] },
-    { name: 'are cut off by the padding', pads: [rows(0, 3), [3, 0, 0, -1]] },
+    { name: 'leave a gap', pads: [rows(0, 2), rows(3, 6)] },
+    { name: 'miss the end', pads: [rows(0, 2), rows(2, 5)] },
+    { name: 'miss the start', pads: [rows(1, 2), rows(2, 6)] },
+    { name: 'are along different axes', pads: [rows(0, 3), [0, 1, 0, 0]] },
+    { name: 'are padded along two axes', pads: [[0, 0, 3, 1], rows(3, 6)] },
+    { name: 'repeat', pads: [rows(0, 3), rows(0, 3), rows(3, 6)] },
+    { name: 'are mixed with a full-size gradient', pads: [rows(0, 3), rows(3, 6), undefined] },
+    { name: 'have negative padding', pads: [rows(0, 3), [3, 0, 0, -1]] },
   ]
-  it.each(added)('are added up where they $name', ({ pads }) => {
+  it.each(added)('adds the slices if they $name', ({ pads }) => {
     expect(sumOf(...pads)?.op).toBe('Sum')
   })
 })

@@ -1,13 +1,12 @@
 /*
- * Gradients of a value that was taken apart, as exporters take apart the gates of a recurrent layer or the heads of an
- * attention. If the parts lie side by side and leave nothing out, their gradients are joined instead of added among
- * zeros.
+ * Sums the gradients of a value with several uses. Exporters often slice a value into recurrent gates or attention
+ * heads. If the slices exactly tile it, their gradients are concatenated instead of zero-padded and added.
  */
 import type { GraphBuilder, Shape } from '../compiler/builder.ts'
 import { int } from '../model/graph.ts'
 import { elementCount } from '../manifest.ts'
 
-/** A gradient among zeros, along one axis. */
+/** A gradient that was zero-padded along one axis. */
 interface Part {
   value: string
   axis: number
@@ -15,7 +14,7 @@ interface Part {
   end: number
 }
 
-/** The sum of at least two gradients of a value of this shape; each is as large as the whole. */
+/** Sums two or more gradients, each of which has the value's full shape. */
 export function sumOfGradients(builder: GraphBuilder, gradients: readonly string[], shape: Shape): string {
   if (elementCount(shape) === 0) return builder.sum(gradients)
   const parts = gradients

@@ -1,6 +1,6 @@
 /*
- * The sliding window that convolution and pooling share: kernel, strides, dilations and padding, with
- * auto_pad resolved to numbers. One to three spatial dimensions.
+ * The sliding window shared by convolution and pooling: kernel, strides, dilations and padding, with auto_pad resolved
+ * to explicit pads. Supports one to three spatial dimensions.
  */
 import type { Shape } from '../compiler/builder.ts'
 import { type Attributes, ints, intsOf, type Node, stringOf } from '../model/graph.ts'
@@ -21,7 +21,7 @@ export interface Convolution {
   group: number
   /** [batch, group · inputs, …] */
   x: Shape
-  /** [outputs, inputs, …kernel]: of each group there are outputs / group. */
+  /** [outputs, inputs, …kernel]. Each group has outputs / group of the outputs. */
   w: Shape
   /** [batch, outputs, …windows] */
   y: Shape
@@ -44,8 +44,8 @@ export function windowOf(node: Node, kernel: Shape, shapes: { x: Shape; y: Shape
 }
 
 /**
- * The window of the convolution that a ConvTranspose takes backwards: `x` is the shape of its output, `y` that of
- * its input. What is cut off where output_shape or auto_pad is given follows from the shapes.
+ * Returns the window of the convolution that a ConvTranspose reverses. `x` is the ConvTranspose's output shape and `y`
+ * its input shape. With output_shape or auto_pad, the padding is derived from the shapes.
  */
 export function transposedWindowOf(node: Node, kernel: Shape, { x, y }: { x: Shape; y: Shape }): Window {
   const ones = kernel.map(() => 1)
@@ -72,7 +72,7 @@ function divided(total: Shape, moreAfter: boolean): Pick<Window, 'before' | 'aft
   return moreAfter ? { before: less, after: more } : { before: more, after: less }
 }
 
-/** The padding that gives SAME its number of outputs. */
+/** Returns the total padding per axis that auto_pad SAME needs for its output size. */
 function samePadding(
   { kernel, strides, dilations }: Pick<Window, 'kernel' | 'strides' | 'dilations'>,
   { x, y }: { x: Shape; y: Shape },
@@ -88,8 +88,8 @@ export function at(values: Shape, axis: number): number {
 }
 
 /**
- * Attributes of the ConvTranspose that takes a gradient of `outputs` windows back to `inputs` positions. Input
- * that no window reached gets zeros, by output_padding.
+ * Returns the attributes of the ConvTranspose that maps a gradient of size `outputs` back to size `inputs`.
+ * output_padding gives zeros to input positions that no window reached.
  */
 export function transposeAttributes(window: Window, outputs: Shape, inputs: Shape): Attributes {
   const { kernel, strides, dilations, before } = window
@@ -115,12 +115,12 @@ export function allBut(axis: number, rank: number): number[] {
   return Array.from({ length: rank }, (_, index) => index).filter((index) => index !== axis)
 }
 
-/** How many positions all windows together reach over, padding included. */
+/** Returns the extent that all windows together cover along an axis, including padding. */
 export function reachOf({ kernel, strides, dilations }: Window, y: Shape, axis: number): number {
   return (at(y, axis + 2) - 1) * at(strides, axis) + (at(kernel, axis) - 1) * at(dilations, axis) + 1
 }
 
-/** All positions within these sizes, the last axis counting fastest. */
+/** Lists all positions within these sizes in row-major order. */
 export function positionsIn(kernel: Shape): number[][] {
   return kernel.reduce<number[][]>(
     (outer, size) =>

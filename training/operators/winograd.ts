@@ -1,12 +1,10 @@
 /*
- * Convolution by Winograd's minimal filtering (Lavin and Gray, 2016, arXiv:1509.09308; matrices by Cook and Toom's
- * construction): tiles of the input and the kernel are transformed, multiplied element by element, which for all
- * channels together is one matrix product for each element of a tile, and transformed back. Tiles of 2 × 2 outputs
- * take 36 products where a kernel of 5 × 5 would take 100. The gradients are the transposed transformations of the
- * same products. Results agree with the plain sums to about 2e-6 of the largest element.
- *
- * Values lie [height, width, batch, channels]. The batch is taken in parts of which the transformed tiles fit into
- * a processor's cache.
+ * Winograd convolution (Lavin and Gray, 2016, arXiv:1509.09308, with Cook-Toom matrices). Input tiles and the kernel
+ * are transformed, multiplied elementwise and transformed back; across channels, that is one matrix product per tile
+ * element. A 2 × 2 output tile of a 5 × 5 kernel takes 36 multiplications instead of 100. Gradients use the transposed
+ * transforms. Results match direct convolution to about 2e-6 of the largest element.
+ * Values are laid out as [height, width, batch, channels]. The batch is split into chunks whose transformed tiles fit
+ * in the CPU cache.
  */
 import type { GraphBuilder, Shape } from '../compiler/builder.ts'
 import { floatTensor, int, ints } from '../model/graph.ts'
@@ -24,15 +22,15 @@ export interface Filtering {
   kernel: Shape
 }
 
-/** The last two of three axes exchanged. */
+/** Swaps the last two of three axes. */
 const SWAPPED = { perm: ints([0, 2, 1]) }
-/** Rows and columns of outputs that a tile makes. */
+/** Height and width of an output tile. */
 const TILE = 2
 const POINTS: Readonly<Record<number, readonly number[]>> = { 3: [0, 1, -1], 5: [0, 1, -1, 2, -0.5] }
 const CACHE_ELEMENTS = 3 * 2 ** 18
 const FEWEST_CHANNELS = 32
 
-/** Whether the transformations cost less than the products that they save, and tiles cover the output exactly. */
+/** Whether the transforms cost less than the multiplications they save, and the tiles cover the output exactly. */
 export function winogradPays({ outputs, kernel }: Pick<Filtering, 'outputs' | 'kernel'>): boolean {
   const [made = 0, channels = 0, rows = 0, columns = 0] = kernel
   const fits = outputs.every((size) => size % TILE === 0 && size >= 8)
@@ -42,7 +40,7 @@ export function winogradPays({ outputs, kernel }: Pick<Filtering, 'outputs' | 'k
 export class Winograd {
   private readonly filtering: Filtering
   private readonly builder: GraphBuilder
-  /** Elements of a tile along one dimension. */
+  /** Side length of a transformed tile. */
   private readonly size: number
   private readonly tiles: Shape
   private readonly matrices: Matrices
@@ -60,7 +58,7 @@ export class Winograd {
     this.samples = parts(batch, Math.max(1, Math.floor(CACHE_ELEMENTS / elements)))
   }
 
-  /** The convolution of x with w. */
+  /** Emits the convolution of x with w. */
   forward(x: string, w: string): { y: string; tiles: string[]; kernel: string } {
     const kernel = this.transformedKernel(w)
     const turned = this.builder.add('Transpose', [kernel], SWAPPED)
@@ -69,7 +67,7 @@ export class Winograd {
     return { y: concat(this.builder, made, 2), tiles, kernel }
   }
 
-  /** Gradients of x and w, given that of y and what `forward` made. */
+  /** Emits the gradients of x and w from the gradient of y and the intermediate values of `forward`. */
   backward(
     dy: string,
     { tiles, kernel }: { tiles: readonly string[]; kernel: string },
@@ -168,7 +166,7 @@ export class Winograd {
     return builder.reshape(products, [size ** 2, down * across * this.count(index), this.made])
   }
 
-  /** The parts of the batch. */
+  /** Splits a value into the batch chunks. */
   private cut(value: string): string[] {
     if (this.samples.length === 1) return [value]
     let start = 0
@@ -207,7 +205,7 @@ export class Winograd {
 type Matrix = readonly (readonly number[])[]
 
 interface Matrices {
-  /** [size, size], [size, taps] and [size, TILE]: what turns input, kernel and an output's gradient into a tile. */
+  /** Tile transforms for the input [size, size], the kernel [size, taps] and the output gradient [size, TILE]. */
   input: Matrix
   kernel: Matrix
   output: Matrix
@@ -233,7 +231,7 @@ function matricesFor(taps: number): Matrices {
   }
 }
 
-/** Coefficients, from the constant on, of the polynomial with these roots and a leading 1. */
+/** Returns the coefficients, in ascending order, of the monic polynomial with these roots. */
 function withRoots(roots: readonly number[]): number[] {
   return roots.reduce(
     (polynomial, root) =>
@@ -245,7 +243,7 @@ function withRoots(roots: readonly number[]): number[] {
   )
 }
 
-/** [size · tiles, extent]: every tile's transformation along one dimension; what lies in the padding is left out. */
+/** Returns the [size · tiles, extent] matrix that transforms all tiles along one axis. Padding columns are omitted. */
 function tileMatrix(
   input: Matrix,
   { extent, before, tiles }: { extent: number; before: number; tiles: number },
@@ -261,12 +259,12 @@ function transposed(matrix: Matrix): Matrix {
   return (matrix[0] ?? []).map((_, column) => matrix.map((row) => row[column] ?? 0))
 }
 
-/** The matrix applied along rows and columns of a tile at once. */
+/** The Kronecker square, which applies the matrix along a tile's rows and columns at once. */
 function kronecker(matrix: Matrix): Matrix {
   return matrix.flatMap((a) => matrix.map((b) => a.flatMap((x) => b.map((y) => x * y))))
 }
 
-/** Parts of nearly equal size, none above the limit. */
+/** Splits `total` into nearly equal parts of at most `limit`. */
 function parts(total: number, limit: number): number[] {
   const count = Math.ceil(total / limit)
   return Array.from({ length: count }, (_, index) => {

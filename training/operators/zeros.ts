@@ -1,20 +1,17 @@
-/*
- * Gradients that start as zeros, into which those of single elements are added.
- */
+/* Helpers for gradients that start as zeros and accumulate contributions to single elements. */
 import type { GraphBuilder, Shape } from '../compiler/builder.ts'
 import { int } from '../model/graph.ts'
 
-/** Zeros of a shape: one node, not a constant of that size in the file. */
+/** Emits zeros as a ConstantOfShape node, so that the file stores no constant of that size. */
 export function zerosLike(builder: GraphBuilder, shape: Shape): string {
   return builder.add('ConstantOfShape', [builder.int64(shape)])
 }
 
 /**
- * Adds rows into zeros: result[b, indices[i], c] += rows[b, i, c]. Equal indices add up in order.
- * (ScatterElements, because ONNX Runtime's ScatterND adds from several threads at once and loses summands.)
- *
+ * Scatter-adds rows into zeros: result[b, indices[i], c] += rows[b, i, c]. Duplicate indices are summed in order. Uses
+ * ScatterElements because ONNX Runtime's ScatterND has a data race that loses updates.
  * @param rows shape [before, count, after]
- * @param indices int64 of shape [count], or [before, count] where they differ
+ * @param indices int64 of shape [count], or [before, count] if they differ per batch entry
  */
 export function scatterRows(
   builder: GraphBuilder,
