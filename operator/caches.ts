@@ -1,4 +1,4 @@
-// What the operator reads of the cluster, kept up to date by watches. Every replica keeps them warm.
+// The operator's informer caches. Every replica keeps them warm, not only the leader.
 import { LABELS } from '#crds/names.ts'
 import type { Installation } from './deleted-campaigns.ts'
 import { OWN_PODS, tellingPod } from './installation.ts'
@@ -12,7 +12,7 @@ import { deviceProfiles, edgeModels, federatedRounds } from './resources.ts'
 import type { DeviceProfileResource, EdgeModelResource, FederatedRoundResource } from './resources.ts'
 import { madePod, smallDaemonSet, smallNode, smallResource } from './views.ts'
 
-/** By the operator. */
+/** Label selector for objects that the operator created. */
 const MADE_HERE = `${LABELS.managedBy}=tributary`
 
 type CacheOptions = Pick<InformerOptions<never>, 'client' | 'clock' | 'random' | 'log' | 'metrics'> & {
@@ -24,11 +24,11 @@ export interface Caches {
   models: ReadonlyCache<EdgeModelResource>
   profiles: ReadonlyCache<DeviceProfileResource>
   nodes: ReadonlyCache<Node>
-  /** Of campaigns, and those of collectors that do not run. */
+  /** Campaign pods, and unhealthy collector pods. */
   pods: ReadonlyCache<Pod>
-  /** Of collectors. */
+  /** Collector DaemonSets. */
   daemonSets: ReadonlyCache<DaemonSet>
-  /** The hub's pod, and agents that do not run. */
+  /** The hub's pod, and unhealthy agent pods. */
   ownPods: ReadonlyCache<Pod>
 }
 
@@ -41,7 +41,7 @@ export function allOf(caches: Caches): ReadonlyCache<never>[] {
   return Object.values(caches) as ReadonlyCache<never>[]
 }
 
-/** Starts the watches; leadership is not needed for reading. */
+/** Starts the informers. Reading does not require leadership. */
 export function startCaches(options: CacheOptions): OperatorCaches {
   const started: Informer<never>[] = []
   const inform = <T extends KubeObject>(

@@ -1,4 +1,4 @@
-// What the chart says of the pods that listen to sensors: its values `collector`, which the operator gets as they are.
+// Schema of the chart's `collector` values, which are passed to the operator unchanged.
 import { z } from 'zod'
 import { HOST_PATH, ResourceRequirements, Toleration } from '#crds/kubernetes.ts'
 import { READINGS_FOLDER } from '#crds/readings.ts'
@@ -17,13 +17,13 @@ export const CollectorSettings = z
       .regex(HOST_PATH)
       .default(READINGS_FOLDER)
       .describe(
-        'Folder on edge nodes that holds a folder of readings for each DeviceProfile. Made when absent, kept when sensors or the chart go.',
+        'Directory on edge nodes with one subdirectory of readings per DeviceProfile. Created if missing; kept when sensors are removed or the chart is uninstalled.',
       ),
     hostNetwork: z
       .boolean()
       .default(true)
       .describe(
-        "True: collectors use the node's network, so that 127.0.0.1 is a broker of the node itself. False: that of pods.",
+        'If true, collectors use the host network, so 127.0.0.1 reaches a broker on the node. If false, they use the pod network.',
       ),
     resources: ResourceRequirements.default({
       requests: { cpu: '20m', memory: '128Mi' },
@@ -32,15 +32,15 @@ export const CollectorSettings = z
     tolerations: z
       .array(Toleration)
       .default([{ key: 'node-role.kubernetes.io/edge', operator: 'Exists' }])
-      .describe('Taints that they tolerate.'),
+      .describe('Tolerations of the pods.'),
     priorityClassName: PriorityClassName,
     imagePullSecrets: z
       .array(z.strictObject({ name: z.string().min(1).describe('Name of the Secret.') }))
       .default([])
-      .describe('Secrets to pull the image with, in the namespace of each DeviceProfile with sensors.'),
+      .describe('Image pull Secrets. They must exist in the namespace of each DeviceProfile with sensors.'),
   })
   .prefault({})
   .describe(
-    'The collectors, which the operator makes for each DeviceProfile with sensors, in its namespace: one on every node that it selects.',
+    'Collector pods. For each DeviceProfile with sensors, the operator runs one on every selected node, in the namespace of the DeviceProfile.',
   )
 export type CollectorSettings = z.output<typeof CollectorSettings>

@@ -1,5 +1,5 @@
-// The conditions of all kinds. Pure. lastTransitionTime changes only with a condition's status, so the same observation gives the same
-// bytes, and the operator writes nothing.
+// Pure helpers for status conditions. lastTransitionTime changes only with a condition's status, so an unchanged
+// observation produces an identical status and no write.
 import type { Condition } from '#crds/kubernetes.ts'
 import type { Reason } from '#crds/reasons.ts'
 
@@ -10,11 +10,11 @@ export interface ConditionFacts {
   message: string
 }
 
-/** What a condition says, whichever it is. */
+/** A condition without its type. */
 export type Verdict = Omit<ConditionFacts, 'type'>
 
 export function hubUnreachable(message: string): Verdict {
-  return { status: 'Unknown', reason: 'HubUnreachable', message: `the hub does not answer: ${message}` }
+  return { status: 'Unknown', reason: 'HubUnreachable', message: `the hub is unreachable: ${message}` }
 }
 
 interface Told {
@@ -22,7 +22,7 @@ interface Told {
   status: { conditions?: Condition[] | undefined } | undefined
 }
 
-/** What every kind's status has. */
+/** Builds the status fields that all three kinds share. */
 export function commonStatus(
   { generation, status }: Told,
   facts: ConditionFacts[],
@@ -34,7 +34,7 @@ export function commonStatus(
   }
 }
 
-/** @param previous has the transition times */
+/** @param previous supplies lastTransitionTime for conditions whose status is unchanged */
 export function conditionsOf(
   facts: ConditionFacts[],
   previous: Condition[] | undefined,
@@ -53,9 +53,9 @@ export function conditionsOf(
 }
 
 /**
- * Tells Flux, Helm and others that follow kstatus whether to wait for an object that is not Ready. By its rules, both conditions exist only
- * while they are True.
- * @param isStalled nothing more happens until a person changes something
+ * Builds the kstatus conditions that Flux, Helm and others use to decide whether to wait for an object that is not
+ * Ready. kstatus requires both to be absent unless True.
+ * @param isStalled no progress is possible until the user changes something
  */
 export function waitingFacts(ready: Verdict, isStalled: boolean): ConditionFacts[] {
   const { status, reason, message } = ready
@@ -64,12 +64,11 @@ export function waitingFacts(ready: Verdict, isStalled: boolean): ConditionFacts
     : [{ type: isStalled ? 'Stalled' : 'Reconciling', status: 'True', reason, message }]
 }
 
-/** True when the list says that `type` holds. */
 export function isTrue(conditions: Condition[] | undefined, type: string): boolean {
   return conditions?.some((condition) => condition.type === type && condition.status === 'True') ?? false
 }
 
-/** RFC 3339 with whole seconds, as Kubernetes writes times. */
+/** Formats as RFC 3339 without fractional seconds, as Kubernetes does. */
 export function timestamp(unixMs: number): string {
   return new Date(unixMs).toISOString().replace(/\.\d{3}Z$/, 'Z')
 }

@@ -1,11 +1,11 @@
-// Expands a schedule into plain lists of values, with the meaning that it has in a CronJob (robfig/cron v3). Cron libraries disagree on
+// Expands a schedule into explicit lists of values with CronJob semantics (robfig/cron v3). Cron libraries disagree on
 // steps, and on which fields count as a wildcard.
 
 interface Field {
   readonly title: string
   readonly first: number
   readonly last: number
-  /** From `first` on. */
+  /** Names of the values, starting at `first`. */
   readonly names?: readonly string[]
 }
 
@@ -22,7 +22,7 @@ const FIELDS: readonly Field[] = [
   { title: 'month', first: 1, last: 12, names: 'jan feb mar apr may jun jul aug sep oct nov dec'.split(' ') },
   WEEKDAY,
 ]
-/** As in crontab. A CronJob knows Sunday only as 0. */
+/** crontab accepts 7 for Sunday; a CronJob accepts only 0. */
 const LATE_SUNDAY = 7
 
 const DESCRIPTORS = new Map([
@@ -37,7 +37,9 @@ const DESCRIPTORS = new Map([
 
 const PART = /^(?:[*?]|(?<from>\w+)(?:-(?<to>\w+))?)(?:\/(?<step>0*[1-9]\d*))?$/
 
-/** Five fields, each `*` or a list of numbers. If both day fields are lists, a day matches when either has it. */
+/**
+ * Returns five fields, each `*` or a list of numbers. If both day fields are lists, a day matches if it is in either.
+ */
 export function expandSchedule(schedule: string): string {
   const texts = (DESCRIPTORS.get(schedule) ?? schedule).trim().split(/\s+/)
   if (texts.length !== FIELDS.length) throw new Error(`it has ${texts.length} fields, expected 5`)
@@ -67,7 +69,7 @@ function parseRange({ from, to, step }: Partial<Record<string, string>>, field: 
   const start = parseValue(from, field)
   if (to === undefined) return [start, step === undefined ? start : Math.max(start, field.last)]
   const end = parseValue(to, field)
-  // FRI-SUN
+  // In a range such as FRI-SUN, Sunday counts as 7.
   return [start, field === WEEKDAY && end === 0 && start > 0 ? LATE_SUNDAY : end]
 }
 

@@ -8,31 +8,31 @@ const AT_TWO = { schedule: '0 2 * * *', timeZone: 'Europe/Vienna' }
 it.each([
   { after: '2026-01-10T00:30:00Z', next: '2026-01-10T01:00:00Z' },
   { after: '2026-01-10T01:00:00Z', next: '2026-01-11T01:00:00Z' },
-  // In summer the same time of day is an hour earlier.
+  // Daylight saving time: the same local time is an hour earlier in UTC.
   { after: '2026-07-10T00:30:00Z', next: '2026-07-11T00:00:00Z' },
-  // There is no such time in this night.
+  // 02:00 is skipped on this night.
   { after: '2026-03-28T12:00:00Z', next: '2026-03-29T01:00:00Z' },
-  // And here it comes twice.
+  // 02:00 occurs twice on this night.
   { after: '2026-10-25T00:00:00Z', next: '2026-10-26T01:00:00Z' },
-])('after $after two in the morning in Vienna is next at $next', ({ after, next }) => {
+])('after $after, the next 02:00 in Vienna is at $next', ({ after, next }) => {
   expect(timeAfter(AT_TWO, Date.parse(after))).toBe(Date.parse(next))
 })
 
-it('finds no time for a day that no month has', () => {
+it('returns undefined for a date that never occurs', () => {
   expect(timeAfter({ schedule: '0 0 30 2 *', timeZone: 'UTC' }, 0)).toBeUndefined()
 })
 
 it.each([
-  { rule: AT_TWO, says: undefined },
-  { rule: { ...AT_TWO, schedule: '0 25 * * *' }, says: /schedule "0 25 \* \* \*"/ },
-  { rule: { ...AT_TWO, schedule: '0 22-2 * * *' }, says: /hour "22-2" ends before it starts/ },
-  { rule: { ...AT_TWO, schedule: '@every 9999999h' }, says: /at most 292 years/ },
-  { rule: { schedule: '@every 1h', timeZone: 'Vienna' }, says: /time zone "Vienna"/ },
-  { rule: { ...AT_TWO, timeZone: 'Europe/Vienne' }, says: /time zone "Europe\/Vienne"/ },
-  { rule: { ...AT_TWO, schedule: '0 0 2 * * *' }, says: /schedule/ },
-])('says what is wrong with $rule.schedule in $rule.timeZone', ({ rule, says }) => {
+  { rule: AT_TWO, error: undefined },
+  { rule: { ...AT_TWO, schedule: '0 25 * * *' }, error: /schedule "0 25 \* \* \*"/ },
+  { rule: { ...AT_TWO, schedule: '0 22-2 * * *' }, error: /hour "22-2" ends before it starts/ },
+  { rule: { ...AT_TWO, schedule: '@every 9999999h' }, error: /at most 292 years/ },
+  { rule: { schedule: '@every 1h', timeZone: 'Vienna' }, error: /time zone "Vienna"/ },
+  { rule: { ...AT_TWO, timeZone: 'Europe/Vienne' }, error: /time zone "Europe\/Vienne"/ },
+  { rule: { ...AT_TWO, schedule: '0 0 2 * * *' }, error: /schedule/ },
+])('validates schedule $rule.schedule in time zone $rule.timeZone', ({ rule, error }) => {
   const problem = cronProblem(rule)
-  if (says) expect(problem).toMatch(says)
+  if (error) expect(problem).toMatch(error)
   else expect(problem).toBeUndefined()
 })
 
@@ -42,7 +42,7 @@ function nextTimes(schedule: string, afterMs: number, count: number): number[] {
   return count === 1 ? [next] : [next, ...nextTimes(schedule, next, count - 1)]
 }
 
-it('runs 300 recorded schedules when a CronJob runs them', () => {
+it('computes the same run times as a CronJob for 300 recorded schedules', () => {
   const lines = readFileSync(new URL('testdata/cron.tsv', import.meta.url), 'utf8')
     .trim()
     .split('\n')
@@ -64,7 +64,7 @@ it.each([
   // A CronJob rejects these two, but release 0.2.0 accepted them.
   { schedule: '0 0 * * 7', want: ['01-04T00:00', '01-11T00:00'] },
   { schedule: '0 0 * * SAT-SUN', want: ['01-03T00:00', '01-04T00:00'] },
-])('runs $schedule at $want of 2026', ({ schedule, want }) => {
+])('runs $schedule at $want in 2026', ({ schedule, want }) => {
   const times = want.map((time) => Date.parse(`2026-${time}Z`))
   expect(nextTimes(schedule, Date.UTC(2026, 0), 2)).toEqual(times)
 })

@@ -1,35 +1,38 @@
-// When a cron schedule is due, in its time zone.
+// Computes the next run of a cron schedule in its time zone.
 import { Cron } from 'croner'
 
 import { expandSchedule } from './cron-fields.ts'
 
 const EVERY = '@every '
 const UNIT_SECONDS = { h: 3600, m: 60, s: 1, ms: 1e-3, us: 1e-6, µs: 1e-6, ns: 1e-9 }
-/** The longest duration of Go, about 292 years. */
+/** Go's maximum time.Duration, about 292 years. */
 const MAX_SECONDS = 2 ** 63 / 1e9
 
 export interface CronRule {
-  /** As in a CronJob. */
+  /** CronJob syntax. */
   readonly schedule: string
   /** IANA name. */
   readonly timeZone: string
 }
 
-/** The first time after a moment. Undefined when there is none any more, as on 30 February. */
+/** Returns the first run after `unixMs`, or undefined if the schedule never matches (February 30). */
 export function timeAfter({ schedule, timeZone }: CronRule, unixMs: number): number | undefined {
   if (schedule.startsWith(EVERY)) return intervalAfter({ schedule, timeZone }, unixMs)
   const cron = new Cron(expandSchedule(schedule), { timezone: timeZone, mode: '5-part', paused: true })
   return cron.nextRun(new Date(unixMs))?.getTime()
 }
 
-/** A CronJob counts from its last run. A window has none, so intervals count from Monday, 1 January 2024, 00:00 in the time zone. */
+/**
+ * A CronJob counts intervals from its last run. Without a last run, count from Monday 2024-01-01 00:00 in the time
+ * zone.
+ */
 function intervalAfter({ schedule, timeZone }: CronRule, unixMs: number): number {
   const intervalMs = parseSeconds(schedule.slice(EVERY.length)) * 1000
   const originMs = timeAfter({ schedule: '@yearly', timeZone }, Date.UTC(2023, 6)) ?? 0
   return originMs + (Math.floor((unixMs - originMs) / intervalMs) + 1) * intervalMs
 }
 
-/** Whole seconds, and at least one, as in a CronJob. */
+/** Rounds down to whole seconds, with a minimum of 1, as a CronJob does. */
 function parseSeconds(duration: string): number {
   let seconds = 0
   for (const [, count, unit] of duration.matchAll(/([\d.]+)([^\d.]+)/g))
@@ -39,7 +42,7 @@ function parseSeconds(duration: string): number {
   return Math.max(1, Math.floor(Number(seconds.toFixed(6))))
 }
 
-/** What is wrong with a rule, for people; undefined when nothing is. */
+/** Returns an error message for the user, or undefined if the rule is valid. */
 export function cronProblem(rule: CronRule): string | undefined {
   try {
     timeAfter(rule, 0)

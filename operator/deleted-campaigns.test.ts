@@ -4,7 +4,7 @@ import type { KubeClient } from './kube/api.ts'
 import type { ConfigMap } from './kube/resources.ts'
 import { SECOND, T0 } from './testing/builders.ts'
 
-/** An API server with one ConfigMap, which may fail. */
+/** Fake API server that stores one ConfigMap and can be made to fail. */
 class Server {
   held: ConfigMap | undefined
   failing = false
@@ -19,13 +19,13 @@ class Server {
     return work()
   }
 
-  /** A leader that has just begun. */
+  /** Simulates a newly elected leader. */
   leader = (): DeletedCampaigns =>
     new DeletedCampaigns(this.client, { namespace: 'tributary-system', ownerReferences: [] })
 }
 
-describe('deleted campaigns', () => {
-  it('are known to the next leader', async () => {
+describe('DeletedCampaigns', () => {
+  it('persists UIDs for the next leader', async () => {
     const server = new Server()
     const first = server.leader()
     expect(await first.uids()).toEqual([])
@@ -34,7 +34,7 @@ describe('deleted campaigns', () => {
     expect(await server.leader().uids()).toEqual(['a', 'b', 'c'])
   })
 
-  it('are the last hundred', async () => {
+  it('keeps only the latest 100 UIDs', async () => {
     const server = new Server()
     const leader = server.leader()
     for (let index = 0; index < 102; index += 1) await leader.add(`uid-${index}`, T0 + index * SECOND)
@@ -43,7 +43,7 @@ describe('deleted campaigns', () => {
     expect([uids[0], uids.at(-1)]).toEqual(['uid-2', 'uid-101'])
   })
 
-  it('are none while they cannot be read, and read again', async () => {
+  it('returns no UIDs while the ConfigMap is unreadable, and retries the read', async () => {
     const server = new Server()
     await server.leader().add('a', T0)
     const leader = server.leader()

@@ -1,6 +1,6 @@
-// Keeps the UIDs of recently deleted campaigns in a ConfigMap. A node without a pod at the time of the deletion still has the campaign's
-// folder. The next pod there gets these UIDs and removes it. It does not remove what it merely does not know: such a folder may hold
-// accepted updates that the hub does not have yet.
+// Persists the UIDs of recently deleted campaigns in a ConfigMap. A node that had no pod at deletion time still has the
+// campaign's directory; the next pod on that node receives these UIDs and removes it. Directories with other UIDs are
+// kept, because they may hold accepted updates that the hub does not have yet.
 import { SerialQueue } from '#federation/serial-queue.ts'
 import type { KubeClient } from './kube/api.ts'
 import { configMaps } from './kube/resources.ts'
@@ -8,20 +8,20 @@ import type { OwnerReference } from './kube/types.ts'
 import { timestamp } from './conditions.ts'
 
 export const DELETED_CAMPAIGNS = 'tributary-deleted-campaigns'
-/** Every new pod gets them all. Pods remove older folders after a long time without use (edge-agent/folder/prepare.ts). */
+/** Every new pod receives the full list. Pods remove the directories of older campaigns after a long idle period. */
 const MOST = 100
 
 export interface Installation {
   namespace: string
-  /** The operator's Deployment; empty when it runs outside of one. */
+  /** The operator's Deployment; empty if it does not run in one. */
   ownerReferences: OwnerReference[]
 }
 
-/** Only the leader writes them. */
+/** Only the leader writes the list. */
 export class DeletedCampaigns {
   readonly #client: KubeClient
   readonly #installation: Installation
-  /** When each was deleted, by UID, the latest last. */
+  /** Deletion time by UID, oldest first. */
   #known: Promise<Map<string, string>> | undefined
   readonly #writes = new SerialQueue()
 
@@ -30,7 +30,7 @@ export class DeletedCampaigns {
     this.#installation = installation
   }
 
-  /** Empty if the ConfigMap cannot be read: the pod then clears nothing away, and trains. */
+  /** Empty if the ConfigMap cannot be read; the pod then skips the cleanup and still trains. */
   async uids(): Promise<string[]> {
     const known = await this.#read().catch(() => new Map<string, string>())
     return [...known.keys()]
@@ -41,7 +41,7 @@ export class DeletedCampaigns {
     known.delete(uid)
     known.set(uid, timestamp(now))
     for (const oldest of [...known.keys()].slice(0, -MOST)) known.delete(oldest)
-    // In order, so that no older list overwrites a newer one.
+    // Serialize writes, so that an older list never overwrites a newer one.
     await this.#writes.run(() => this.#write(known))
   }
 

@@ -1,14 +1,14 @@
-// What the pods that the operator makes on edge nodes have in common: how little they may, how the hub knows them, and a first container
-// that prepares a folder of the node as root.
+// Shared parts of the pods that the operator creates on edge nodes: security contexts, the token for the hub, and an
+// init container that prepares a host directory as root.
 import { EDGE_TOKEN_SECONDS, TOKEN_AUDIENCE } from '#federation/wire/names.ts'
 import type { Container, EnvironmentVariable, Volume } from './kube/resources.ts'
 
 export interface EdgePodSettings {
   image: string
   imagePullPolicy: 'Always' | 'IfNotPresent' | 'Never'
-  /** host:port under which edge nodes reach the hub. */
+  /** host:port at which edge nodes reach the hub. */
   hubAddress: string
-  /** HTTP proxy on the way there; none when it is absent or empty. */
+  /** HTTP proxy for connections to the hub; none if absent or empty. */
   proxy?: string | undefined
   /** PEM of the CA that signed the hub's certificate. */
   hubCertificateAuthority: string
@@ -18,7 +18,7 @@ export interface EdgePodSettings {
 const USER = 65532
 export const TOKEN_FOLDER = '/var/run/secrets/tributary'
 
-/** For all containers but the first. */
+/** Applies to all containers except the init container. */
 export const podSecurity = {
   runAsNonRoot: true,
   runAsUser: USER,
@@ -33,7 +33,7 @@ export const containerSecurity = {
   capabilities: { drop: ['ALL'] },
 }
 
-/** The first container: gives a folder, which the kubelet creates for root, to the user of the others. It has no token. */
+/** Init container that chowns the root-owned host directory to the pod's user. It does not mount the token. */
 export function preparation(
   { image, imagePullPolicy }: EdgePodSettings,
   { args = [], ...given }: Pick<Container, 'args' | 'env' | 'resources' | 'volumeMounts'>,
@@ -45,7 +45,7 @@ export function preparation(
     args: ['prepare-folder', `--owner=${USER}`, ...args],
     ...given,
     terminationMessagePolicy: 'FallbackToLogsOnError',
-    // Root with the two capabilities for this.
+    // Runs as root, with only the two capabilities that it needs.
     securityContext: {
       runAsNonRoot: false,
       runAsUser: 0,
@@ -57,13 +57,13 @@ export function preparation(
   }
 }
 
-/** The token that tells the hub which pod calls. */
+/** Projected service account token that identifies the pod to the hub. */
 export function tokenVolume(expirationSeconds = EDGE_TOKEN_SECONDS): Volume {
   const token = { audience: TOKEN_AUDIENCE, expirationSeconds, path: 'token' }
   return { name: 'token', projected: { sources: [{ serviceAccountToken: token }] } }
 }
 
-/** Where the hub is, and who asks. @param subject what the pod is there for */
+/** Variables with the hub's address and the pod's identity. @param subject names the object that the pod works for */
 export function hubEnvironment(
   subject: EnvironmentVariable,
   settings: EdgePodSettings,

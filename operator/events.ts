@@ -1,4 +1,4 @@
-// Events derived from conditions, pure; operator/kube records them.
+// Derives Kubernetes events from status changes. Pure; operator/kube records the events.
 import type { Condition } from '#crds/kubernetes.ts'
 
 export interface EventFact {
@@ -8,15 +8,15 @@ export interface EventFact {
 }
 
 export interface ConditionEventRules {
-  /** Types whose turning False is a warning. */
+  /** Condition types that emit a Warning event when they become False. */
   warnWhenFalse?: string[]
-  /** Types whose turning True is said. */
+  /** Condition types that emit a Normal event when they become True. */
   sayWhenTrue?: string[]
-  /** Types whose turning True is a warning. */
+  /** Condition types that emit a Warning event when they become True. */
   warnWhenTrue?: string[]
-  /** Reasons of a type that are a warning whenever they begin. */
+  /** Reasons, by condition type, that emit a Warning event when they appear. */
   warnReasons?: Record<string, string[]>
-  /** Reasons of a type that are said whenever they begin. */
+  /** Reasons, by condition type, that emit a Normal event when they appear. */
   sayReasons?: Record<string, string[]>
 }
 
@@ -26,10 +26,10 @@ interface NodeTrouble {
   message: string
 }
 
-/** Events that one change of a status makes of nodes at most. */
+/** Maximum number of node events per status change. */
 const MOST_NODES = 10
 
-/** A warning for each node that has a reason it did not have before. @param noNews reasons that pass by themselves */
+/** Returns a Warning for each node with a new reason. @param ignoredReasons transient reasons that emit no event */
 export function nodeEvents(
   before: readonly NodeTrouble[] | undefined,
   after: readonly NodeTrouble[] | undefined,
@@ -42,7 +42,7 @@ export function nodeEvents(
     .map(({ node, reason, message }) => ({ type: 'Warning', reason, note: `${node}: ${message}` }))
 }
 
-/** One event for each condition whose status or reason changed in a way that the rules name. */
+/** Returns an event for each condition whose status or reason changed and that matches a rule. */
 export function conditionEvents(
   before: Condition[] | undefined,
   after: Condition[] | undefined,

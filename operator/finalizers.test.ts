@@ -7,7 +7,7 @@ import { federatedRounds } from './resources.ts'
 
 const REF = { namespace: 'city', name: 'digits', uid: 'uid-1' }
 
-/** A server that reads as given and remembers the finalizers that it was sent. */
+/** Fake API server that returns the given metadata and records the finalizers of each patch. */
 function server(read: Partial<KubeObject['metadata']> | undefined) {
   const sent: unknown[] = []
   const object = read && {
@@ -25,26 +25,26 @@ function server(read: Partial<KubeObject['metadata']> | undefined) {
   return { client, sent }
 }
 
-describe('our finalizer', () => {
-  it('is added beside those of others', async () => {
+describe('setFinalizer', () => {
+  it('adds our finalizer and keeps the others', async () => {
     const { client, sent } = server({ finalizers: ['other/one'] })
     await setFinalizer(client, federatedRounds, REF, true)
     expect(sent).toEqual([['other/one', FINALIZER]])
   })
 
-  it('is removed and leaves those of others', async () => {
+  it('removes our finalizer and keeps the others', async () => {
     const { client, sent } = server({ finalizers: ['other/one', FINALIZER] })
     await setFinalizer(client, federatedRounds, REF, false)
     expect(sent).toEqual([['other/one']])
   })
 
-  // The server may be behind: what it does not show yet is looked for again, never given up.
+  // The API server may lag, so an unexpected read must be retried instead of treated as done.
   it.each([
-    { read: 'an object without it', metadata: {}, present: false },
+    { read: 'an object without the finalizer', metadata: {}, present: false },
     { read: 'no object', metadata: undefined, present: false },
     { read: 'no object', metadata: undefined, present: true },
-    { read: 'a predecessor', metadata: { uid: 'uid-0' }, present: true },
-  ])('is a conflict when the read shows $read (present: $present)', async ({ metadata, present }) => {
+    { read: 'an earlier object with the same name', metadata: { uid: 'uid-0' }, present: true },
+  ])('throws a conflict if the read returns $read (present: $present)', async ({ metadata, present }) => {
     const { client, sent } = server(metadata)
     await expect(setFinalizer(client, federatedRounds, REF, present)).rejects.toMatchObject({
       isConflict: true,

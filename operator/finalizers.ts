@@ -1,5 +1,6 @@
-// Adds and removes our finalizer. It reads the object first, because the cached one is older than the status just written. A server that
-// is behind may answer with an even older object, or none. That counts as a conflict, never as done: the next pass decides by the cache.
+// Adds and removes our finalizer. Rereads the object first, because the cached copy predates the status write. A
+// lagging API server may return an even older object, or none; that is treated as a conflict, so the reconcile is
+// retried.
 import { FINALIZER } from '#crds/names.ts'
 import type { KubeClient } from './kube/api.ts'
 import { addFinalizer, removeFinalizer } from './kube/apply.ts'
@@ -14,7 +15,7 @@ export async function setFinalizer(
   present: boolean,
 ): Promise<void> {
   const object = await client.get(type, { namespace: ref.namespace, name: ref.name })
-  if (object?.metadata.uid !== ref.uid) throw notAsObserved(type, ref, 'has gone')
+  if (object?.metadata.uid !== ref.uid) throw notAsObserved(type, ref, 'is missing')
   if (present) {
     await addFinalizer(client, type, object, FINALIZER)
     return
@@ -24,6 +25,6 @@ export async function setFinalizer(
 }
 
 function notAsObserved(type: ResourceType<KubeObject>, ref: ObjectRef, how: string): ApiError {
-  const message = `${type.kind} ${keyOf(ref)} ${how} in the API server's answer, but not in the cache`
+  const message = `${type.kind} ${keyOf(ref)} ${how} in the API server's response, which disagrees with the cache`
   return new ApiError({ status: 409, reason: 'Conflict', message })
 }

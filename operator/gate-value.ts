@@ -1,6 +1,6 @@
-// A gate's measured value in messages.
+// Formats a gate's measured value for messages.
 
-/** Without the words, the value of the latency gate reads like seconds. */
+/** The latency gate measures a fraction of requests; a bare number would read as seconds. */
 export function describeGateValue(metric: string, value: number): string {
   return metric === 'latencyP95Seconds' ? `a share of ${value} within the limit` : String(value)
 }

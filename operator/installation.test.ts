@@ -32,24 +32,24 @@ const aNode = (name: string, status: 'True' | 'Unknown'): Node => ({
   status: { conditions: [{ type: 'Ready', status, lastTransitionTime: '2026-01-01T00:00:00Z' }] },
 })
 
-describe('a hub that does not answer', () => {
+describe('diagnoseHub', () => {
   it.each([
     {
-      name: 'is on a node that is gone, and how it gets another',
+      name: 'reports a lost node and how to reschedule the pod',
       pod: aPod('hub', 'cloud-1'),
       node: aNode('cloud-1', 'Unknown'),
       want:
-        'its pod hub-cloud-1 is on node cloud-1, not Ready since 2026-01-01T00:00:00Z. If that node is off and stays off, ' +
-        'have the pod started elsewhere: kubectl taint node cloud-1 node.kubernetes.io/out-of-service=nodeshutdown:NoExecute',
+        'its pod hub-cloud-1 is on node cloud-1, not Ready since 2026-01-01T00:00:00Z. If that node is permanently down, ' +
+        'reschedule the pod with: kubectl taint node cloud-1 node.kubernetes.io/out-of-service=nodeshutdown:NoExecute',
     },
     {
-      name: 'does not run',
+      name: 'reports a hub pod that is not running',
       pod: aPod('hub', 'cloud-1', 'CrashLoopBackOff'),
       node: aNode('cloud-1', 'True'),
-      want: 'its pod hub-cloud-1 does not run: CrashLoopBackOff',
+      want: 'its pod hub-cloud-1 is not running: CrashLoopBackOff',
     },
     {
-      name: 'looks well',
+      name: 'returns undefined if the pod and its node are healthy',
       pod: aPod('hub', 'cloud-1'),
       node: aNode('cloud-1', 'True'),
       want: undefined,
@@ -59,15 +59,15 @@ describe('a hub that does not answer', () => {
   })
 })
 
-describe('of the pods of agents', () => {
-  it('only those stay in memory that do not run', () => {
+describe('trimSystemPod', () => {
+  it('caches only unhealthy agent pods', () => {
     const pods = [aPod('agent', 'a'), aPod('agent', 'b', 'CrashLoopBackOff'), aPod('operator', 'c', 'x')]
     const cache = cacheOf(pods, tellingPod)
     expect(cache.size).toBe(1)
     expect([...agentPodsOf(cache).serving.keys()]).toEqual(['b'])
   })
 
-  it('one that an upgrade replaces is not reported for its exit code', () => {
+  it('ignores the exit code of an agent pod that an upgrade is replacing', () => {
     const pod = aPod('agent', 'a', 'Error')
     const replaced = { ...pod, metadata: { ...pod.metadata, deletionTimestamp: '2026-01-01T00:00:00Z' } }
     expect(tellingPod(pod)).toBeDefined()

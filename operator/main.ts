@@ -1,5 +1,5 @@
-// The cloud side's entry point: `operator` and `hub`. The only place here that reads the environment, the clock and
-// chance, and that ends the process.
+// Entry point of the cloud image, with the commands `operator` and `hub`. It injects the environment, clock and
+// randomness, and is the only file here that exits the process.
 import { Command } from 'commander'
 import { pino } from 'pino'
 import { collectDefaultMetrics, Registry } from 'prom-client'
@@ -31,7 +31,7 @@ program
 
 program
   .command('hub')
-  .description("keep the rounds' data, merge updates, publish and serve model versions")
+  .description('store round data, merge updates, and publish and serve model versions')
   .action(async () => {
     const environment = hubEnvironment(process.env)
     const parts = processParts(environment.TRIBUTARY_LOG_LEVEL)
@@ -48,7 +48,7 @@ function processParts(level: string) {
   return { clock, random: Math.random, log: pino({ ...LOG_FORMAT, level }), registry }
 }
 
-/** A second signal, or a stop that takes longer than Kubernetes waits, ends the process at once. */
+/** Shuts down gracefully on SIGTERM or SIGINT. Exits immediately on a second signal or after 20 s. */
 function onSignal(stop: () => Promise<void>): void {
   let stopping = false
   const handle = (): void => {

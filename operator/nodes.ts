@@ -1,4 +1,4 @@
-// Lists of nodes that decisions share. Each is the same until a node changes.
+// Memoized node lists shared by the reconcilers. Each keeps its identity until a node changes.
 import type { LabelSelector } from '#crds/kubernetes.ts'
 import type { NodeView } from './objects.ts'
 import { once, whileSame } from './once.ts'

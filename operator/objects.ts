@@ -1,4 +1,4 @@
-// What reconcilers see of Kubernetes objects: the fields in use and nothing else, so that caches stay small.
+// The views of Kubernetes objects that reconcilers read. They contain only the fields in use.
 import type { z } from 'zod'
 import type { DeviceProfileSpec, DeviceProfileStatus } from '#crds/device-profile.ts'
 import type { EdgeModelSpec, EdgeModelStatus } from '#crds/edge-model.ts'
@@ -10,12 +10,12 @@ export interface ObjectIdentity {
   namespace: string
   name: string
   uid: string
-  /** Precondition of a status write: a decision from an old sight is not written over a newer one. */
+  /** Precondition for status writes, so that a decision based on stale data cannot overwrite a newer one. */
   resourceVersion: string
   generation: number
   createdAt: number
   deleting: boolean
-  /** When it was deleted; undefined while it is not. */
+  /** Deletion timestamp; undefined unless the object is being deleted. */
   deletedAt?: number | undefined
   finalizers: string[]
 }
@@ -28,17 +28,17 @@ export interface Observed<Spec, Status> extends ObjectIdentity {
 export type FederatedRound = Observed<FederatedRoundSpec, z.output<typeof FederatedRoundStatus>>
 export type EdgeModel = Observed<EdgeModelSpec, z.output<typeof EdgeModelStatus>>
 export type DeviceProfile = Observed<DeviceProfileSpec, z.output<typeof DeviceProfileStatus>>
-/** As training pods see it: all data sets are files. */
+/** A DeviceProfile as training pods see it: every data set is resolved to files. */
 export type DataProfile = Observed<FilesSpec, z.output<typeof DeviceProfileStatus>>
 
 export interface NodeView {
   name: string
   labels: Readonly<Record<string, string>>
-  /** Status of the node's Ready condition; Unknown when its kubelet has not been heard. */
+  /** Status of the node's Ready condition; Unknown if the kubelet has stopped reporting. */
   ready: 'True' | 'False' | 'Unknown'
   readySince: string
   unschedulable: boolean
-  /** Those that keep pods away, but for what `ready` and `unschedulable` say. */
+  /** Taints that block scheduling, except those that mirror `ready` and `unschedulable`. */
   taints: readonly Taint[]
 }
 
@@ -46,15 +46,15 @@ export interface PodView {
   name: string
   uid: string
   node: string
-  /** Whether it has been given to its node's kubelet. */
+  /** Whether the scheduler has bound the pod to its node. */
   isBound: boolean
   createdAt: number
   phase: 'Pending' | 'Running' | 'Succeeded' | 'Failed' | 'Unknown'
   deleting: boolean
-  /** Why a container is not running, empty when it is: ImagePullBackOff, CrashLoopBackOff, Unschedulable, … */
+  /** Why a container is not running (ImagePullBackOff, CrashLoopBackOff, Unschedulable, …); empty if healthy. */
   reason: string
   message: string
-  /** Of a training pod: what its DeviceProfile said when it was made (federated-round/profile-part.ts). */
+  /** Training pods only: identifies the DeviceProfile settings that the pod was created with (profile-config.ts). */
   madeOf?: string
 }
 

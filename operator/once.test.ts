@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest'
 import { once, whileSame } from './once.ts'
 
-describe('what was made of an object', () => {
-  it('is made once, also where it is undefined', () => {
+describe('memoization', () => {
+  it('computes once per object, even if the result is undefined', () => {
     const asked: string[] = []
     const lengthOf = once(({ name }: { name: string }) => {
       asked.push(name)
@@ -14,7 +14,7 @@ describe('what was made of an object', () => {
     expect(asked).toEqual(['a', '', 'a'])
   })
 
-  it('is made anew when another input is not the same any more', () => {
+  it('recomputes when an input or the key changes', () => {
     let made = 0
     const keep = whileSame<number>()
     const [key, nodes, others] = [{}, ['a'], ['a']]

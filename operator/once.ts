@@ -1,6 +1,6 @@
-// What was made of an object, kept for as long as the object is: nobody changes objects here, so the same one gives the same result.
+// Memoization by object identity. Keys must be immutable; a result is cached until its key is garbage-collected.
 
-/** Computes once for each object. */
+/** Calls `compute` at most once per key. */
 export function once<Key extends object, Result>(compute: (key: Key) => Result): (key: Key) => Result {
   const made = new WeakMap<Key, { readonly result: Result }>()
   return (key) => {
@@ -12,7 +12,7 @@ export function once<Key extends object, Result>(compute: (key: Key) => Result):
   }
 }
 
-/** Keeps the last result for each object, and computes it anew when one of the inputs is not the same as then. */
+/** Caches the last result per key, and recomputes it when any input differs by identity. */
 export function whileSame<Result>(): (
   key: object,
   inputs: readonly unknown[],

@@ -9,7 +9,7 @@ const campaign = { namespace: 'city', name: 'traffic', uid: 'uid-1' }
 const deleted = { uids: () => Promise.resolve([]) }
 const log = pino({ level: 'silent' })
 
-/** What the API server has under the campaign's name. */
+/** Fake API server whose `get` returns the callback's result. */
 const apiServer = (answer: () => unknown): KubeClient =>
   ({ get: async () => Promise.resolve(answer()) }) as never
 
@@ -19,11 +19,19 @@ async function hubWithCampaign(): Promise<ScriptedHub> {
   return hub
 }
 
-describe('a campaign that the operator does not know is', () => {
+describe('handleOrphan for a campaign', () => {
   it.each([
-    { name: 'dropped when there is no FederatedRound of its name', found: undefined, kept: false },
-    { name: 'dropped when that is another one', found: { metadata: { uid: 'uid-2' } }, kept: false },
-    { name: 'left alone when it is there after all', found: { metadata: { uid: 'uid-1' } }, kept: true },
+    { name: 'deletes the campaign if no FederatedRound has its name', found: undefined, kept: false },
+    {
+      name: 'deletes the campaign if the FederatedRound has a different UID',
+      found: { metadata: { uid: 'uid-2' } },
+      kept: false,
+    },
+    {
+      name: 'keeps the campaign if its FederatedRound still exists',
+      found: { metadata: { uid: 'uid-1' } },
+      kept: true,
+    },
   ])('$name', async ({ found, kept }) => {
     const hub = await hubWithCampaign()
     await handleOrphan({ client: apiServer(() => found), hub, deleted, log }, orphanKey('campaign', campaign))
@@ -31,8 +39,16 @@ describe('a campaign that the operator does not know is', () => {
   })
 
   it.each([
-    { name: 'remembered if it vanished', uids: [], records: 1 },
-    { name: 'forgotten if it was deleted while the hub was away', uids: ['uid-1'], records: 0 },
+    {
+      name: 'keeps the completion record if the FederatedRound vanished without a deletion',
+      uids: [],
+      records: 1,
+    },
+    {
+      name: 'drops the completion record if the FederatedRound was deleted during a hub outage',
+      uids: ['uid-1'],
+      records: 0,
+    },
   ])('$name', async ({ uids, records }) => {
     const hub = await hubWithCampaign()
     await hub.applyCampaign(CampaignPlan.fromPartial({ ...campaign, completion: '{}' }))
@@ -44,7 +60,7 @@ describe('a campaign that the operator does not know is', () => {
     expect(hub.completions.size).toBe(records)
   })
 
-  it('left alone when the API server does not answer: it is tried again', async () => {
+  it('keeps the campaign and throws if the API server is unreachable', async () => {
     const hub = await hubWithCampaign()
     const client = apiServer(() => {
       throw new Error('no answer')
@@ -56,16 +72,20 @@ describe('a campaign that the operator does not know is', () => {
   })
 })
 
-describe('a model that the operator does not know is', () => {
+describe('handleOrphan for a model', () => {
   it.each([
-    { name: 'reported when no EdgeModel has its name', found: undefined, reported: ['uid-1'] },
+    { name: 'reports the model if no EdgeModel has its name', found: undefined, reported: ['uid-1'] },
     {
-      name: 'reported when that has another UID',
+      name: 'reports the model if the EdgeModel has a different UID',
       found: { metadata: { uid: 'uid-2' } },
       reported: ['uid-1'],
     },
-    { name: 'not reported when the cache was behind', found: { metadata: { uid: 'uid-1' } }, reported: [] },
-  ])('$name, and stays on the hub', async ({ found, reported }) => {
+    {
+      name: 'does not report the model if the cache was stale',
+      found: { metadata: { uid: 'uid-1' } },
+      reported: [],
+    },
+  ])('$name, and keeps it on the hub', async ({ found, reported }) => {
     const hub = new ScriptedHub()
     await hub.applyModel(ModelPlan.fromPartial(campaign))
     await handleOrphan({ client: apiServer(() => found), hub, deleted, log }, orphanKey('model', campaign))

@@ -1,5 +1,5 @@
-// Tells the hub about campaigns and models whose object is gone: somebody removed its finalizer, or restored a backup of the cluster.
-// It asks the API server, because the cache may be behind.
+// Cleans up campaigns, models and pods whose custom resource is gone, after a forced finalizer removal or a cluster
+// restore. Confirms with the API server first, because the cache may be stale.
 import { LABELS } from '#crds/names.ts'
 import type { Change } from '#federation/wire/generated/tributary.ts'
 import type { DeletedCampaigns } from './deleted-campaigns.ts'
@@ -22,7 +22,7 @@ type Orphan = Pick<Change, 'namespace' | 'name' | 'uid'>
 const HANDLERS = { campaign: dropCampaign, model: reportModel, pods: deletePods }
 type OrphanKind = keyof typeof HANDLERS
 
-/** Key in the queue; names of Kubernetes hold no slash. */
+/** Work queue key. Kubernetes names cannot contain a slash. */
 export function orphanKey(
   kind: OrphanKind,
   { namespace, name, uid }: { namespace?: string | undefined; name: string; uid?: string | undefined },
@@ -30,7 +30,7 @@ export function orphanKey(
   return [kind, namespace, name, uid].join('/')
 }
 
-/** Does nothing if the object exists: then its reconciler is responsible. */
+/** Does nothing if the object still exists, because its reconciler is then responsible. */
 export async function handleOrphan(context: OrphanContext, key: Key): Promise<ReconcileResult> {
   const [kind, namespace = '', name = '', uid = ''] = key.split('/')
   await HANDLERS[kind as OrphanKind](context, { namespace, name, uid })
@@ -41,8 +41,8 @@ async function dropCampaign({ client, hub, deleted, log }: OrphanContext, orphan
   const { namespace, name, uid } = orphan
   const found = await client.get(federatedRounds, { namespace, name })
   if (found?.metadata.uid === uid) return
-  log.info(orphan, 'the FederatedRound of a campaign is gone: the hub drops the campaign')
-  // A deletion that the hub missed while it was away is still a deletion.
+  log.info(orphan, 'deleting orphaned campaign from the hub: its FederatedRound no longer exists')
+  // A regular deletion that the hub missed during an outage does not count as orphaned.
   await hub.deleteCampaign(uid, { orphaned: !(await deleted.uids()).includes(uid) })
 }
 
@@ -53,12 +53,15 @@ async function deletePods({ client, log }: OrphanContext, { namespace, uid }: Or
   const labelSelector = `${LABELS.managedBy}=tributary,${LABELS.federatedRound}=${uid}`
   for (const { metadata } of await client.listAll(pods, { namespace, labelSelector })) {
     if (metadata.deletionTimestamp !== undefined) continue
-    log.info({ namespace, pod: metadata.name, uid }, 'deleting a pod whose FederatedRound is gone')
+    log.info(
+      { namespace, pod: metadata.name, uid },
+      'deleting orphaned pod: its FederatedRound no longer exists',
+    )
     await client.delete(pods, { namespace, name: metadata.name }, { uid: metadata.uid ?? '' })
   }
 }
 
-/** The hub ignores a model that it has deleted, and logs the others. */
+/** The hub ignores the report if it has already deleted the model, and logs it otherwise. */
 async function reportModel({ client, hub }: OrphanContext, { namespace, name, uid }: Orphan): Promise<void> {
   const found = await client.get(edgeModels, { namespace, name })
   if (found?.metadata.uid !== uid) await hub.orphanModel(uid)

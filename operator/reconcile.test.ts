@@ -16,7 +16,7 @@ const SUBJECT = {
   ...{ deleting: false, finalizers: [], status: undefined },
 }
 
-/** A pass whose actions write down that they begin and end. */
+/** Runs one reconcile whose actions log their start and end. */
 async function pass(actions: Work[]) {
   const log: string[] = []
   const notes: string[] = []
@@ -35,7 +35,7 @@ async function pass(actions: Work[]) {
       log.push(`${name}…`)
       await new Promise((resolve) => setImmediate(resolve))
       running -= 1
-      if (fails) throw new Error(`${name} was refused`)
+      if (fails) throw new Error(`${name} was rejected`)
       log.push(name)
     },
   }
@@ -54,20 +54,20 @@ async function pass(actions: Work[]) {
 const many = (count: number, changes: Partial<Work> = {}): Work[] =>
   Array.from({ length: count }, (_, index) => ({ name: `pod-${index}`, kind: 'independent', ...changes }))
 
-describe('a pass over one object', () => {
-  it('does independent actions side by side, and the others each in its turn', async () => {
+describe('reconcile', () => {
+  it('runs independent actions concurrently and the others sequentially', async () => {
     const plan: Work = { name: 'plan', kind: 'alone' }
     const { log } = await pass([...many(2), plan, { name: 'b', kind: 'independent' }])
     expect(log).toEqual(['pod-0…', 'pod-1…', 'pod-0', 'pod-1', 'plan…', 'plan', 'b…', 'b'])
   })
 
-  it('does at most 16 of them at a time', async () => {
+  it('runs at most 16 actions concurrently', async () => {
     const { most, again } = await pass(many(100))
     expect(most).toBe(16)
     expect(again).toEqual({ requeueAfterMs: 15_000 })
   })
 
-  it('tries all others when one fails, says so, and comes again', async () => {
+  it('continues after an optional action fails, records an event, and then throws', async () => {
     const { log, notes, error } = await pass([
       ...many(1, { fails: true }),
       { name: 'b', kind: 'independent' },
@@ -75,24 +75,24 @@ describe('a pass over one object', () => {
       { name: 'd', kind: 'alone' },
     ])
     expect(log).toEqual(['pod-0…', 'b…', 'b', 'c…', 'd…', 'd'])
-    expect(notes).toEqual(['pod-0 was refused', 'c was refused'])
-    expect(error).toBe('Error: pod-0 was refused')
+    expect(notes).toEqual(['pod-0 was rejected', 'c was rejected'])
+    expect(error).toBe('Error: pod-0 was rejected')
   })
 
-  it('ends with a failure that others depend on', async () => {
+  it('stops when a required action fails', async () => {
     const { log, error } = await pass([{ name: 'a', kind: 'alone', fails: true }, ...many(1)])
     expect(log).toEqual(['a…'])
-    expect(error).toBe('Error: a was refused')
+    expect(error).toBe('Error: a was rejected')
   })
 
-  it('looks again after many actions, and then goes on', async () => {
+  it('requeues immediately when it reaches the action limit', async () => {
     const { log, again } = await pass([...many(1000), { name: 'last', kind: 'alone' }])
     expect(log).toHaveLength(2 * (256 + 15))
     expect(log).not.toContain('last…')
     expect(again).toEqual({ requeueAfterMs: 0 })
   })
 
-  it('does not let many that fail keep others from their turn', async () => {
+  it('does not count failed actions toward the action limit', async () => {
     const { log } = await pass([...many(300, { fails: true }), { name: 'last', kind: 'independent' }])
     expect(log).toContain('last')
   })

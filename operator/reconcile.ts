@@ -1,5 +1,5 @@
-// The frame that the three kinds share: observe, decide, write the status, tell people, act. The status is written
-// first: it says what was seen, which stays true whatever acting does.
+// The reconcile loop shared by the three kinds: observe, decide, write the status, record events, act. The status is
+// written first because it describes the observation, which holds whether or not the actions succeed.
 import type { EventFact } from './events.ts'
 import type { KubeClient } from './kube/api.ts'
 import { ensureStatus } from './kube/apply.ts'
@@ -13,7 +13,7 @@ import { sideBySide } from './side-by-side.ts'
 
 export interface Outcome<Status, Action> {
   actions?: Action[]
-  /** Absent: leave the status alone. */
+  /** If absent, the status is left unchanged. */
   status?: Status
   requeueAfterMs?: number
 }
@@ -26,9 +26,9 @@ export interface Reconciler<Seen, Status, Action> {
   decide: (seen: Seen) => Outcome<Status, Action>
   transitions: (before: Status | undefined, after: Status) => EventFact[]
   act: (action: Action, seen: Seen) => Promise<void>
-  /** Actions whose failure does not stop those after them; the pass fails all the same, and comes again. */
+  /** If an optional action fails, later actions still run. The reconcile then fails and is retried. */
   isOptional?: (action: Action) => boolean
-  /** Optional ones that need nothing of each other: where they follow each other they are done side by side. */
+  /** Independent actions are also optional, and consecutive ones run concurrently. */
   isIndependent?: (action: Action) => boolean
 }
 
@@ -37,12 +37,11 @@ export interface ReconcileContext {
   events: EventRecorder
 }
 
-/** Actions that are done side by side. */
 const AT_ONCE = 16
-/** After so many actions the pass ends and the next one begins: news does not wait until thousands of pods are made. */
+/** After this many actions the key is requeued, so that new changes do not wait for thousands of pods to be created. */
 const MOST_ACTIONS = 256
 
-/** One pass over one key. */
+/** Reconciles one key once. */
 export async function reconcile<Seen, Status extends object, Action>(
   reconciler: Reconciler<Seen, Status, Action>,
   context: ReconcileContext,
@@ -73,7 +72,7 @@ export async function reconcile<Seen, Status extends object, Action>(
       () => reconciler.act(action, seen),
       () => isOptional(action) || isIndependent(action),
     )
-  // Those that failed do not count: they would keep others from their turn.
+  // Failed actions do not count toward the limit; otherwise they could starve the remaining ones.
   const limits = { atOnce: AT_ONCE, enough: () => done >= MOST_ACTIONS }
   let isWhole = true
   for (const group of groupsOf(actions, isIndependent)) isWhole &&= await sideBySide(group, act, limits)
@@ -81,7 +80,7 @@ export async function reconcile<Seen, Status extends object, Action>(
   return { requeueAfterMs: isWhole ? requeueAfterMs : 0 }
 }
 
-/** Independent actions that follow each other are one group. Any other action is a group by itself. */
+/** Groups consecutive independent actions. Every other action gets its own group. */
 function groupsOf<Action>(
   actions: readonly Action[],
   isIndependent: (action: Action) => boolean,
@@ -96,12 +95,12 @@ function groupsOf<Action>(
   return groups
 }
 
-/** A status that the API server will never take must not stop the work that it tells of. */
+/** A status that the API server rejects as invalid must not block the actions. */
 function isInvalid(error: unknown): boolean {
   return error instanceof ApiError && error.status === 422
 }
 
-/** A failure that only the log knows is invisible to the person who asked for the work. */
+/** Records the failure as an event, because users do not see the operator's log. */
 function tellFailure<Seen, Status, Action>(
   { type, subject }: Reconciler<Seen, Status, Action>,
   { events }: ReconcileContext,

@@ -22,7 +22,7 @@ import { RESTORE_STORIES } from './testing/restore-stories.ts'
 interface Policy {
   name: string
   quote: string
-  /** Of three pods. */
+  /** How many of the three pods are admitted. */
   admitted: number
   impose: (kubectl: Kubectl, namespace: string) => Promise<unknown>
   lift: (namespace: string) => string[]
@@ -57,7 +57,7 @@ const POLICIES: Policy[] = [
   },
 ]
 
-describe('the reconcilers on an API server', () => {
+describe('reconcilers against a real API server', () => {
   let server: ApiServer
   let kubectl: Kubectl
   let world: World
@@ -77,7 +77,7 @@ describe('the reconcilers on an API server', () => {
 
   it.each([...STORIES, ...RESTORE_STORIES])('$name', ({ run }) => run(world))
 
-  it.each(POLICIES)('show that $name rejects pods, until it is lifted', async (policy) => {
+  it.each(POLICIES)('reports PodsRejected until $name stops rejecting pods', async (policy) => {
     const makeNamespace = async (name: string): Promise<void> => {
       await world.makeNamespace(name)
       await policy.impose((args, manifest) => kubectl([`--namespace=${name}`, ...args], manifest), name)
@@ -97,10 +97,10 @@ describe('the reconcilers on an API server', () => {
       const all = await running.client.listAll(events, { namespace })
       expect(all.find(({ reason }) => reason === 'ActionFailed')?.note).toContain(policy.quote)
       running.hub.endRound(namespace)
-      await until('round 2 is shown', async () => (await getRound(running))?.status?.round === 2)
+      await until('the status shows round 2', async () => (await getRound(running))?.status?.round === 2)
       expect(await ready()).toEqual(rejected)
       await kubectl([`--namespace=${namespace}`, ...policy.lift(namespace)])
-      await until('it is Ready', async () => (await ready())?.status === 'True')
+      await until('the campaign is Ready', async () => (await ready())?.status === 'True')
       expect(await podsOf(running)).toHaveLength(3)
     })
   })
@@ -112,7 +112,7 @@ function worldOf(server: ApiServer, kubectl: Kubectl): World {
     client,
     makeNamespace: async (name) => {
       await client.create(namespaces, { apiVersion: 'v1', kind: 'Namespace', metadata: { name } })
-      // Without a controller manager nobody makes the account that pods are admitted with.
+      // There is no controller manager to create the default service account, which pod admission requires.
       await kubectl(['create', 'serviceaccount', 'default', `--namespace=${name}`])
     },
     apply: async (manifest) => {

@@ -1,4 +1,4 @@
-// The three kinds as the Kubernetes layer sees them: specs and statuses arrive as the API server validated them.
+// Resource types of the three custom kinds. Specs and statuses are trusted as validated by the API server.
 import type { DeviceProfileSpec, DeviceProfileStatus } from '#crds/device-profile.ts'
 import type { EdgeModelSpec, EdgeModelStatus } from '#crds/edge-model.ts'
 import type { FederatedRoundSpec, FederatedRoundStatus } from '#crds/federated-round.ts'

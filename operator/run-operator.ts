@@ -1,4 +1,4 @@
-// The operator: one controller a kind, and the hub's word about what changed. Only the leader reconciles.
+// Runs the leader's controllers, one per kind and one for orphans, triggered by cache changes and hub notifications.
 import type { Registry } from 'prom-client'
 import { allOf } from './caches.ts'
 import type { Caches } from './caches.ts'
@@ -30,7 +30,7 @@ export interface OperatorOptions {
   client: KubeClient
   hub: HubClient
   podSettings: PodSettings
-  /** Absent: sensors are not listened to. On one machine their data sets are files. */
+  /** If absent, no collectors are created. Local runs read sensor data sets from files. */
   collectors?: Omit<CollectorPods, 'pods'> | undefined
   installation: Installation
   /** Name of this replica, for events. */
@@ -42,10 +42,10 @@ export interface OperatorOptions {
   registry: Registry
 }
 
-/** At most, between two passes over one object that everything changes all the time. */
+/** Maximum pause between two reconciles of an object that changes constantly. */
 const LONGEST_REST_MS = 250
 
-/** No watch reports that a quota was raised, so a failed pass is retried at least this often. */
+/** No watch reports that a quota was raised, so a failed reconcile is retried at least this often. */
 const LONGEST_BACK_OFF_MS = 60_000
 
 interface Running {
@@ -53,7 +53,7 @@ interface Running {
   controller: Controller
 }
 
-/** Reconciles until the leadership is lost or `stop` is called. */
+/** Reconciles until leadership is lost or `stop` is called. */
 export async function lead(
   options: OperatorOptions,
   caches: Caches,
@@ -100,7 +100,7 @@ export async function lead(
     orphans: orphans.queue,
   }
   const unsubscribe = wakeOnChanges(caches, queues)
-  // Ends before the leadership does: the lease is given back only when nothing works under it any more.
+  // Aborted before leadership ends: the lease is released only after all work has stopped.
   const stopping = new AbortController()
   const watching = options.hub.watch(wakeOnNews(caches, queues), AbortSignal.any([signal, stopping.signal]))
   return {

@@ -4,45 +4,45 @@ import { matches } from './selector.ts'
 const labels = { zone: 'a', tier: 'edge' }
 
 it.each([
-  { name: 'everything when absent', selector: undefined, want: true },
-  { name: 'everything when empty', selector: {}, want: true },
-  { name: 'an equal label', selector: { matchLabels: { zone: 'a' } }, want: true },
-  { name: 'not another value', selector: { matchLabels: { zone: 'b' } }, want: false },
+  { name: 'an absent selector matches everything', selector: undefined, want: true },
+  { name: 'an empty selector matches everything', selector: {}, want: true },
+  { name: 'matchLabels matches an equal value', selector: { matchLabels: { zone: 'a' } }, want: true },
+  { name: 'matchLabels rejects a different value', selector: { matchLabels: { zone: 'b' } }, want: false },
   {
-    name: 'not when one of two differs',
+    name: 'matchLabels requires every label to match',
     selector: { matchLabels: { zone: 'a', tier: 'cloud' } },
     want: false,
   },
   {
-    name: 'In',
+    name: 'In matches a listed value',
     selector: { matchExpressions: [{ key: 'zone', operator: 'In' as const, values: ['a', 'b'] }] },
     want: true,
   },
   {
-    name: 'not In for a missing label',
+    name: 'In rejects a missing label',
     selector: { matchExpressions: [{ key: 'x', operator: 'In' as const, values: ['a'] }] },
     want: false,
   },
   {
-    name: 'NotIn for a missing label',
+    name: 'NotIn matches a missing label',
     selector: { matchExpressions: [{ key: 'x', operator: 'NotIn' as const, values: ['a'] }] },
     want: true,
   },
   {
-    name: 'not NotIn for a listed value',
+    name: 'NotIn rejects a listed value',
     selector: { matchExpressions: [{ key: 'zone', operator: 'NotIn' as const, values: ['a'] }] },
     want: false,
   },
   {
-    name: 'Exists',
+    name: 'Exists matches an existing label',
     selector: { matchExpressions: [{ key: 'zone', operator: 'Exists' as const }] },
     want: true,
   },
   {
-    name: 'not DoesNotExist',
+    name: 'DoesNotExist rejects an existing label',
     selector: { matchExpressions: [{ key: 'zone', operator: 'DoesNotExist' as const }] },
     want: false,
   },
-])('matches $name', ({ selector, want }) => {
+])('label selector: $name', ({ selector, want }) => {
   expect(matches(selector, labels)).toBe(want)
 })

@@ -3,7 +3,7 @@ import type { LabelSelector } from '#crds/kubernetes.ts'
 
 type Labels = Readonly<Record<string, string>>
 
-/** True when the labels meet every requirement. An empty or absent selector matches everything. */
+/** An empty or absent selector matches everything. */
 export function matches(selector: LabelSelector | undefined, labels: Labels): boolean {
   if (!selector) return true
   const equal = Object.entries(selector.matchLabels ?? {}).every(([key, value]) => labels[key] === value)

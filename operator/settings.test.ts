@@ -8,8 +8,8 @@ const required = {
   TRIBUTARY_EDGE_AGENT_IMAGE: 'tributary/edge-agent',
 }
 
-describe('the lease of the operator', () => {
-  it('is as patient as those of K3s unless told otherwise', () => {
+describe('lease settings', () => {
+  it('defaults to the lease timings of K3s', () => {
     expect(operatorEnvironment(required)).toMatchObject({
       TRIBUTARY_LEASE_DURATION_SECONDS: 45,
       TRIBUTARY_LEASE_RENEW_DEADLINE_SECONDS: 30,
@@ -19,40 +19,42 @@ describe('the lease of the operator', () => {
 
   it.each([
     {
-      name: 'a deadline that is not shorter than the lease',
+      name: 'a renew deadline that is not shorter than the lease duration',
       set: { TRIBUTARY_LEASE_DURATION_SECONDS: '30' },
-      says: 'TRIBUTARY_LEASE_RENEW_DEADLINE_SECONDS: is 30, expected less than TRIBUTARY_LEASE_DURATION_SECONDS, which is 30',
+      error:
+        'TRIBUTARY_LEASE_RENEW_DEADLINE_SECONDS: is 30, expected less than TRIBUTARY_LEASE_DURATION_SECONDS, which is 30',
     },
     {
-      name: 'attempts as far apart as the deadline',
+      name: 'a retry period that is not shorter than the renew deadline',
       set: { TRIBUTARY_LEASE_RETRY_PERIOD_SECONDS: '30' },
-      says: 'TRIBUTARY_LEASE_RETRY_PERIOD_SECONDS="30": is 30, expected less than TRIBUTARY_LEASE_RENEW_DEADLINE_SECONDS, which is 30',
+      error:
+        'TRIBUTARY_LEASE_RETRY_PERIOD_SECONDS="30": is 30, expected less than TRIBUTARY_LEASE_RENEW_DEADLINE_SECONDS, which is 30',
     },
-  ])('refuses $name', ({ set, says }) => {
-    expect(() => operatorEnvironment({ ...required, ...set })).toThrow(says)
+  ])('rejects $name', ({ set, error }) => {
+    expect(() => operatorEnvironment({ ...required, ...set })).toThrow(error)
   })
 })
 
-describe('what the chart says of collectors', () => {
+describe('collector settings', () => {
   const read = (text?: string) => {
     const given = text === undefined ? {} : { TRIBUTARY_COLLECTOR: text }
     return operatorEnvironment({ ...required, ...given }).TRIBUTARY_COLLECTOR
   }
 
   it.each([undefined, 'null', '{}'])(
-    'has its defaults where the values are of an older chart: %s',
+    'uses the defaults if an older chart sets no collector values: %s',
     (text) => {
       expect(read(text)).toMatchObject({ storePath: '/var/lib/tributary-readings', hostNetwork: true })
     },
   )
 
-  it('is taken as it is', () => {
+  it('passes valid collector values through unchanged', () => {
     expect(read('{"hostNetwork":false,"tolerations":[]}')).toMatchObject({
       ...{ hostNetwork: false, tolerations: [] },
     })
   })
 
-  it.each(['{', '{"storePath":"../x"}', '{"ports":[80]}'])('is refused where it is wrong: %s', (text) => {
+  it.each(['{', '{"storePath":"../x"}', '{"ports":[80]}'])('rejects invalid collector values: %s', (text) => {
     expect(() => read(text)).toThrow('TRIBUTARY_COLLECTOR')
   })
 })

@@ -1,5 +1,5 @@
-// The settings that the chart puts into the environment, read and checked once. Errors name the variable, what it
-// holds and what would be right.
+// Parses and validates the environment variables that the chart sets. Errors name the variable, its value and what was
+// expected.
 import { z } from 'zod'
 import { HOST_PATH } from '#crds/kubernetes.ts'
 import { CollectorSettings } from './collector-settings.ts'
@@ -17,11 +17,11 @@ const shared = {
   POD_NAMESPACE: z.string().min(1, 'expected the namespace of the installation'),
   TRIBUTARY_LOG_LEVEL: z.enum(LOG_LEVELS).default('info'),
   TRIBUTARY_HEALTH_PORT: port.default(8080),
-  /** A kubeconfig for running outside of a cluster; absent: the pod's service account. */
+  /** For running outside a cluster. If absent, the pod's service account is used. */
   KUBECONFIG: z.string().optional(),
 }
 
-/** The values of an older chart have none: null. */
+/** Values from an older chart lack this setting and yield `null`, which is treated as `{}`. */
 function jsonOf(text: string, context: z.RefinementCtx): unknown {
   try {
     return (JSON.parse(text) as unknown) ?? {}
@@ -36,12 +36,12 @@ const seconds = z.coerce.number().int().min(1).max(3600)
 const OperatorSettings = z.object({
   ...shared,
   POD_NAME: z.string().min(1, 'expected the name of this pod'),
-  /** Address under which edge nodes reach the hub. */
+  /** Address at which edge nodes reach the hub. */
   TRIBUTARY_HUB_ADDRESS: address,
   /** Set by Kubernetes for the Service tributary-hub; absent outside of a cluster. */
   TRIBUTARY_HUB_SERVICE_HOST: z.string().optional(),
   TRIBUTARY_HUB_SERVICE_PORT: z.string().optional(),
-  /** HTTP proxy that edge nodes take to the hub; given on to their pods. Empty: none. */
+  /** HTTP proxy between edge nodes and the hub, passed to edge pods. Empty for none. */
   TRIBUTARY_EDGE_PROXY: z.string().default(''),
   TRIBUTARY_EDGE_AGENT_IMAGE: z.string().min(1, 'expected an image reference'),
   TRIBUTARY_EDGE_AGENT_PULL_POLICY: z.enum(['Always', 'IfNotPresent', 'Never']).default('IfNotPresent'),
@@ -49,24 +49,24 @@ const OperatorSettings = z.object({
     .string()
     .regex(HOST_PATH, 'expected an absolute path on edge nodes')
     .default('/var/lib/tributary-campaigns'),
-  /** Of the agents, on their nodes. */
+  /** Port on which the agents listen on their nodes. */
   TRIBUTARY_AGENT_PORT: port.default(8000),
-  /** Set if the agents use TLS: holds their tls.crt and ca.crt, for collectors. */
+  /** Set if the agents use TLS. Contains their tls.crt and ca.crt, for collectors. */
   TRIBUTARY_AGENT_TLS_FOLDER: z.string().min(1).optional(),
-  /** Set if the agents require tokens: holds the file inference, for collectors. */
+  /** Set if the agents require tokens. Contains the token file `inference`, for collectors. */
   TRIBUTARY_AGENT_TOKENS_FOLDER: z.string().min(1).optional(),
-  /** The chart's values `collector`. */
+  /** The chart's `collector` values, as JSON. */
   TRIBUTARY_COLLECTOR: z.string().default('{}').transform(jsonOf).pipe(CollectorSettings),
   TRIBUTARY_DEPLOYMENT_NAME: z.string().default('tributary-operator'),
   TRIBUTARY_TOKEN_FILE: z.string().default('/var/run/secrets/tributary/token'),
   TRIBUTARY_REQUEST_TIMEOUT_SECONDS: seconds.default(60),
-  // As long as those of K3s' own controllers, which live with a server on an SD card.
+  // Same timings as K3s' own controllers, which tolerate an API server on an SD card.
   TRIBUTARY_LEASE_DURATION_SECONDS: seconds.default(45),
   TRIBUTARY_LEASE_RENEW_DEADLINE_SECONDS: seconds.default(30),
   TRIBUTARY_LEASE_RETRY_PERIOD_SECONDS: seconds.default(2),
 })
 
-/** Each must be shorter than the one before, or two operators could lead at once, or none for long. */
+/** Each must be shorter than the previous one; otherwise there could be two leaders, or none for a long time. */
 const LEASE_TIMES = [
   'TRIBUTARY_LEASE_DURATION_SECONDS',
   'TRIBUTARY_LEASE_RENEW_DEADLINE_SECONDS',
@@ -84,7 +84,7 @@ const OperatorEnvironment = OperatorSettings.superRefine((settings, context) => 
 export type OperatorEnvironment = z.output<typeof OperatorEnvironment>
 
 export const DEFAULT_ORPHAN_GRACE_SECONDS = 3600
-/** 24 days: a timer of Node.js cannot wait for 25. */
+/** Node.js timers overflow just below 25 days. */
 export const LONGEST_ORPHAN_GRACE_SECONDS = 24 * 86_400
 
 const allowedSource = z
@@ -101,11 +101,11 @@ const HubEnvironment = z.object({
   TRIBUTARY_TLS_FOLDER: z.string(),
   TRIBUTARY_SIGNING_FOLDER: z.string(),
   TRIBUTARY_DATA_FOLDER: z.string(),
-  /** Credentials of the servers that versions are copied to. */
+  /** Credentials for the servers that versions are exported to. */
   TRIBUTARY_PUBLISHING_FOLDER: z.string().optional(),
-  /** Not TRIBUTARY_HUB_PORT: Kubernetes sets that one for the Service tributary-hub. */
+  /** Not named TRIBUTARY_HUB_PORT, because Kubernetes sets that variable for the Service tributary-hub. */
   TRIBUTARY_LISTEN_PORT: port.default(8443),
-  /** Separated by spaces. Empty: none. */
+  /** Space-separated. An empty value allows no sources. */
   TRIBUTARY_ALLOWED_SOURCES: z
     .string()
     .default(ALL_SOURCES)

@@ -1,4 +1,4 @@
-// Metrics as statuses show them, pure: sorted by name and rounded, so that equal facts give equal bytes.
+// Sorts metrics by name and rounds them for a status, so that equal values serialize identically.
 
 export function shownMetrics(metrics: Readonly<Record<string, number>>): Record<string, number> {
   return Object.fromEntries(

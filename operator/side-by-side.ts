@@ -1,9 +1,9 @@
-// Work on many things, a few at a time.
+// Processes items with bounded concurrency.
 
 /**
- * Returns whether all were begun.
- * @param work handles its errors itself
- * @param enough once true, nothing further begins
+ * Returns whether every item was started.
+ * @param work must handle its own errors
+ * @param shouldStop once it returns true, no more items are started
  */
 export async function sideBySide<Item>(
   items: readonly Item[],

@@ -1,6 +1,6 @@
-// JSON whose text depends on the value alone, for digests and comparisons.
+// Canonical JSON for digests and comparisons.
 
-/** The API server does not keep the order of keys. */
+/** Sorts object keys, so that the text does not depend on their order. */
 export function toSortedJson(value: object): string {
   return JSON.stringify(value, (_key, entry: unknown) =>
     typeof entry !== 'object' || entry === null || Array.isArray(entry)

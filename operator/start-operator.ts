@@ -1,4 +1,4 @@
-// Brings the operator up in order: trust first (the hub's pod waits for it), then the lease, then reconciling.
+// Starts the operator in order: keys and certificates (the hub's pod waits for them), leader election, controllers.
 import { hostname } from 'node:os'
 import type { Registry } from 'prom-client'
 import { parseHubAddress } from '#federation/wire/endpoint.ts'
@@ -28,7 +28,7 @@ export interface Process {
 }
 
 export interface RunningOperator {
-  /** Resolves with the reason when the leadership is lost: nothing more is written and the process should end. */
+  /** Resolves with the reason when leadership is lost. Writes have stopped by then, and the process should exit. */
   lost: Promise<string>
   stop: () => Promise<void>
 }
@@ -50,7 +50,7 @@ export async function startOperator(
     deployment: environment.TRIBUTARY_DEPLOYMENT_NAME,
     now: clock.now(),
   })
-  // Known as soon as the caches are there; the first calls come later.
+  // Set once the caches have started, which is before the first hub call.
   const known: { caches?: Caches } = {}
   const hub = createControlClient(
     {
@@ -62,7 +62,7 @@ export async function startOperator(
       },
       random,
       onTrouble: (message) => {
-        log.warn({ message }, 'change stream of the hub interrupted')
+        log.warn({ message }, 'hub change stream interrupted; reconnecting')
       },
     },
     () => clock.now(),
@@ -92,7 +92,7 @@ async function elect(
 ): Promise<RunningOperator> {
   const { client, clock, random, log, metrics, registry } = options
   const synced = () =>
-    allOf(watches.caches).every((cache) => cache.synced) ? undefined : 'caches are not complete'
+    allOf(watches.caches).every((cache) => cache.synced) ? undefined : 'caches have not synced'
   const health = await startHealthServer({
     port: environment.TRIBUTARY_HEALTH_PORT,
     registry,
@@ -157,7 +157,7 @@ function podSettings(environment: OperatorEnvironment, hubCertificateAuthority: 
   }
 }
 
-/** Inside the cluster through the Service's address, which needs no DNS; outside by the address that edge nodes use. */
+/** In a cluster, uses the Service's IP address, which needs no DNS. Otherwise uses the address that edge nodes use. */
 function hubAddress(environment: OperatorEnvironment): { host: string; port: number } {
   const { TRIBUTARY_HUB_SERVICE_HOST: host, TRIBUTARY_HUB_SERVICE_PORT: port } = environment
   return host && port ? { host, port: Number(port) } : parseHubAddress(environment.TRIBUTARY_HUB_ADDRESS)

@@ -1,11 +1,11 @@
-// Whether a node takes a new pod of ours, as the scheduler sees it; pure.
+// Predicts whether the scheduler would place one of our pods on a node. Pure.
 import type { Taint, Toleration } from './kube/resources.ts'
 import type { NodeView } from './objects.ts'
 
-/** The kubelet sets it. */
+/** Node label set by the kubelet. */
 const OPERATING_SYSTEM = 'kubernetes.io/os'
 
-/** Why not, as a sentence; undefined when it does. A node that is not Ready is not judged here. */
+/** Returns why the pod cannot be scheduled on the node, or undefined if it can. Does not check node readiness. */
 export function refusalOf(
   { labels, unschedulable, taints }: NodeView,
   tolerations: readonly Toleration[],
@@ -17,7 +17,7 @@ export function refusalOf(
   return taint && `the node has the taint ${textOf(taint)}, which spec.template.tolerations does not tolerate`
 }
 
-/** As kubectl writes it. */
+/** Uses kubectl's key=value:effect notation. */
 function textOf({ key, value = '', effect }: Taint): string {
   return `${key}${value === '' ? '' : `=${value}`}:${effect}`
 }

@@ -17,10 +17,10 @@ function viewOf(status: Pod['status']): { reason: string; message: string } {
   return { reason, message }
 }
 
-describe('what stands in the way of a pod', () => {
+describe('toPodView', () => {
   it.each([
     {
-      name: 'nothing, while its containers are made',
+      name: 'no problem while containers are being created',
       status: {
         initContainerStatuses: [waiting('prepare-folder', 'ContainerCreating')],
         containerStatuses: [waiting('train', 'PodInitializing')],
@@ -28,12 +28,12 @@ describe('what stands in the way of a pod', () => {
       want: { reason: '', message: '' },
     },
     {
-      name: 'an image that cannot be had',
+      name: 'an image pull failure',
       status: { containerStatuses: [waiting('train', 'ImagePullBackOff', 'no such image')] },
       want: { reason: 'ImagePullBackOff', message: 'no such image' },
     },
     {
-      name: 'a folder that was refused, in the words of the container that did',
+      name: 'a crash-looping init container with its termination message',
       status: {
         initContainerStatuses: [
           {
@@ -46,12 +46,12 @@ describe('what stands in the way of a pod', () => {
       want: { reason: 'CrashLoopBackOff', message: 'back-off 10s — /campaigns/x belongs to user 1000' },
     },
     {
-      name: 'nothing, when its work is done',
+      name: 'no problem for a container that exited successfully',
       status: { containerStatuses: [{ name: 'train', state: { terminated: { exitCode: 0 } } }] },
       want: { reason: '', message: '' },
     },
     {
-      name: 'a container that has just failed, in its own words',
+      name: 'a container that just failed, with its termination message',
       status: {
         containerStatuses: [
           {
@@ -63,14 +63,14 @@ describe('what stands in the way of a pod', () => {
       want: { reason: 'Error', message: 'bad setting' },
     },
     {
-      name: 'a container that was ended without a word',
+      name: 'the exit code of a container that was killed without a message',
       status: {
         containerStatuses: [{ name: 'train', state: { terminated: { exitCode: 137, reason: 'OOMKilled' } } }],
       },
       want: { reason: 'OOMKilled', message: 'exit code 137' },
     },
     {
-      name: 'no node that would take it',
+      name: 'an unschedulable pod',
       status: {
         conditions: [
           { type: 'PodScheduled', status: 'False' as const, reason: 'Unschedulable', message: 'no memory' },
@@ -78,24 +78,24 @@ describe('what stands in the way of a pod', () => {
       },
       want: { reason: 'Unschedulable', message: 'no memory' },
     },
-  ])('is $name', ({ status, want }) => {
+  ])('reports $name', ({ status, want }) => {
     expect(viewOf(status)).toEqual(want)
   })
 })
 
-describe('what stays in memory', () => {
+describe('cache trimming', () => {
   const beat = (status: 'True' | 'False', heartbeat: string): Node => ({
     ...{ apiVersion: 'v1', kind: 'Node', metadata: { name: 'a', resourceVersion: heartbeat } },
     status: { conditions: [{ type: 'Ready', status, lastTransitionTime: '2026-01-01T00:00:00Z' }] },
   })
 
-  it('is the same node until more than its heartbeat changes', () => {
+  it('reuses the cached node if only its heartbeat changed', () => {
     const known = smallNode(beat('True', '1'))
     expect(smallNode(beat('True', '2'), known)).toBe(known)
     expect(nodeView(smallNode(beat('False', '3'), known)).ready).toBe('False')
   })
 
-  it('is the same spec until its generation changes', () => {
+  it('reuses the cached spec until the generation changes', () => {
     const round = (generation: number, phase: string) => ({
       ...{ apiVersion: 'v1', kind: 'FederatedRound', metadata: { name: 'a', generation, managedFields: [] } },
       ...{ spec: { rounds: generation }, status: { phase } },
@@ -109,7 +109,7 @@ describe('what stays in memory', () => {
   })
 })
 
-describe('what stays of a node in memory', () => {
+describe('trimNode', () => {
   const node = (...taints: [key: string, effect: string][]): Node => ({
     apiVersion: 'v1',
     kind: 'Node',
@@ -119,7 +119,7 @@ describe('what stays of a node in memory', () => {
     },
   })
 
-  it('are the taints that keep pods away, but for what its condition says', () => {
+  it('keeps only blocking taints that do not mirror a node condition', () => {
     const tainted = node(
       ['dedicated', 'NoSchedule'],
       ['nicer-elsewhere', 'PreferNoSchedule'],
@@ -131,7 +131,7 @@ describe('what stays of a node in memory', () => {
     expect(nodeView(tainted).taints).toEqual(taints)
   })
 
-  it('is no empty list of them', () => {
+  it('omits an empty taint list', () => {
     expect(smallNode(node(['nicer-elsewhere', 'PreferNoSchedule'])).spec?.taints).toBeUndefined()
   })
 })

@@ -1,4 +1,4 @@
-// From Kubernetes objects to the small views that decisions read, pure.
+// Trims Kubernetes objects for the caches and converts them to the views that reconcilers read. Pure.
 import { COMPONENTS, LABELS } from '#crds/names.ts'
 import { withFiles } from '#crds/readings.ts'
 import { isTrue } from './conditions.ts'
@@ -10,7 +10,10 @@ import type { DataProfile, EdgeControllerView, NodeView, Observed, PodView } fro
 import { once } from './once.ts'
 import type { CustomResource, DeviceProfileResource, FederatedRoundResource } from './resources.ts'
 
-/** What stays of our kinds in memory. A spec stays the same object until somebody changes it: so does what was made of it. */
+/**
+ * Trims a custom resource for the cache. The spec keeps its identity within a generation, so memoized results stay
+ * valid.
+ */
 export function smallResource<T extends CustomResource<unknown, unknown>>(resource: T, known?: T): T {
   const isSame = known !== undefined && known.metadata.generation === resource.metadata.generation
   return { ...withoutManagedFields(resource), ...(isSame && { spec: known.spec }) }
@@ -33,7 +36,7 @@ export function observedOf<Spec, Status>(resource: CustomResource<Spec, Status>)
   }
 }
 
-/** @param readingsFolder where collectors keep what sensors say */
+/** @param readingsDir the directory in which collectors store sensor readings */
 export function dataProfileOf(resource: DeviceProfileResource, readingsFolder?: string): DataProfile {
   const profile = observedOf(resource)
   return { ...profile, spec: withFiles(profile, readingsFolder) }
@@ -55,15 +58,15 @@ export const nodeView = once((node: Node): NodeView => {
   }
 })
 
-/** Of all nodes: the same array until one of them changes. */
+/** Returns the same array until a node changes. */
 export const nodeViews = once((nodes: readonly Node[]): readonly NodeView[] => nodes.map(nodeView))
 
-/** Kubernetes sets these by the node's condition and removes them a moment later than that is well again. */
+/** These taints mirror the node's state, but Kubernetes removes them with a delay after the node recovers. */
 const TAINTS_OF_CONDITION = new Set(
   ['not-ready', 'unreachable', 'unschedulable'].map((name) => `node.kubernetes.io/${name}`),
 )
 
-/** Undefined when there are none: of thousands of nodes the empty lists would stay in memory. */
+/** Returns undefined instead of an empty list, to save memory with thousands of nodes. */
 function taintsOf(node: Node): Taint[] | undefined {
   const taints = node.spec?.taints?.filter(
     ({ key, effect }) => effect !== 'PreferNoSchedule' && !TAINTS_OF_CONDITION.has(key),
@@ -72,7 +75,7 @@ function taintsOf(node: Node): Taint[] | undefined {
   return taints.map(({ key, value, effect }) => ({ key, value, effect }))
 }
 
-/** What stays of a Node in memory. Heartbeats change nothing of that. */
+/** Trims a Node for the cache. Returns the cached object if only the heartbeat changed. */
 export function smallNode(node: Node, known?: Node): Node {
   if (known && isSameNode(known, node)) return known
   const ready = node.status?.conditions?.filter((condition) => condition.type === 'Ready')
@@ -96,7 +99,7 @@ function isSameNode(a: Node, b: Node): boolean {
   return JSON.stringify(nodeView(a)) === JSON.stringify(nodeView(b))
 }
 
-/** What stays of a pod in memory. */
+/** Trims a Pod for the cache. */
 export function smallPod(pod: Pod): Pod {
   const { name, namespace, uid, resourceVersion, labels, ownerReferences } = pod.metadata
   const { creationTimestamp, deletionTimestamp } = pod.metadata
@@ -118,13 +121,13 @@ export function smallPod(pod: Pod): Pod {
   }
 }
 
-/** Of a pod that the operator made. A fleet's healthy collectors would only take memory. */
+/** Trims an operator-created pod for the cache. Drops healthy collector pods to save memory. */
 export function madePod(pod: Pod): Pod | undefined {
   const isCollector = pod.metadata.labels?.[LABELS.component] === COMPONENTS.collector
   return isCollector && podView(pod).reason === '' ? undefined : smallPod(pod)
 }
 
-/** Without its status, which changes with each of its pods: the same object until the rest changes. */
+/** Drops the status, which changes with every pod, and returns the cached object if nothing else changed. */
 export function smallDaemonSet(daemonSet: DaemonSet, known?: DaemonSet): DaemonSet {
   const { apiVersion, kind, metadata, spec } = daemonSet
   const { name, namespace, uid, labels, annotations, ownerReferences } = metadata
@@ -152,7 +155,7 @@ export const podView = once((pod: Pod): PodView => {
 
 export const trainingPodView = once((pod: Pod): PodView => ({ ...podView(pod), madeOf: madeOf(pod) }))
 
-/** The pod of an edge controller: whose it is stands in its labels, which nobody changes. */
+/** Reads the zone and epoch from the pod's labels, which never change. */
 export function edgeControllerView(pod: Pod): EdgeControllerView {
   const labels = pod.metadata.labels ?? {}
   return { ...podView(pod), zone: labels[LABELS.zone] ?? '', epoch: Number(labels[LABELS.epoch] ?? 0) }
@@ -163,16 +166,16 @@ interface Trouble {
   message: string
 }
 
-/** The way of all pods, not a trouble. */
+/** Waiting reasons of a normal startup. */
 const STARTING = new Set(['ContainerCreating', 'PodInitializing'])
 
-/** Of the container that stands in the way: one that prepares the pod comes first. */
+/** Returns the first container problem, checking init containers first. */
 function containerTrouble({ status }: Pod): Trouble | undefined {
   const all = [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])]
   return all.map(troubleOf).find((trouble) => trouble !== undefined)
 }
 
-/** A container that failed is in trouble from that moment on, not only once it is waited with its next start. */
+/** Reports a failed container as soon as it exits, without waiting for CrashLoopBackOff. */
 function troubleOf(status: ContainerStatus): Trouble | undefined {
   const { waiting, terminated } = status.state ?? {}
   if (terminated && terminated.exitCode !== 0) {
@@ -193,7 +196,7 @@ function schedulingTrouble(pod: Pod): Trouble | undefined {
   return { reason: scheduled.reason ?? 'Unschedulable', message: scheduled.message ?? '' }
 }
 
-/** The node that the pod was made for, also before the scheduler has bound it. */
+/** The pod's target node, even before the scheduler has bound it. */
 function intendedNode(pod: Pod): string {
   if (pod.spec?.nodeName) return pod.spec.nodeName
   const affinity = pod.spec?.affinity as NodeNameAffinity | undefined

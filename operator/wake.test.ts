@@ -25,7 +25,7 @@ function queueOf(kind: string): WorkQueue {
   return { add, addAfter } as Partial<WorkQueue> as WorkQueue
 }
 
-/** What it wakes, sorted. */
+/** Applies a change to a cache and returns the enqueued keys, sorted. */
 function put(
   kind: Kind,
   name: string,
@@ -62,7 +62,7 @@ function round(name: string, profile: string, more: object = {}, changes: object
   put('campaigns', name, { spec, ...changes })
 }
 
-describe('what gets a pass', () => {
+describe('enqueueing on changes', () => {
   beforeEach(() => {
     const cache = () =>
       new Cache<KubeObject>((error) => {
@@ -95,34 +95,38 @@ describe('what gets a pass', () => {
     wakeOnChanges(caches as unknown as Caches, queues)
   })
 
-  it('is everything at first', () => {
+  it('enqueues every object at startup', () => {
     expect(woken).toHaveLength(9)
   })
 
   it.each([
-    { name: 'selects it', labels: { site: 'north' }, want: ['campaign city/north-1', 'profile city/north'] },
     {
-      name: 'selects it by several labels',
+      name: 'the objects that select the node',
+      labels: { site: 'north' },
+      want: ['campaign city/north-1', 'profile city/north'],
+    },
+    {
+      name: 'the objects that select the node by several labels',
       labels: { site: 'north', fast: 'yes' },
       want: ['campaign city/north-1', 'campaign city/north-picky', 'profile city/north'],
     },
-    { name: 'serves on it', labels: { serves: 'yes' }, want: ['model city/digits'] },
+    { name: 'the model that is served on the node', labels: { serves: 'yes' }, want: ['model city/digits'] },
     {
-      name: 'may place an edge controller on it',
+      name: 'the campaign that may run an edge controller on the node',
       labels: { zone: 'a' },
       want: ['campaign city/south-zoned'],
     },
-    { name: 'is nothing to it', labels: { site: 'east' }, want: [] },
-  ])('after a change of a node is what $name, and no ended campaign', ({ labels, want }) => {
+    { name: 'nothing for an unselected node', labels: { site: 'east' }, want: [] },
+  ])('on a node change, enqueues $name and skips finished campaigns', ({ labels, want }) => {
     expect(put('nodes', 'a', label(labels))).toEqual(want)
   })
 
-  it('after a label holds a node is the model that it serves', () => {
+  it('enqueues the served model when a node gets the hold label', () => {
     put('nodes', 'a', label({ serves: 'yes' }))
     expect(put('nodes', 'a', label({ serves: 'yes', [HOLD_LABEL]: '' }))).toEqual(['model city/digits'])
   })
 
-  it('is also what selected the node before', () => {
+  it('enqueues the objects that selected a node before its labels changed', () => {
     put('nodes', 'a', label({ site: 'north' }))
     expect(put('nodes', 'a', label({}))).toEqual(['campaign city/north-1', 'profile city/north'])
     expect(put('nodes', 'a', label({ other: 'x' }))).toEqual([])
@@ -134,14 +138,14 @@ describe('what gets a pass', () => {
       ...{ kind: 'models', name: 'digits', own: 'model city/digits' },
       campaigns: ['north-1', 'north-picky', 'south-1', 'south-zoned'],
     },
-  ])('after a change in $kind are the campaigns that name it, but not for its status', (given) => {
+  ])('enqueues the referencing campaigns on a spec change in $kind, but not on a status change', (given) => {
     const { kind, name, own, campaigns } = given
     const change = () => put(kind, name, { metadata: { name, generation: 2 } })
     expect(change()).toEqual([...campaigns.map((campaign) => `campaign city/${campaign}`), own])
     expect(change()).toEqual([own])
   })
 
-  it('after a campaign begins or ends is also the model that trains again by itself', () => {
+  it('enqueues a model with automatic retraining when a campaign starts or finishes', () => {
     const retraining = (name: string) => ({
       retraining: { federatedRoundRef: { name }, schedule: '0 2 * * *' },
     })
@@ -156,7 +160,7 @@ describe('what gets a pass', () => {
     ])
   })
 
-  it('after a change of a pod is its campaign: soon, and at once when the pod has gone', () => {
+  it('enqueues the owning campaign after a delay when a pod changes, and immediately when it is deleted', () => {
     const ownerReferences = [{ apiVersion: 'v1', kind: 'FederatedRound', name: 'north-1', uid: 'north-1' }]
     const metadata = { name: 'pod', ownerReferences }
     expect(put('pods', 'pod', { metadata })).toEqual(['campaign city/north-1 later'])
@@ -166,7 +170,7 @@ describe('what gets a pass', () => {
     expect(wokenBy(drop)).toEqual(['campaign city/north-1'])
   })
 
-  it('after news of collectors is their profile, soon', () => {
+  it('enqueues a profile after a delay when its collectors change', () => {
     const news = wakeOnNews(caches as unknown as Caches, queues)
     const change = { kind: ChangeKind.PROFILE, namespace: 'city', name: '', uid: 'north' }
     const soon = ['profile city/north later']
@@ -176,7 +180,7 @@ describe('what gets a pass', () => {
     expect(put('pods', 'collector', { metadata: { name: 'collector', labels } })).toEqual(soon)
   })
 
-  it('after a change of what collectors are made of is their profile', () => {
+  it('enqueues a profile when its DaemonSet or the model of an actuator changes', () => {
     const ownerReferences = [{ apiVersion: 'v1', kind: 'DeviceProfile', name: 'north', uid: 'north' }]
     const metadata = { name: 'north-collector', ownerReferences }
     expect(put('daemonSets', 'north-collector', { metadata })).toEqual(['profile city/north'])
@@ -185,7 +189,7 @@ describe('what gets a pass', () => {
     expect(changed).toContain('profile city/north')
   })
 
-  it('after an EdgeModel is replaced, or the hub names one that is unknown, is the orphan', () => {
+  it('enqueues an orphan check when an EdgeModel is replaced or the hub reports an unknown model', () => {
     const replaced = put('models', 'digits', { metadata: { name: 'digits', uid: 'new' } })
     expect(replaced).toContain('orphan model/city/digits/digits')
     const news = wakeOnNews(caches as unknown as Caches, queues)
@@ -198,7 +202,7 @@ describe('what gets a pass', () => {
     { name: 'digits', want: ['model city/digits'] },
     { name: 'city.digits', want: ['model city/digits'] },
     { name: 'letters', want: [] },
-  ])('after a new EdgeModel village/$name are the models that share a name with it', ({ name, want }) => {
+  ])('enqueues the models whose name conflicts with a new EdgeModel village/$name', ({ name, want }) => {
     const own = `model village/${name}`
     const created = put('models', name, { spec: {}, metadata: { name, namespace: 'village' } })
     expect(created).toEqual([...want, own])
@@ -207,7 +211,7 @@ describe('what gets a pass', () => {
     expect(put('models', 'digits', { metadata: { name: 'digits', generation: 2 } })).not.toContain(own)
   })
 
-  it("after an agent's news is the model, and campaigns that wait for its admission or publish a version", () => {
+  it('on an agent report, enqueues the model and the campaigns that await its admission or are publishing', () => {
     const news = wakeOnNews(caches as unknown as Caches, queues)
     const change = { kind: ChangeKind.MODEL, namespace: 'city', name: 'digits', uid: 'digits' }
     const hear = () => wokenBy(() => news.changed(change))

@@ -1,4 +1,5 @@
-// Whose turn it is when something changed: those whose decision reads it. Ended campaigns read neither nodes nor models.
+// Maps each change to the objects whose reconcile depends on it, and enqueues them. Finished campaigns ignore node and
+// model changes.
 import { zonesOf } from '#crds/hierarchy.ts'
 import { LABELS } from '#crds/names.ts'
 import { Change_Kind as ChangeKind } from '#federation/wire/generated/tributary.ts'
@@ -29,7 +30,7 @@ type Labels = Readonly<Record<string, string>>
 const TOGETHER_MS = 5_000
 const STARTING_MS = 1_000
 
-/** Begins with everything. Returns the function that ends it. */
+/** Enqueues every object, then subscribes to the caches. Returns the unsubscribe function. */
 export function wakeOnChanges(caches: Caches, queues: Queues): () => void {
   wakeAll(caches, queues)
   for (const pod of caches.pods.values()) checkOwnerless(queues, pod)
@@ -67,7 +68,7 @@ export function wakeOnChanges(caches: Caches, queues: Queues): () => void {
       wakeOnNode(caches, queues, change)
     }),
     caches.ownPods.subscribe(({ type }) => {
-      // An agent that begins or ceases to fail. Where one does, many may: they are looked at together.
+      // An agent pod became unhealthy or recovered. Many tend to do so at once, so the reconciles are batched.
       if (type === 'modified') return
       for (const { metadata } of caches.models.values()) queues.models.addAfter(keyOf(metadata), TOGETHER_MS)
     }),
@@ -94,7 +95,8 @@ function wakeOnPod(caches: Caches, queues: Queues, { type, object }: Change<Pod>
     return
   }
   const key = keyOf({ namespace: object.metadata.namespace, name: owner.name })
-  // Where a pod ends, another may wait for its place. Those that start are many, and are looked at together.
+  // A deleted pod may free a slot for another, so reconcile at once. Pods start in large numbers, so batch those
+  // changes.
   queues.campaigns.addAfter(key, type === 'deleted' ? 0 : STARTING_MS)
 }
 
@@ -124,7 +126,7 @@ export function wakeOnNews(caches: Caches, queues: Queues): HubNews {
       else if (change.kind === ChangeKind.PROFILE) wakeProfile(caches, queues, change)
       else wakeModel(caches, queues, change)
     },
-    // Also what the hub has never heard of waits for it: what was made or deleted while it was away.
+    // Enqueue everything, because objects created or deleted during the outage are unknown to the hub.
     returned: () => {
       wakeAll(caches, queues)
     },
@@ -138,7 +140,7 @@ function wakeCampaign({ campaigns }: Caches, queues: Queues, change: HubChange):
   if (known?.metadata.uid !== uid) queues.orphans.add(orphanKey('campaign', change))
 }
 
-/** Its agents give news all the time. Campaigns wait for no more than its admission, and for the version that they publish. */
+/** Agent reports change a model constantly, so enqueue only campaigns that await its admission or are publishing. */
 function wakeModel(caches: Caches, queues: Queues, change: HubChange): void {
   const model = { namespace: change.namespace, name: change.name }
   const known = caches.models.get(model)
@@ -150,13 +152,13 @@ function wakeModel(caches: Caches, queues: Queues, change: HubChange): void {
   })
 }
 
-/** Models that share a name on the agents report the conflict. */
+/** Enqueues the models that share a serving name with the changed one, so that they report the conflict. */
 function wakeNamesakes({ models }: Caches, queues: Queues, changed: ObjectRef): void {
   for (const { metadata } of models.values())
     if (isNamesake(changed, metadata)) queues.models.add(keyOf(metadata))
 }
 
-/** Its collectors give news all the time: they are looked at together. */
+/** Collectors report constantly, so the reconciles are batched. */
 function wakeProfile(
   { profiles }: Caches,
   queues: Queues,
@@ -168,7 +170,7 @@ function wakeProfile(
       queues.profiles.addAfter(keyOf(metadata), TOGETHER_MS)
 }
 
-/** A node wakes what selects it, and what selected it before. */
+/** Enqueues the objects that select the node now or selected it before the change. */
 function wakeOnNode(caches: Caches, queues: Queues, change: Change<Node>): void {
   const nodes = change.type === 'modified' ? [change.object, change.previous] : [change.object]
   const isSelected = (by: (labels: Labels) => boolean): boolean =>
@@ -184,7 +186,7 @@ function wakeOnNode(caches: Caches, queues: Queues, change: Change<Node>): void 
 }
 
 function looksAt({ metadata, spec }: FederatedRoundResource, labels: Labels, { profiles }: Caches): boolean {
-  // An edge controller runs on any node of its zone.
+  // An edge controller can run on any node of its zone.
   const zoneLabel = zonesOf(spec.hierarchy)?.nodeLabel
   if (zoneLabel !== undefined && labels[zoneLabel] !== undefined) return true
   if (!matches(spec.participants.nodeSelector, labels)) return false
@@ -194,7 +196,7 @@ function looksAt({ metadata, spec }: FederatedRoundResource, labels: Labels, { p
   })
 }
 
-/** A model that trains again by itself reads which campaigns there are, and whether they have ended. */
+/** A model with automatic retraining depends on which campaigns exist and whether they have finished. */
 function wakeRetraining({ models }: Caches, queues: Queues, change: Change<FederatedRoundResource>): void {
   if (change.type === 'modified' && !isNews(change) && hasEnded(change.object) === hasEnded(change.previous))
     return
@@ -221,7 +223,7 @@ function isOf({ metadata, spec }: FederatedRoundResource, model: ObjectRef): boo
   return metadata.namespace === model.namespace && spec.modelRef.name === model.name
 }
 
-/** For others than its own reconciler: a new status is none. */
+/** Whether the change matters to other objects. A status update does not. */
 function isNews(change: Change<CustomResource<unknown, unknown>>): boolean {
   if (change.type !== 'modified') return true
   const { object, previous } = change

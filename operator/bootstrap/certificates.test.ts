@@ -9,7 +9,7 @@ import { createHubCertificates } from './certificates.ts'
 const folder = mkdtempSync(join(tmpdir(), 'tributary-certificates-'))
 const file = (name: string): string => join(folder, name)
 
-/** Other programs are stricter than Node.js about what a certificate must say of itself. */
+/** Other TLS clients are stricter than Node.js about required certificate extensions. */
 const verify = (authority: string, certificate: string): string =>
   execFileSync('openssl', ['verify', '-x509_strict', '-CAfile', file(authority), file(certificate)], {
     encoding: 'utf8',
@@ -25,12 +25,12 @@ beforeAll(async () => {
 
 afterAll(() => rmSync(folder, { recursive: true }))
 
-describe('what openssl says, strictly, of the certificate of', () => {
-  it('the hub', () => {
+describe('openssl verify -x509_strict', () => {
+  it("accepts the hub's certificate", () => {
     expect(verify('ca.crt', 'hub.crt')).toBe(`${file('hub.crt')}: OK\n`)
   })
 
-  it('an edge controller, which vouches for itself', () => {
+  it("accepts an edge controller's self-signed certificate", () => {
     expect(verify('controller.crt', 'controller.crt')).toBe(`${file('controller.crt')}: OK\n`)
   })
 })

@@ -1,12 +1,12 @@
-// The hub's certificate and its authority, made once at install. The name in the certificate is fixed, so it stays
-// right whatever address the hub is reached by.
+// Generates the hub's CA and TLS certificate at install time. The certificate has a fixed server name, so it stays
+// valid at any hub address.
 import 'reflect-metadata'
 import { webcrypto } from 'node:crypto'
 import * as x509 from '@peculiar/x509'
 import { HUB_SERVER_NAME } from '#federation/wire/names.ts'
 
 export interface HubCertificates {
-  /** PEM of the authority's certificate: what the edge trusts. */
+  /** CA certificate (PEM) that edge nodes trust. */
   authority: string
   certificate: string
   key: string
@@ -17,7 +17,7 @@ const TEN_YEARS_MS = 3650 * 24 * 3600 * 1000
 /** Clocks of edge nodes may be behind. */
 const BACKDATED_MS = 24 * 3600 * 1000
 
-/** A new authority whose private key is forgotten at once, and the one certificate that it ever signs. */
+/** Creates a CA, signs the hub's certificate with it, and discards the CA's private key. */
 export async function createHubCertificates(now: number): Promise<HubCertificates> {
   x509.cryptoProvider.set(webcrypto as never)
   const validity = { notBefore: new Date(now - BACKDATED_MS), notAfter: new Date(now + TEN_YEARS_MS) }

@@ -1,6 +1,6 @@
-// What every part must trust, made once at install and then only read: the hub's certificate, the key that signs
-// model versions, and the public halves of both in a ConfigMap for agents. All are owned by the operator's
-// Deployment, so an uninstall leaves none of them behind.
+// Creates the installation's trust material once: the hub's certificate, the key that signs model versions, and a
+// ConfigMap with the public parts of both for agents. The operator's Deployment owns all three objects, so an uninstall
+// removes them.
 import { generateKeyPairSync } from 'node:crypto'
 import type { KubeClient } from '../kube/api.ts'
 import { isConflict } from '../kube/errors.ts'
@@ -18,7 +18,7 @@ export interface Trust {
   hubAuthority: string
   /** PEM (SPKI) of the Ed25519 key that signs model versions. */
   signingPublicKey: string
-  /** The operator's Deployment; empty when it runs outside of one. */
+  /** The operator's Deployment; empty if it does not run in one. */
   owner: OwnerReference[]
 }
 
@@ -26,12 +26,12 @@ export interface TrustOptions {
   client: KubeClient
   /** Namespace of the installation. */
   namespace: string
-  /** Deployment that owns what is made here. */
+  /** Name of the Deployment that owns the created objects. */
   deployment: string
   now: number
 }
 
-/** Reads what exists, makes what is missing; never replaces a key. */
+/** Reads the existing objects and creates the missing ones. Never replaces a key. */
 export async function ensureTrust(options: TrustOptions): Promise<Trust> {
   const owner = await ownerOf(options)
   const tls = await ensureSecret(options, owner, HUB_TLS_SECRET, async () => {
@@ -76,7 +76,7 @@ async function ensureSecret(
       data,
     })
   } catch (error) {
-    // Another replica was faster: its key is the key.
+    // Another replica created the Secret first; use its key.
     const theirs = isConflict(error) ? await client.get(secrets, { namespace, name }) : undefined
     if (theirs) return theirs
     throw error
@@ -108,7 +108,7 @@ function entry(secret: Secret, key: string): string {
   const value = secret.data?.[key]
   if (value === undefined) {
     throw new Error(
-      `Secret ${secret.metadata.namespace ?? ''}/${secret.metadata.name} has no entry ${key}: delete the Secret and restart the operator to have it made anew`,
+      `Secret ${secret.metadata.namespace ?? ''}/${secret.metadata.name} has no entry ${key}: delete the Secret and restart the operator to regenerate it`,
     )
   }
   return Buffer.from(value, 'base64').toString('utf8')

@@ -5,7 +5,7 @@ import { HubError } from './calls.ts'
 it.each([
   {
     code: status.UNAVAILABLE,
-    // As gRPC says it when something accepts the connection and closes it, such as a proxy without a hub behind it.
+    // gRPC's message when a peer accepts the connection and then closes it, such as a proxy with no hub behind it.
     details: (time: string) =>
       `No connection established. Last error: Failed to connect (${time}). Resolution note: `,
     want: 'UNAVAILABLE: No connection established. Last error: Failed to connect.',
@@ -13,9 +13,9 @@ it.each([
   {
     code: status.DEADLINE_EXCEEDED,
     details: (time: string) => `Deadline exceeded after 10.001s,Call start time: ${time}`,
-    want: 'DEADLINE_EXCEEDED: no answer in time',
+    want: 'DEADLINE_EXCEEDED: timed out',
   },
-])('is the same at each attempt: $want', ({ code, details, want }) => {
+])('produces the same HubError message on every retry: $want', ({ code, details, want }) => {
   for (const time of ['2026-01-01T00:00:00.000Z', '2026-01-01T00:00:15.123Z']) {
     const failure = Object.assign(new Error('x'), { code, details: details(time), metadata: new Metadata() })
     expect(new HubError(failure).message).toBe(want)

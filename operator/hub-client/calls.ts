@@ -1,5 +1,5 @@
-// The operator's calls to the hub. Each has a deadline. States and plans travel in pieces, so no message grows with the fleet. A hub of an
-// older release does not know these calls, and gets the ones that it knows.
+// The operator's RPCs to the hub, each with a deadline. States and plans are streamed in chunks, so message size does
+// not grow with the fleet. Falls back to the older RPCs if the hub does not implement these.
 import { type ClientUnaryCall, Metadata, type ServiceError, status as Code } from '@grpc/grpc-js'
 import {
   Change_Kind as Kind,
@@ -14,9 +14,9 @@ import {
 import { joined, piecesOf } from '#federation/wire/pieces.ts'
 
 export interface CallOptions {
-  /** For one call. Default 10 s. */
+  /** Per-call timeout. Default 10 s. */
   timeoutMs?: number
-  /** What is known of the hub when it does not answer, for people. */
+  /** Returns a diagnosis to append to the error when the hub is unreachable. */
   whyAway?: () => string | undefined
 }
 
@@ -38,14 +38,14 @@ export class Calls {
   readonly #now: () => number
   readonly #options: CallOptions
 
-  /** @param client the one of the moment */
+  /** @param client returns the current client, which is replaced on reconnect */
   constructor(client: () => ControlClient, now: () => number, options: CallOptions) {
     this.#client = client
     this.#now = now
     this.#options = options
   }
 
-  /** A call with one answer. */
+  /** Makes a call that has a single response. */
   call<Response>(send: Send<Response>): Promise<Response> {
     return new Promise((resolve, reject) => {
       send(this.#client(), new Metadata(), this.#deadline(), (error, response) => {
@@ -55,7 +55,7 @@ export class Calls {
     })
   }
 
-  /** What changed since the version that the request names. */
+  /** Returns the changes since `request.version`. */
   async readState(request: StateRequest): Promise<StateChanges> {
     return orAsBefore(
       () => this.#readChanges(request),
@@ -76,7 +76,7 @@ export class Calls {
     )
   }
 
-  /** An older hub has no such call, and keeps the model on the nodes. */
+  /** An older hub lacks this RPC and keeps the model on the nodes. */
   async orphanModel(uid: string): Promise<void> {
     await orAsBefore<unknown>(
       () => this.call((client, ...rest) => client.orphanModel({ uid }, ...rest)),
@@ -84,7 +84,7 @@ export class Calls {
     )
   }
 
-  /** @param bytes of the plan */
+  /** @param bytes the encoded plan */
   async sendPlan(kind: NonNullable<Plan['kind']>, bytes: Uint8Array): Promise<void> {
     await orAsBefore<unknown>(
       () =>
@@ -115,7 +115,7 @@ export class Calls {
   }
 }
 
-/** The hub is asked anew each time: it may have been upgraded. */
+/** Falls back on UNIMPLEMENTED. The outcome is not cached, because the hub may be upgraded at any time. */
 async function orAsBefore<Answer>(
   ask: () => Promise<Answer>,
   asBefore: () => Promise<Answer>,
@@ -134,7 +134,7 @@ function isServiceError(error: unknown): error is ServiceError {
 
 const TIME_OF_ATTEMPT = / \(\d{4}-\d\d-\d\dT[\d:.]+Z\)/g
 
-/** The hub did not answer a call, or answered with an error. */
+/** A hub call timed out or failed. */
 export class HubError extends Error {
   override readonly name = 'HubError'
   readonly code: Code
@@ -142,10 +142,10 @@ export class HubError extends Error {
   constructor(error: ServiceError, whyAway: () => string | undefined = () => undefined) {
     const isAway = error.code === Code.UNAVAILABLE || error.code === Code.DEADLINE_EXCEEDED
     const why = isAway ? whyAway() : undefined
-    // gRPC adds times to its messages. With them, the status would change at each attempt.
+    // Strip gRPC's timestamps and durations; otherwise the status would change on every retry.
     const details =
       error.code === Code.DEADLINE_EXCEEDED
-        ? 'no answer in time'
+        ? 'timed out'
         : error.details.replaceAll(TIME_OF_ATTEMPT, '').replace(/ Resolution note: $/, '')
     super(`${Code[error.code]}: ${details}${why === undefined ? '' : `; ${why}`}`)
     this.code = error.code

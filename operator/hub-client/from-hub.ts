@@ -1,7 +1,7 @@
-// A question to the hub whose answer may be silence: for observers, that is a value like any other.
+// Turns a failed hub call into a value, so that reconcilers can observe an unreachable hub.
 import { messageOf } from '#operator/kube/errors.ts'
 
-/** Answer of the hub, or why there is none. */
+/** The hub's response, or the error message if the call failed. */
 export type FromHub<T> = { kind: 'known'; state: T } | { kind: 'unreachable'; message: string }
 
 export async function ask<T>(question: () => Promise<T>): Promise<FromHub<T>> {

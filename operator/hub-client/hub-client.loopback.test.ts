@@ -1,4 +1,4 @@
-// The operator's client against a hub that goes away and comes back.
+// Tests the operator's client against a hub that stops and restarts.
 import { once } from 'node:events'
 import { type AddressInfo, type Socket, connect, createServer } from 'node:net'
 import { afterEach, describe, expect, it } from 'vitest'
@@ -12,8 +12,8 @@ import { createControlClient } from './hub-client.ts'
 let test: TestHub | undefined
 afterEach(async () => test?.close())
 
-describe('the change stream', () => {
-  it('says that the hub is back, even of a hub that holds nothing, and not that it is there', async () => {
+describe('change stream', () => {
+  it('reports a reconnect, even to an empty hub, but not the first connection', async () => {
     const options: Partial<HubOptions> = {}
     test = await startTestHub(options)
     const { port } = test.hub
@@ -44,13 +44,13 @@ describe('the change stream', () => {
   })
 })
 
-describe('a connection that never comes about', () => {
-  it('is given up, and calls take the next one', async () => {
+describe('connect timeout', () => {
+  it('abandons a hanging connection and uses a new one for later calls', async () => {
     test = await startTestHub()
     const { port } = test.hub
     const swallowed: Socket[] = []
     const front = createServer((socket) => {
-      // As a pod that was replaced: nothing answers, nothing refuses.
+      // Simulates a replaced pod: the connection is neither answered nor closed.
       if (swallowed.length === 0) return void swallowed.push(socket)
       const hub = connect(port, '127.0.0.1')
       socket.pipe(hub).pipe(socket)
@@ -77,7 +77,7 @@ describe('a connection that never comes about', () => {
       stopping.signal,
     )
     await until(() => returns === 1)
-    expect(troubles[0]).toBe('no answer within 1 s')
+    expect(troubles[0]).toBe('no response within 1 s')
     expect(await client.getModel('x')).toMatchObject({ uid: 'x' })
     stopping.abort()
     await watching
@@ -87,8 +87,8 @@ describe('a connection that never comes about', () => {
   })
 })
 
-describe('a call that the hub does not answer', () => {
-  it('says what is known of the hub', async () => {
+describe('unreachable hub', () => {
+  it('appends the diagnosis to the error of a failed call', async () => {
     test = await startTestHub()
     const { port } = test.hub
     await test.hub.close()

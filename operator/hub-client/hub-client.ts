@@ -1,4 +1,4 @@
-// The operator's client of the hub's Control service. The client opens the change stream again for ever; the stream only says what changed.
+// Client of the hub's Control service. The change stream only names changed objects, and reconnects indefinitely.
 import { Backoff } from '#federation/wire/backoff.ts'
 import { createHubClient } from '#federation/wire/channel.ts'
 import type { HubEndpoint } from '#federation/wire/endpoint.ts'
@@ -19,31 +19,34 @@ import type {
 import { Calls, type CallOptions } from './calls.ts'
 import { States } from './states.ts'
 
-/** What the hub's change stream says. */
+/** Receives notifications from the hub's change stream. */
 export interface HubNews {
   changed(change: Change): void
-  /** The hub answers again. */
+  /** Called when the stream reconnects after an interruption. */
   returned(): void
 }
 
 export interface HubClient {
-  /** Does nothing when the hub has this plan already. */
+  /** No-op if the hub already has this plan. */
   applyModel(plan: ModelPlan): Promise<void>
   getModel(uid: string): Promise<ModelState>
   deleteModel(uid: string): Promise<void>
   /** Reports that the model's EdgeModel no longer exists. */
   orphanModel(uid: string): Promise<void>
-  /** Does nothing when the hub has this plan already. */
+  /** No-op if the hub already has this plan. */
   applyCampaign(plan: CampaignPlan): Promise<void>
   getCampaign(uid: string): Promise<CampaignState>
-  /** The text of the hub's record: empty if it has none, undefined if it keeps no records, as an older release or a simulation. */
+  /**
+   * Returns the hub's completion record: empty if there is none, undefined if the hub keeps no records (older release,
+   * simulation).
+   */
   getCompletion(identity: CampaignIdentity): Promise<string | undefined>
-  /** @param options.orphaned its FederatedRound vanished without a deletion, so the hub keeps its record */
+  /** @param options.orphaned the FederatedRound vanished without a deletion, so the hub keeps the completion record */
   deleteCampaign(uid: string, options: { orphaned: boolean }): Promise<void>
   publishVersion(request: PublishRequest): Promise<ModelVersion>
-  /** What the collectors of a DeviceProfile say; undefined: the hub is of an older release that does not hear them. */
+  /** Returns the state of a DeviceProfile's collectors, or undefined if the hub's release predates collectors. */
   readCollection(request: CollectionRequest): Promise<CollectionState | undefined>
-  /** Reports news until the signal aborts; a broken stream is opened again with back-off. */
+  /** Delivers notifications until the signal aborts. Reconnects with backoff. */
   watch(news: HubNews, signal: AbortSignal): Promise<void>
   close(): void
 }
@@ -53,13 +56,13 @@ export interface HubClientOptions extends CallOptions {
   /** Uniform in [0, 1). */
   random: () => number
   onTrouble: (message: string) => void
-  /** For the hub's first word on a change stream. Default 10 s. */
+  /** Timeout for the response headers of a change stream. Default 10 s. */
   firstWordMs?: number
 }
 
 export function createControlClient(options: HubClientOptions, now: () => number): HubClient {
   let client = createHubClient(ControlClient, options.endpoint)
-  // gRPC has no time-out for connecting. An attempt to reach a replaced pod would block all later calls.
+  // gRPC has no connect timeout, so an attempt to reach a replaced pod would block all later calls.
   const connectAnew = (): ControlClient => {
     client.close()
     client = createHubClient(ControlClient, options.endpoint)
@@ -157,7 +160,7 @@ function watchOnce(
       stream.cancel()
     }
     const silence = setTimeout(() => {
-      end(`no answer within ${firstWordMs / 1000} s`)
+      end(`no response within ${firstWordMs / 1000} s`)
       cancel()
     }, firstWordMs)
     const end = (reason: string): void => {
@@ -166,7 +169,7 @@ function watchOnce(
       resolve(reason)
     }
     signal.addEventListener('abort', cancel, { once: true })
-    // The hub sends headers at once, even without a change to tell.
+    // The hub sends headers immediately, even if it has no change to report.
     stream.once('metadata', () => {
       clearTimeout(silence)
       opened()
@@ -176,7 +179,7 @@ function watchOnce(
       end(error.message)
     })
     stream.on('end', () => {
-      end('the hub ended the stream')
+      end('the hub closed the stream')
     })
   })
 }

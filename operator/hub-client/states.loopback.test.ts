@@ -1,4 +1,4 @@
-// States and plans between the operator's client and the hub: what travels, and what an older hub gets.
+// Tests state and plan exchange between the operator's client and the hub, including the fallback for older hubs.
 import type { UntypedServiceImplementation } from '@grpc/grpc-js'
 import { afterEach, describe, expect, it } from 'vitest'
 import { startMuxServer, type MuxServer } from '#federation/coordinator/server/server.ts'
@@ -43,8 +43,8 @@ async function startHub(): Promise<{ test: TestHub; client: HubClient }> {
 
 const identity = { namespace: 'city', name: 'digits', specDigest: digestOf(Buffer.from('spec')) }
 
-describe('the operator and its hub', () => {
-  it('keep the record of a campaign through its orphaning and a restart, until it is deleted', async () => {
+describe('hub client against a real hub', () => {
+  it('keeps a completion record across orphaning and a hub restart, until the campaign is deleted', async () => {
     const { test, client } = await startHub()
     expect(await client.getCompletion(identity)).toBe('')
     await client.applyCampaign(CampaignPlan.fromPartial({ uid: CAMPAIGN, ...identity, completion: '{}' }))
@@ -59,7 +59,7 @@ describe('the operator and its hub', () => {
     expect(await next.getCompletion(identity)).toBe('')
   })
 
-  it('exchange plans and states of a large fleet', async () => {
+  it('exchanges plans and states for 10,000 nodes', async () => {
     const { client } = await startHub()
     const nodes = Array.from({ length: 10_000 }, (_, i) => `ip-${100_000 + i}.eu-central-1.compute.internal`)
     const participants = nodes.map((node) => ({ node, pod: `a-campaign-with-a-long-name-of-this-${node}` }))
@@ -73,7 +73,7 @@ describe('the operator and its hub', () => {
     expect(await client.getCampaign('another')).toMatchObject({ known: false })
   })
 
-  it('say what is wrong with a plan', async () => {
+  it('reports why the hub rejected a plan', async () => {
     const { client } = await startHub()
     await client.applyModel(modelPlan())
     await expect(client.applyModel(modelPlan({ namespace: 'other' }))).rejects.toThrow(
@@ -82,7 +82,7 @@ describe('the operator and its hub', () => {
   })
 })
 
-/** Answers with what it is given, and says which calls came. */
+/** Starts a stub hub with the given handlers and records which ones were called. */
 async function startStub(calls: Partial<ControlServer>): Promise<{ client: HubClient; called: string[] }> {
   const called: string[] = []
   const counted = Object.entries(calls).map(([name, method]) => {
@@ -104,8 +104,8 @@ async function startStub(calls: Partial<ControlServer>): Promise<{ client: HubCl
   return { client: clientOf(server.port, authority), called }
 }
 
-describe('a plan', () => {
-  it('is sent until the hub says that it has it, and again when it has another or has started anew', async () => {
+describe('plan deduplication', () => {
+  it('sends a plan until the hub confirms it, and again after a plan change or a hub restart', async () => {
     let plan = ''
     const { client, called } = await startStub({
       readState: (call) => {
@@ -136,7 +136,7 @@ describe('a plan', () => {
     }
     expect([await sent(), await sent(), await sent()]).toEqual([1, 0, 0])
     expect([await sent({ round: undefined }), await sent({ round: undefined })]).toEqual([1, 0])
-    // Before the next answer nobody knows whether the hub still has the plan before.
+    // Until the next state read the hub's current plan is unknown, so even the previous plan is resent.
     await client.applyCampaign(campaignPlan())
     await client.applyCampaign(campaignPlan({ round: undefined }))
     expect(called.filter((name) => name === 'sendPlan')).toHaveLength(2)
@@ -145,8 +145,8 @@ describe('a plan', () => {
   })
 })
 
-describe('a hub of an older release', () => {
-  it('gets the calls that it knows', async () => {
+describe('hub client against an older hub', () => {
+  it('falls back to the RPCs that the older release implements', async () => {
     const campaign = CampaignState.fromPartial({ uid: CAMPAIGN, known: true, participants: [{ node: 'a' }] })
     const model = ModelState.fromPartial({ uid: MODEL, agents: [{ node: 'a' }] })
     const plans: unknown[] = []

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest'
 import { StateChanges } from '#federation/wire/generated/tributary.ts'
 import { States } from './states.ts'
 
-it('whoever asks while an answer is on its way gets a newer one, and shares it', async () => {
+it('shares one follow-up request among callers that arrive while a request is in flight', async () => {
   const asked: PromiseWithResolvers<StateChanges>[] = []
   const states = new States(() => {
     const question = Promise.withResolvers<StateChanges>()
@@ -23,13 +23,13 @@ it('whoever asks while an answer is on its way gets a newer one, and shares it',
   expect(asked).toHaveLength(2)
 })
 
-it('a question that fails does not hold up the next', async () => {
+it('continues with the next request after one fails', async () => {
   let calls = 0
   const states = new States(() => {
     calls += 1
-    if (calls === 1) return Promise.reject(new Error('no answer in time'))
+    if (calls === 1) return Promise.reject(new Error('timed out'))
     return Promise.resolve(StateChanges.fromPartial({ version: 'x', whole: true, model: { uid: 'a' } }))
   })
-  await expect(states.model('a')).rejects.toThrow('no answer in time')
+  await expect(states.model('a')).rejects.toThrow('timed out')
   expect(await states.model('a')).toMatchObject({ uid: 'a' })
 })

@@ -1,5 +1,5 @@
-// What the hub says of models and campaigns, kept by node: the hub answers with what changed, and callers see the whole. One question for an
-// object is under way at a time.
+// Caches the hub's model and campaign states. The hub sends only the nodes that changed; callers get the full state. At
+// most one request per object is in flight.
 import { SerialQueue } from '#federation/serial-queue.ts'
 import {
   Change_Kind as Kind,
@@ -9,7 +9,7 @@ import {
   type StateRequest,
 } from '#federation/wire/generated/tributary.ts'
 
-/** What the operator has of one model or campaign. */
+/** Cached state of one model or campaign. */
 type Known = Pick<StateChanges, 'version' | 'plan' | 'model' | 'campaign'>
 
 const NOTHING: Known = { version: '', plan: '', model: undefined, campaign: undefined }
@@ -24,7 +24,7 @@ class Entry {
     this.#read = read
   }
 
-  /** Those who ask while an answer is on its way share the next one: theirs has to be newer than their question. */
+  /** Callers that arrive during a request share the next one, because a response must be newer than the call. */
   latest(): Promise<Known> {
     this.#next ??= this.#questions.run(async () => {
       this.#next = undefined
@@ -53,12 +53,12 @@ export class States {
     return answered((await this.#latest(Kind.CAMPAIGN, uid)).campaign)
   }
 
-  /** Digest of the plan that the hub has, as far as it has said so since the last one was sent. */
+  /** Digest of the hub's current plan, if the hub has reported it since the last plan was sent. */
   planOf(uid: string): string | undefined {
     return this.#entries.get(uid)?.known.plan
   }
 
-  /** Another plan is on its way. */
+  /** Invalidates the cached digest before a new plan is sent. */
   forgetPlan(uid: string): void {
     const entry = this.#entries.get(uid)
     if (entry) entry.known = { ...entry.known, plan: '' }
@@ -72,18 +72,18 @@ export class States {
     const entry = this.#entries.get(uid) ?? new Entry((version) => this.#read({ kind, uid, version }))
     this.#entries.set(uid, entry)
     const latest = await entry.latest()
-    // The hub does not know the object, or is of a release that remembers nothing.
+    // The hub does not know the object, or is an older release without incremental state.
     if (latest.version === '' && latest.plan === '') this.#entries.delete(uid)
     return latest
   }
 }
 
 function answered<State>(state: State | undefined): State {
-  if (!state) throw new Error('the hub answered without a state')
+  if (!state) throw new Error('the hub response contains no state')
   return state
 }
 
-/** The state as a whole. Nodes are in the order of their names. */
+/** Applies the changes and returns the full state, with nodes sorted by name. */
 function withChanges(known: Known, changes: StateChanges): Known {
   const { version, plan, whole, gone, model, campaign } = changes
   const before = whole ? NOTHING : known
@@ -111,7 +111,7 @@ function merged<State extends { node: string }>(
   return [...states.values()].sort((a, b) => (a.node < b.node ? -1 : 1))
 }
 
-/** The hub names the nodes of an attempt once. */
+/** The hub sends an attempt's participant list only once, so carry it over. */
 function withAsked(
   current: CampaignState['current'],
   before: CampaignState['current'],
