@@ -1,5 +1,5 @@
-// What a client of the Kubernetes API offers: the verbs over plain objects, and what each takes. Reconcilers and
-// tests depend on this alone. Absence is a value (`undefined`, `false`); every failure is an ApiError.
+// The Kubernetes client interface that reconcilers and tests depend on. A missing object is a return value
+// (`undefined`, `false`); every failure is an ApiError.
 
 import type { Applied, KubeObject, ObjectRef, ResourceType } from './types.ts'
 import type { WatchStream } from './watch-stream.ts'
@@ -12,7 +12,7 @@ export interface Selection {
 }
 
 export interface ListOptions extends Selection {
-  /** Objects a page, 500 unless told. */
+  /** Page size. Default 500. */
   limit?: number | undefined
   continueToken?: string | undefined
   signal?: AbortSignal | undefined
@@ -21,21 +21,21 @@ export interface ListOptions extends Selection {
 export interface ListPage<T> {
   items: T[]
   resourceVersion: string
-  /** Asks for the next page; absent on the last. */
+  /** Token for the next page; absent on the last page. */
   continueToken?: string | undefined
 }
 
 export interface WatchOptions extends Selection {
   resourceVersion: string
-  /** The server ends the stream by itself after this many seconds. */
+  /** The server closes the stream after this many seconds. */
   serverTimeoutSeconds: number
-  /** A stream silent for longer than this counts as dead. */
+  /** The stream times out if no data arrives for this long. */
   idleTimeoutMs: number
   signal?: AbortSignal | undefined
 }
 
 export interface ApplyOptions {
-  /** Take fields over from other managers; true unless told. */
+  /** Take ownership of fields from other field managers. Default true. */
   force?: boolean | undefined
 }
 
@@ -67,7 +67,7 @@ export interface TokenIssuer {
   keySet: { keys: unknown[] }
 }
 
-/** Says whether writing is still allowed; throws when not. The signal breaks off writes under way. */
+/** Permits writes: `assertHeld` throws once they are no longer allowed, and `signal` aborts those in flight. */
 export interface WriteGuard {
   readonly signal: AbortSignal
   assertHeld(): void
@@ -75,12 +75,12 @@ export interface WriteGuard {
 
 export interface KubeClient {
   get<T extends KubeObject>(type: ResourceType<T>, ref: ObjectRef): Promise<T | undefined>
-  /** One page. */
+  /** Returns one page. */
   list<T extends KubeObject>(type: ResourceType<T>, options?: ListOptions): Promise<ListPage<T>>
-  /** All pages. */
+  /** Returns the items of all pages. */
   listAll<T extends KubeObject>(type: ResourceType<T>, options?: ListOptions): Promise<T[]>
   create<T extends KubeObject>(type: ResourceType<T>, object: Applied<T>): Promise<T>
-  /** PUT; with metadata.resourceVersion a 409 says that someone else wrote in between. */
+  /** PUT. With metadata.resourceVersion set, a concurrent write causes a 409. */
   replace<T extends KubeObject>(type: ResourceType<T>, object: T): Promise<T>
   /** Server-side apply as FIELD_MANAGER. metadata.uid or resourceVersion, when given, are preconditions. */
   apply<T extends KubeObject>(type: ResourceType<T>, object: Applied<T>, options?: ApplyOptions): Promise<T>
@@ -92,15 +92,15 @@ export interface KubeClient {
   ): Promise<T>
   /** JSON merge patch; metadata.resourceVersion in the patch is a precondition. */
   mergePatch<T extends KubeObject>(type: ResourceType<T>, ref: ObjectRef, patch: object): Promise<T>
-  /** False when there was nothing (or, with a uid, something else) to delete. */
+  /** Returns false if the object does not exist or its UID differs from `options.uid`. */
   delete(type: ResourceType<KubeObject>, ref: ObjectRef, options?: DeleteOptions): Promise<boolean>
   watch<T extends KubeObject>(type: ResourceType<T>, options: WatchOptions): Promise<WatchStream<T>>
-  /** What the cluster says of the service-account tokens that it issues (OpenID Connect discovery). */
+  /** Fetches the issuer and public keys of service account tokens (OpenID Connect discovery). */
   tokenIssuer(): Promise<TokenIssuer>
   reviewToken(token: string, audiences: string[]): Promise<TokenReviewStatus>
-  /** The same client, whose writes are refused and broken off once the guard is lost. */
+  /** Returns a client that rejects new writes and aborts running ones once the guard is lost. */
   guardedBy(guard: WriteGuard): KubeClient
-  /** The same client with another time-out for each request. */
+  /** Returns a client with a different request timeout. */
   withTimeout(timeoutMs: number): KubeClient
   /** Closes idle connections. */
   close(): void

@@ -31,7 +31,7 @@ const definitions = resourceType<Definition>({
 const open = { type: 'object', 'x-kubernetes-preserve-unknown-fields': true }
 const FINALIZER = 'tributary.dev/cleanup'
 
-describe('writing only what differs', () => {
+describe('idempotent writes', () => {
   let cluster: FaultyCluster
   let namespace: string
 
@@ -95,7 +95,7 @@ describe('writing only what differs', () => {
     },
   })
 
-  it('creates, leaves alone, updates', async () => {
+  it('creates an object, skips it when unchanged, and updates it when changed', async () => {
     const want = (size: number): ReturnType<typeof ensureObject> =>
       thing().then((observed) => ensureObject(cluster.client, things, { desired: aThing(size), observed }))
     expect(await want(1)).toBe('created')
@@ -106,7 +106,7 @@ describe('writing only what differs', () => {
     expect(cluster.proxy.writes()).toHaveLength(2)
   })
 
-  it('finds nothing to do for what the server filled in, rounded and reordered', async () => {
+  it('ignores fields that the server defaulted, normalized or reordered', async () => {
     const ref = { namespace, name: 'web' }
     const desired = aDeployment('web:1', { a: '1', b: '2' })
     await ensureObject(cluster.client, deployments, { desired, observed: undefined })
@@ -114,7 +114,7 @@ describe('writing only what differs', () => {
     expect(await ensureObject(cluster.client, deployments, { desired, observed })).toBe('unchanged')
   })
 
-  it('removes what is no longer wanted, repairs what others changed, leaves theirs alone', async () => {
+  it('removes dropped fields, corrects drift, and keeps the fields of other managers', async () => {
     const ref = { namespace, name: 'web' }
     const ensure = async (desired: KubeObject & { spec: object }): Promise<string> =>
       ensureObject(cluster.client, deployments, {
@@ -131,7 +131,7 @@ describe('writing only what differs', () => {
     expect(await ensure(aDeployment('web:1', { a: '1' }))).toBe('unchanged')
   })
 
-  it('compares digests alone when the observed object was stripped', async () => {
+  it('compares only digests if the observed object was trimmed', async () => {
     await ensureObject(cluster.client, things, { desired: aThing(1), observed: undefined })
     const full = await thing()
     const observed: Thing = { apiVersion: 'test.dev/v1', kind: 'Thing', metadata: full!.metadata }
@@ -140,7 +140,7 @@ describe('writing only what differs', () => {
     expect(await ensureObject(cluster.client, things, { ...same, desired: aThing(2) })).toBe('updated')
   })
 
-  it('keeps a secret as it is', async () => {
+  it('does not rewrite an unchanged Secret', async () => {
     const metadata = { name: 'key', namespace }
     const desired = { apiVersion: 'v1', kind: 'Secret', metadata, type: 'Opaque', data: { k: 'c2VjcmV0' } }
     await ensureObject(cluster.client, secrets, { desired, observed: undefined })
@@ -148,7 +148,7 @@ describe('writing only what differs', () => {
     expect(await ensureObject(cluster.client, secrets, { desired, observed })).toBe('unchanged')
   })
 
-  it('creates a pod once, whoever asks again', async () => {
+  it('creates a pod only once when the request is retried', async () => {
     const metadata = { name: 'pod', namespace }
     const pod: Applied<Pod> = {
       apiVersion: 'v1',
@@ -162,7 +162,7 @@ describe('writing only what differs', () => {
     expect(await cluster.client.listAll(pods, { namespace })).toHaveLength(1)
   })
 
-  it('writes a status when it changed, and drops the fields that are no longer said', async () => {
+  it('writes a status only if it changed, and removes omitted fields', async () => {
     let observed = await cluster.direct.create(things, aThing(1))
     const say = async (status: NonNullable<Thing['status']>): Promise<'written' | 'unchanged'> => {
       const before = observed
@@ -178,7 +178,7 @@ describe('writing only what differs', () => {
     expect(cluster.proxy.writes()).toHaveLength(2)
   })
 
-  it('does not write the status of one object into its successor', async () => {
+  it('does not write a status to a recreated object with the same name', async () => {
     const first = await cluster.direct.create(things, aThing(1))
     await cluster.direct.delete(things, first.metadata)
     await cluster.direct.create(things, aThing(1))
@@ -218,7 +218,7 @@ describe('writing only what differs', () => {
     expect(await removeFinalizer(cluster.client, things, dying!, FINALIZER)).toBe('unchanged')
   })
 
-  it('does not wipe a finalizer that was added meanwhile', async () => {
+  it('does not overwrite a finalizer that was added concurrently', async () => {
     const stale = await cluster.direct.create(things, aThing(1))
     await cluster.direct.mergePatch(things, stale.metadata, { metadata: { finalizers: ['a.dev/theirs'] } })
     await expect(addFinalizer(cluster.client, things, stale, FINALIZER)).rejects.toMatchObject({

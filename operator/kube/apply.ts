@@ -1,5 +1,5 @@
-// Writes only what differs. On an idle cluster none of these sends anything: what was applied is remembered as a
-// digest on the object, and what others may have changed since is found by comparing the fields that we want.
+// Idempotent writes that send nothing if the object is up to date. A digest annotation detects changes to the desired
+// state, and a comparison of the desired fields detects drift.
 
 import { createHash } from 'node:crypto'
 import type { KubeClient } from './api.ts'
@@ -7,7 +7,7 @@ import { canonicalJson, equalValues, firstDifference } from './compare.ts'
 import { ApiError } from './errors.ts'
 import type { Applied, KubeObject, ResourceType } from './types.ts'
 
-/** Digest of what was last applied; without it, a field that is no longer wanted would go unnoticed. */
+/** Digest of the last applied object. Without it, a field removed from the desired state would go unnoticed. */
 export const APPLIED_ANNOTATION = 'tributary.dev/applied'
 
 export type Outcome = 'created' | 'updated' | 'unchanged'
@@ -15,11 +15,11 @@ export type Outcome = 'created' | 'updated' | 'unchanged'
 export interface Wish<T extends KubeObject> {
   desired: Applied<T>
   observed: T | undefined
-  /** `digest` when `observed` was stripped by a cache: then only changes of `desired` are found, not drift. */
+  /** Use `digest` if a cache trimmed `observed`. It detects changes to `desired`, but not drift. */
   compare?: 'fields' | 'digest' | undefined
 }
 
-/** Server-side applies `desired` unless `observed` already is so. */
+/** Server-side applies `desired` unless `observed` already matches it. */
 export async function ensureObject<T extends KubeObject>(
   client: KubeClient,
   type: ResourceType<T>,
@@ -43,7 +43,7 @@ function withDigest<T extends KubeObject>(desired: Applied<T>): Applied<T> {
   return Object.assign({}, desired, { metadata: { ...desired.metadata, annotations } })
 }
 
-/** Creates; false when an object of that name is there already. For what is never changed, such as pods. */
+/** Creates the object, or returns false if the name already exists. Meant for immutable objects such as pods. */
 export async function ensureCreated<T extends KubeObject>(
   client: KubeClient,
   type: ResourceType<T>,
@@ -61,9 +61,9 @@ export async function ensureCreated<T extends KubeObject>(
 type WithStatus = KubeObject & { status?: object | undefined }
 
 /**
- * Applies the whole status unless it is the observed one, and returns the object as it is then. A field left out is
- * removed if we had set it. Fails with 409 when the object changed since it was observed: a status that was derived
- * from a stale object, or from a predecessor of the same name, is never written. (The server ignores a uid here.)
+ * Applies the full status unless it equals the observed one, and returns the resulting object. Omitted fields that we
+ * own are removed. Fails with 409 if the object changed since it was observed, so a status derived from a stale object,
+ * or from an earlier object with the same name, is never written. (The server ignores the UID here.)
  */
 export async function ensureStatus<T extends WithStatus>(
   client: KubeClient,
@@ -78,10 +78,7 @@ export async function ensureStatus<T extends WithStatus>(
   return client.applyStatus(type, wanted)
 }
 
-/**
- * Adds the finalizer unless it is there, and returns the object as it is then. Refuses an object under deletion, to
- * which none can be added.
- */
+/** Adds the finalizer if it is missing, and returns the resulting object. Throws if the object is being deleted. */
 export async function addFinalizer<T extends KubeObject>(
   client: KubeClient,
   type: ResourceType<T>,
@@ -91,12 +88,12 @@ export async function addFinalizer<T extends KubeObject>(
   const finalizers = observed.metadata.finalizers ?? []
   if (finalizers.includes(finalizer)) return observed
   if (observed.metadata.deletionTimestamp) {
-    throw new Error(`${type.kind} "${observed.metadata.name}" is being deleted: no finalizer can be added`)
+    throw new Error(`cannot add a finalizer: ${type.kind} "${observed.metadata.name}" is being deleted`)
   }
   return setFinalizers(client, type, observed, [...finalizers, finalizer])
 }
 
-/** Removes the finalizer if it is there. The object may be gone afterwards. */
+/** Removes the finalizer if present, which may complete the object's deletion. */
 export async function removeFinalizer<T extends KubeObject>(
   client: KubeClient,
   type: ResourceType<T>,
@@ -115,7 +112,7 @@ export async function removeFinalizer<T extends KubeObject>(
   }
 }
 
-/** The list is written whole, so the version it was read at is a precondition: others keep their finalizers. */
+/** The patch replaces the whole list, so the resourceVersion precondition protects finalizers that others added. */
 async function setFinalizers<T extends KubeObject>(
   client: KubeClient,
   type: ResourceType<T>,

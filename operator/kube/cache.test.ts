@@ -33,7 +33,7 @@ function relist(cache: Cache<KubeObject>, ...objects: KubeObject[]): void {
   cache.receive({ type: 'listed' }, whole)
 }
 
-describe('the cache', () => {
+describe('Cache', () => {
   it('finds objects by reference and by key', () => {
     const { cache } = aCache(anObject('a'))
     expect(cache.get({ namespace: 'n', name: 'a' })).toBe(cache.get('n/a'))
@@ -41,7 +41,7 @@ describe('the cache', () => {
     expect(cache.list(({ metadata }) => metadata.name !== 'a')).toEqual([])
   })
 
-  it('tells what was added, modified and deleted', () => {
+  it('notifies subscribers of additions, modifications and deletions', () => {
     const { cache, changes } = aCache()
     cache.receive({ type: 'applied', object: anObject('a') }, whole)
     cache.receive({ type: 'applied', object: anObject('a', '2') }, whole)
@@ -50,14 +50,14 @@ describe('the cache', () => {
     expect(cache.size).toBe(0)
   })
 
-  it('keeps quiet about what it knows', () => {
+  it('does not notify subscribers of duplicate events', () => {
     const { cache, changes } = aCache(anObject('a'))
     cache.receive({ type: 'applied', object: anObject('a') }, whole)
     relist(cache, anObject('a'))
     expect(changes).toEqual([])
   })
 
-  it('reports what a list no longer shows, when the list is complete and not before', () => {
+  it('reports objects missing from a relist as deleted only when the list is complete', () => {
     const { cache, changes } = aCache(anObject('a'), anObject('b'))
     cache.receive({ type: 'restarted' }, whole)
     cache.receive({ type: 'page', objects: [anObject('b')] }, whole)
@@ -66,7 +66,7 @@ describe('the cache', () => {
     expect(changes).toEqual(['deleted n/a uid-a@1'])
   })
 
-  it('forgets what an abandoned list had shown', () => {
+  it('discards the progress of an abandoned list', () => {
     const { cache, changes } = aCache(anObject('a'))
     cache.receive({ type: 'restarted' }, whole)
     cache.receive({ type: 'page', objects: [anObject('a')] }, whole)
@@ -74,20 +74,20 @@ describe('the cache', () => {
     expect(changes).toEqual(['deleted n/a uid-a@1'])
   })
 
-  it('reports a successor of the same name as a deletion and an addition', () => {
+  it('reports a recreated object as a deletion and an addition', () => {
     const { cache, changes } = aCache(anObject('a'))
     relist(cache, anObject('a', '5', 'uid-second'))
     expect(changes).toEqual(['deleted n/a uid-a@1', 'added n/a uid-second@5'])
   })
 
-  it('does not delete a successor on a late word about its predecessor', () => {
+  it('ignores a late deletion event for an earlier object with the same name', () => {
     const { cache, changes } = aCache(anObject('a', '5', 'uid-second'))
     cache.receive({ type: 'deleted', object: anObject('a', '2') }, whole)
     expect(changes).toEqual([])
     expect(cache.size).toBe(1)
   })
 
-  it('keeps quiet about a change that leaves nothing to hold', () => {
+  it('does not notify subscribers if the transform returns the cached object', () => {
     const { cache, changes } = aCache(anObject('a'))
     const before = cache.get('n/a')
     cache.receive({ type: 'applied', object: anObject('a', '2') }, (object, known) => known ?? object)
@@ -95,14 +95,14 @@ describe('the cache', () => {
     expect(cache.get('n/a')).toBe(before)
   })
 
-  it('does not take a successor for the object that it knew', () => {
+  it('does not pass the cached object to the transform if the UID differs', () => {
     const { cache, changes } = aCache(anObject('a'))
     const keep = (object: KubeObject, known?: KubeObject): KubeObject => known ?? object
     cache.receive({ type: 'applied', object: anObject('a', '2', 'uid-second') }, keep)
     expect(changes).toEqual(['deleted n/a uid-a@1', 'added n/a uid-second@2'])
   })
 
-  it('lists the same array until something changes', () => {
+  it('returns the same array from list() until the cache changes', () => {
     const { cache } = aCache(anObject('a'))
     const before = cache.list()
     relist(cache, anObject('a'))
@@ -113,13 +113,13 @@ describe('the cache', () => {
     expect(cache.list()).toEqual([anObject('b')])
   })
 
-  it('reports an object that is no longer of interest as deleted', () => {
+  it('reports an object as deleted once the transform excludes it', () => {
     const { cache, changes } = aCache(anObject('a'))
     cache.receive({ type: 'applied', object: anObject('a', '2') }, () => undefined)
     expect(changes).toEqual(['deleted n/a uid-a@1'])
   })
 
-  it('goes on telling the others when a subscriber throws, and none who left', () => {
+  it('keeps notifying other subscribers when one throws, and stops after unsubscribe', () => {
     const { cache, changes, errors } = aCache()
     const failing = new Cache<KubeObject>((error) => errors.push(error))
     failing.subscribe(() => {
@@ -135,7 +135,7 @@ describe('the cache', () => {
     expect([cache.size, changes]).toEqual([0, []])
   })
 
-  it('is synced with the first complete list, also for those who asked before', async () => {
+  it('resolves whenSynced after the first complete list', async () => {
     const { cache } = aCache()
     const waiting = cache.whenSynced(new AbortController().signal)
     expect(cache.synced).toBe(false)
@@ -145,7 +145,7 @@ describe('the cache', () => {
     await cache.whenSynced(AbortSignal.abort())
   })
 
-  it('gives up waiting when asked to', async () => {
+  it('rejects whenSynced when the signal aborts', async () => {
     const { cache } = aCache()
     await expect(cache.whenSynced(AbortSignal.abort(new Error('enough')))).rejects.toThrow('enough')
   })

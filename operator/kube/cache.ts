@@ -1,7 +1,7 @@
-// What is known of one resource, by namespace/name. Fed by a watch, read by reconcilers. Subscribers learn what
-// really changed: repeated events are dropped, what vanished during a break is reported deleted, and a successor of
-// the same name under another uid shows up as the deletion of the first and the addition of the second.
-// Subscribers run synchronously and should only enqueue; one that throws does not disturb the others.
+// In-memory cache of one resource, keyed by namespace/name and fed by a watch. Subscribers see only real changes:
+// duplicate events are dropped, objects that disappeared during a disconnect are reported as deleted, and an object
+// recreated under the same name is reported as a deletion followed by an addition.
+// Subscribers run synchronously and should only enqueue work. An exception in one does not affect the others.
 
 import { keyOf } from './types.ts'
 import type { Key, KubeObject, ObjectRef } from './types.ts'
@@ -13,22 +13,22 @@ export type Change<T extends KubeObject> =
   | { type: 'deleted'; key: Key; object: T }
 
 export interface ReadonlyCache<T extends KubeObject> {
-  /** True once the first list is complete, and from then on. */
+  /** Becomes true after the first complete list, and stays true. */
   readonly synced: boolean
   readonly size: number
   get(ref: ObjectRef | Key): T | undefined
   values(): IterableIterator<T>
-  /** Without a filter the same array until something changes. */
+  /** Without a filter, returns the same array until the cache changes. */
   list(filter?: (object: T) => boolean): readonly T[]
-  /** Tells about changes from now on; the returned function ends it. */
+  /** Subscribes to future changes. Returns the unsubscribe function. */
   subscribe(listener: (change: Change<T>) => void): () => void
-  /** Resolves when synced; rejects with the signal's reason when that aborts first. */
+  /** Resolves once synced. Rejects with the signal's reason if the signal aborts first. */
   whenSynced(signal: AbortSignal): Promise<void>
 }
 
 /**
- * Makes what is held out of what arrived; undefined: it is not of interest. To return the object that is held already says that nothing
- * changed.
+ * Converts a received object to its cached form. Return undefined to exclude it, or the cached object to signal that
+ * nothing changed.
  */
 export type Keep<T> = (object: T, known: T | undefined) => T | undefined
 
@@ -39,7 +39,7 @@ export class Cache<T extends KubeObject> implements ReadonlyCache<T> {
   readonly #onListenerError: (error: unknown) => void
   readonly #waiting = new Set<() => void>()
   #isSynced = false
-  /** What the list under way has shown so far. */
+  /** Keys returned so far by the list in progress. */
   #seen = new Set<Key>()
 
   constructor(onListenerError: (error: unknown) => void) {
@@ -128,7 +128,7 @@ export class Cache<T extends KubeObject> implements ReadonlyCache<T> {
   #remove(object: T): void {
     const key = keyOf(object.metadata)
     const known = this.#objects.get(key)
-    // A late word about a predecessor says nothing about the object that has its name now.
+    // A late deletion event must not remove a newer object with the same name.
     if (known && known.metadata.uid === object.metadata.uid) this.#drop(key, known)
   }
 

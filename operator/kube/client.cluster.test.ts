@@ -11,7 +11,7 @@ import type { FaultyCluster } from './testing/cluster.ts'
 import { createHarness } from './testing/harness.ts'
 import type { Applied } from './types.ts'
 
-describe('the client against a real API server', () => {
+describe('KubeClient against a real API server', () => {
   let cluster: FaultyCluster
   let namespace: string
 
@@ -54,13 +54,13 @@ describe('the client against a real API server', () => {
     expect(await client.delete(configMaps, applied.metadata)).toBe(false)
   })
 
-  it('reads who signs service-account tokens, and with which keys', async () => {
+  it('fetches the issuer and public keys of service account tokens', async () => {
     const { issuer, keySet } = await cluster.client.tokenIssuer()
     expect(issuer).toMatch(/^https:\/\//)
     expect(keySet.keys).toContainEqual(expect.objectContaining({ use: 'sig' }))
   })
 
-  it('owns what it applies under its field manager, and drops what it no longer applies', async () => {
+  it('applies under its own field manager, and removes fields that it no longer applies', async () => {
     const first = await cluster.client.apply(configMaps, aMap('owned', { x: '1', y: '2' }))
     const managers = (first.metadata as { managedFields?: { manager: string }[] }).managedFields
     expect(managers?.map(({ manager }) => manager)).toEqual(['tributary-operator'])
@@ -68,7 +68,7 @@ describe('the client against a real API server', () => {
     expect(second.data).toEqual({ y: '2' })
   })
 
-  it('takes fields over from others unless told not to', async () => {
+  it('takes ownership of conflicting fields unless force is false', async () => {
     await cluster.direct.create(configMaps, aMap('contested', { x: 'theirs' }))
     await cluster.direct.replace(configMaps, {
       ...(await cluster.direct.get(configMaps, { namespace, name: 'contested' }))!,
@@ -80,7 +80,7 @@ describe('the client against a real API server', () => {
     expect((await cluster.client.apply(configMaps, mine)).data).toEqual({ x: 'mine' })
   })
 
-  it('applies a status without touching the rest', async () => {
+  it('applies a status without changing the spec', async () => {
     const metadata = { name: 'pod', namespace }
     const spec = { containers: [{ name: 'c', image: 'none' }] }
     const pod = await cluster.client.create(pods, { apiVersion: 'v1', kind: 'Pod', metadata, spec })
@@ -102,7 +102,7 @@ describe('the client against a real API server', () => {
     expect(refused).toMatchObject({ status: 409 })
   })
 
-  it('does not delete a successor of the same name', async () => {
+  it('does not delete a recreated object with the same name', async () => {
     const first = await cluster.client.create(configMaps, aMap('reborn'))
     await cluster.client.delete(configMaps, first.metadata)
     const second = await cluster.client.create(configMaps, aMap('reborn'))
@@ -146,7 +146,7 @@ describe('the client against a real API server', () => {
     expect(nonsense.authenticated ?? false).toBe(false)
   })
 
-  it('presents its own token, and says who may not do what', async () => {
+  it('authenticates with its own token, and names the user in a Forbidden error', async () => {
     await kubectl('create', 'serviceaccount', 'stranger')
     const token = (await kubectl('create', 'token', 'stranger')).trim()
     const kubeConfig = new KubeConfig()
@@ -160,20 +160,20 @@ describe('the client against a real API server', () => {
   })
 
   it.each([
-    { name: 'a reset', fault: { kind: 'reset' }, want: { status: 0, reason: 'ConnectionFailed' } },
+    { name: 'a connection reset', fault: { kind: 'reset' }, want: { status: 0, reason: 'ConnectionFailed' } },
     {
-      name: 'an answer cut short',
+      name: 'a truncated response',
       fault: { kind: 'truncate', bytes: 10 },
       want: { status: 0, reason: 'ConnectionFailed' },
     },
     { name: 'a 500', fault: { kind: 'status', status: 500 }, want: { status: 500, reason: 'InternalError' } },
     {
-      name: 'a 429 with its Retry-After',
+      name: 'a 429 with Retry-After',
       fault: { kind: 'status', status: 429, retryAfterSeconds: 3 },
       want: { status: 429, reason: 'TooManyRequests', retryAfterMs: 3000 },
     },
-    { name: 'silence', fault: { kind: 'hang' }, want: { status: 0, reason: 'Timeout' } },
-  ] as const)('names $name', async ({ fault, want }) => {
+    { name: 'a timeout', fault: { kind: 'hang' }, want: { status: 0, reason: 'Timeout' } },
+  ] as const)('maps $name to an ApiError', async ({ fault, want }) => {
     cluster.proxy.add({ match: { method: 'GET' }, fault, times: 1 })
     const client = cluster.client.withTimeout(fault.kind === 'hang' ? 300 : 30_000)
     const error = await failure(client.get(configMaps, { namespace, name: 'a' }))
@@ -181,13 +181,13 @@ describe('the client against a real API server', () => {
     expect(await cluster.client.listAll(configMaps, { namespace })).toBeInstanceOf(Array)
   })
 
-  it('says that a create was made whose answer was lost', async () => {
+  it('reports AlreadyExists when a create is retried after a lost response', async () => {
     cluster.proxy.add({ match: { method: 'POST' }, fault: { kind: 'dropResponse' }, times: 1 })
     expect((await failure(cluster.client.create(configMaps, aMap('lost')))).reason).toBe('ConnectionFailed')
     expect((await failure(cluster.client.create(configMaps, aMap('lost')))).reason).toBe('AlreadyExists')
   })
 
-  it('refuses an answer that is too large', async () => {
+  it('rejects a response that exceeds the size limit', async () => {
     const { proxy } = cluster
     await cluster.direct.create(configMaps, aMap('large', { x: 'x'.repeat(5000) }))
     const client = createKubeClient(proxy.kubeConfig, {
@@ -199,7 +199,7 @@ describe('the client against a real API server', () => {
     client.close()
   })
 
-  it('sends no write once its guard is lost, and breaks off the one under way', async () => {
+  it('stops writing and aborts the write in flight once the guard is lost', async () => {
     const leadership = new AbortController()
     const assertHeld = (): void => {
       leadership.signal.throwIfAborted()
@@ -216,7 +216,7 @@ describe('the client against a real API server', () => {
     expect(await guarded.get(configMaps, { namespace, name: 'guarded' })).toBeDefined()
   })
 
-  it('asks its guard before each write, not only the signal', async () => {
+  it('calls assertHeld before every write, even if the signal has not aborted', async () => {
     const suspended = new ApiError({ status: 0, reason: 'NotLeader', message: 'suspended' })
     const assertHeld = (): void => {
       throw suspended
@@ -239,7 +239,7 @@ describe('the client against a real API server', () => {
   })
 
   it.each(['../secrets/x', 'a/b', '', '..', 'a b'])(
-    'refuses the name "%s" before it becomes a path',
+    'rejects the name "%s" before building a request path',
     async (name) => {
       await expect(async () => cluster.client.get(configMaps, { namespace, name })).rejects.toThrow(
         /Kubernetes name/,

@@ -1,5 +1,5 @@
-// KubeClient over HTTPS. Every request has a time-out and every answer a size limit. A client bound to a guard sends
-// no write once the guard is lost, and breaks off those under way.
+// KubeClient over HTTPS. Every request has a timeout and every response a size limit. A guarded client stops writing
+// once the guard is lost, and aborts writes in flight.
 
 import type { KubeConfig } from '@kubernetes/client-node'
 import type {
@@ -21,7 +21,7 @@ import { openWatch } from './watch-stream.ts'
 
 export type * from './api.ts'
 
-/** The one field manager under which Tributary applies. */
+/** Field manager for all of Tributary's writes. */
 export const FIELD_MANAGER = 'tributary-operator'
 
 export const PAGE_SIZE = 500
@@ -34,9 +34,9 @@ export interface KubeClientOptions {
   metrics: KubeMetrics
   /** Sent as the HTTP user agent. */
   userAgent?: string | undefined
-  /** For one request, answer included. */
+  /** Timeout per request, including the response body. */
   timeoutMs?: number | undefined
-  /** For one answer: an object, or a page of a list. */
+  /** Size limit per response (one object or one list page). */
   maxResponseBytes?: number | undefined
 }
 
@@ -146,7 +146,7 @@ async function apply<T extends KubeObject>(
   }
 }
 
-/** The server says "invalid" when an applied uid is not the object's; we mean it as a precondition. */
+/** The server answers 422 if an applied UID differs from the object's. We treat that as a failed precondition. */
 function isForeignUid({ status, message }: ApiError): boolean {
   return status === 422 && message.includes('metadata.uid: Invalid value')
 }
@@ -173,7 +173,7 @@ async function listPage<T extends KubeObject>(
   const list = body as { items?: T[] | null; metadata?: { resourceVersion?: string; continue?: string } }
   if (!list.metadata?.resourceVersion) throw malformed(`list of ${type.plural} has no resourceVersion`)
   const page: ListPage<T> = {
-    // The server leaves the kind out of a built-in list's items.
+    // The server omits apiVersion and kind from the list items of built-in resources.
     items: (list.items ?? []).map((item) => ({ ...item, apiVersion: type.apiVersion, kind: type.kind })),
     resourceVersion: list.metadata.resourceVersion,
   }
@@ -219,7 +219,7 @@ async function deleteObject(
   }
 }
 
-/** The name is taken by another object by now: the one that was meant is gone. */
+/** The name now belongs to a different object, so the one to delete is already gone. */
 function isOtherUid(error: ApiError): boolean {
   return error.isConflict && /\bUID in (the )?precondition\b/.test(error.message)
 }
@@ -238,7 +238,7 @@ async function tokenIssuer(context: Context): Promise<TokenIssuer> {
   const { issuer } = (await ask('/.well-known/openid-configuration')) as { issuer?: unknown }
   const { keys } = (await ask('/openid/v1/jwks')) as { keys?: unknown }
   if (typeof issuer !== 'string' || !Array.isArray(keys))
-    throw malformed('the discovery of token keys has no issuer or no keys')
+    throw malformed('OpenID discovery response has no issuer or no keys')
   return { issuer, keySet: { keys } }
 }
 
@@ -246,7 +246,7 @@ function read<T extends KubeObject>(context: Context, type: ResourceType<T>, req
   return counted(context, 'get', type.plural, () => receive(context, request)) as Promise<T>
 }
 
-/** Sends only while the guard holds; what is under way when it is lost is broken off. */
+/** Writes only while the guard is held, and aborts the request if the guard is lost. */
 async function write<T extends KubeObject>(
   context: Context,
   verb: string,

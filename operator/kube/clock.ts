@@ -1,12 +1,12 @@
-// Time as a received value. `now` is the wall clock and may jump; `monotonic` only goes forward. main.ts makes
-// the real one, tests make one that they move by hand.
+// Injectable clock. `now` is the wall clock and may jump; `monotonic` never goes back. main.ts creates the real clock,
+// and tests use a manual one.
 
 export interface Clock {
   /** Milliseconds since the epoch. */
   now(): number
-  /** Milliseconds since some fixed moment; never goes back. */
+  /** Milliseconds since an arbitrary origin. */
   monotonic(): number
-  /** Calls back once after the delay; the returned function cancels. */
+  /** Calls back once after the delay. Returns a function that cancels the timer. */
   after(delayMs: number, callback: () => void): () => void
 }
 
@@ -25,7 +25,7 @@ export function createClock(sources: { now: () => number; monotonic: () => numbe
   }
 }
 
-/** Resolves after the delay, or at once when the signal aborts: the caller looks at the signal. */
+/** Resolves after the delay, or early if the signal aborts. Never rejects, so the caller must check the signal. */
 export function sleep(clock: Clock, delayMs: number, signal?: AbortSignal): Promise<void> {
   return new Promise((resolve) => {
     if (signal?.aborted) {

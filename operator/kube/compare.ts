@@ -1,8 +1,8 @@
-// Comparing what we want with what the API server holds. Pure.
+// Compares desired objects with those stored by the API server. Pure.
 
 import { parseQuantity } from '#crds/quantity.ts'
 
-/** JSON with sorted keys and without undefined: the same value gives the same text. */
+/** JSON with sorted keys and without undefined, so that equal values give equal text. */
 export function canonicalJson(value: unknown): string {
   return JSON.stringify(value, (_key, part: unknown) => (isRecord(part) ? sorted(part) : part))
 }
@@ -11,14 +11,14 @@ function sorted(record: Record<string, unknown>): Record<string, unknown> {
   return Object.fromEntries(Object.entries(record).sort(([a], [b]) => (a < b ? -1 : 1)))
 }
 
-/** Equal as JSON: key order and undefined do not count. */
+/** Compares as JSON, ignoring key order and undefined fields. */
 export function equalValues(a: unknown, b: unknown): boolean {
   return canonicalJson(a) === canonicalJson(b)
 }
 
 /**
- * The path of the first field that is wanted and is not so, or undefined. What the server or others added is no
- * difference: further fields, further items in lists that are keyed by name. Quantities compare by value.
+ * Returns the path of the first desired field that differs, or undefined. Ignores extra fields and extra items in keyed
+ * lists, which the server or other managers may add. Quantities are compared by value.
  */
 export function firstDifference(wanted: unknown, observed: unknown, path = ''): string | undefined {
   if (wanted === undefined) return undefined
@@ -32,7 +32,7 @@ function recordDifference(
   observed: unknown,
   path: string,
 ): string | undefined {
-  // The server leaves out what is empty.
+  // The server omits empty objects.
   if (observed === undefined && Object.keys(wanted).length === 0) return undefined
   if (!isRecord(observed)) return path
   for (const [field, value] of Object.entries(wanted)) {
@@ -57,7 +57,7 @@ function listDifference(wanted: unknown[], observed: unknown, path: string): str
 
 const LIST_KEYS = ['name', 'type', 'uid', 'mountPath', 'containerPort'] as const
 
-/** Kubernetes merges lists of named things by that name; all others are taken as a whole. */
+/** Returns the merge key of a list of named items. Other lists are compared by position. */
 function listKey(items: unknown[]): string | undefined {
   return LIST_KEYS.find((key) => items.length > 0 && items.every((item) => isRecord(item) && key in item))
 }
@@ -69,7 +69,7 @@ function findByKey(items: unknown[], key: string, wanted: unknown): unknown {
 
 function isSameScalar(wanted: unknown, observed: unknown): boolean {
   if (wanted === observed) return true
-  // The zero value of a field is often left out.
+  // The server often omits zero values.
   if (observed === undefined) return wanted === '' || wanted === false || wanted === null || wanted === 0
   const a = parseQuantity(wanted)
   return a !== undefined && a === parseQuantity(observed)

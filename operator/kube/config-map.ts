@@ -10,7 +10,7 @@ export async function readConfigMap(
   return bytesIn(await client.get(configMaps, { namespace, name }), key)
 }
 
-/** What a key of a ConfigMap holds, as bytes or as text; undefined where there is none. */
+/** Returns a key's value from `binaryData` or `data`, or undefined if it is missing. */
 export function bytesIn(map: ConfigMap | undefined, key: string): Uint8Array | undefined {
   const binary = map?.binaryData?.[key]
   if (binary !== undefined) return Buffer.from(binary, 'base64')

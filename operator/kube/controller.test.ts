@@ -23,8 +23,8 @@ function run(reconcile: ControllerOptions['reconcile'], more: Partial<Controller
   return { ...harness, clock, queue, controller }
 }
 
-describe('the controller', () => {
-  it('reconciles what is queued, once, and then rests', async () => {
+describe('runController', () => {
+  it('reconciles a queued key once and then goes idle', async () => {
     const seen: string[] = []
     const { queue, clock } = run(async (key) => {
       seen.push(key)
@@ -38,21 +38,21 @@ describe('the controller', () => {
   })
 
   it.each([
-    { wish: 5_000, wantAt: [0, 5_000, 10_000] },
-    { wish: 0, wantAt: [0, 100, 200] },
-    { wish: -7, wantAt: [0, 100, 200] },
-  ])('comes again after $wish ms, but not in a busy loop', async ({ wish, wantAt }) => {
+    { delayMs: 5_000, wantAt: [0, 5_000, 10_000] },
+    { delayMs: 0, wantAt: [0, 100, 200] },
+    { delayMs: -7, wantAt: [0, 100, 200] },
+  ])('requeues after $delayMs ms, with a minimum delay of 100 ms', async ({ delayMs, wantAt }) => {
     const at: number[] = []
     const { queue, clock } = run(async () => {
       at.push(clock.monotonic())
-      return at.length < 3 ? { requeueAfterMs: wish } : undefined
+      return at.length < 3 ? { requeueAfterMs: delayMs } : undefined
     })
     queue.add('n/a')
     await clock.advance(20_000)
     expect(at).toEqual(wantAt)
   })
 
-  it('slows down, logs and counts when a reconcile throws, and goes on with other keys', async () => {
+  it('backs off, logs and counts when a reconcile throws, and continues with other keys', async () => {
     const at: number[] = []
     const others: string[] = []
     const { queue, clock, lines, registry } = run(async (key) => {
@@ -79,7 +79,7 @@ describe('the controller', () => {
     expect(text).toContain('tributary_reconcile_duration_seconds_count{controller="rounds"} 5')
   })
 
-  it('takes NaN for the mistake that it is', async () => {
+  it('treats a NaN requeue delay as an error', async () => {
     const { queue, lines } = run(async () => ({ requeueAfterMs: NaN }))
     queue.add('n/a')
     await settle()
@@ -87,7 +87,7 @@ describe('the controller', () => {
     expect(queue.size).toBe(1)
   })
 
-  it('looks again after a conflict without calling it an error', async () => {
+  it('retries after a conflict without logging an error', async () => {
     let calls = 0
     const { queue, clock, lines, registry } = run(async () => {
       calls += 1
@@ -103,7 +103,7 @@ describe('the controller', () => {
     )
   })
 
-  it('waits as long as the server asks for', async () => {
+  it('honors the Retry-After of the API server', async () => {
     const at: number[] = []
     const { queue, clock } = run(async () => {
       at.push(clock.monotonic())
@@ -114,7 +114,7 @@ describe('the controller', () => {
     expect(at).toEqual([0, 5_000])
   })
 
-  it('works on several keys at a time, and never twice on one', async () => {
+  it('reconciles several keys concurrently, but never the same key twice at once', async () => {
     const flying: string[] = []
     let most = 0
     const { queue, clock } = run(
@@ -134,7 +134,7 @@ describe('the controller', () => {
     expect(most).toBe(3)
   })
 
-  it('tells a reconcile that it takes too long', async () => {
+  it('aborts a reconcile that times out', async () => {
     const { queue, clock, lines } = run(
       (_key, signal) =>
         new Promise((_resolve, reject) => {
@@ -146,11 +146,11 @@ describe('the controller', () => {
     )
     queue.add('n/a')
     await clock.advance(1_000)
-    expect(lines.map(({ message }) => message)).toEqual(['reconcile takes too long', 'reconcile failed'])
+    expect(lines.map(({ message }) => message)).toEqual(['reconcile timed out', 'reconcile failed'])
     expect(queue.size).toBe(1)
   })
 
-  it('lets the flight under way land when stopped, and takes nothing more', async () => {
+  it('finishes the running reconcile on stop and takes no more keys', async () => {
     const seen: string[] = []
     const { queue, clock, controller } = run(async (key, signal) => {
       await new Promise<void>((resolve) => clock.after(3_000, resolve))
@@ -172,7 +172,7 @@ describe('the controller', () => {
     expect(clock.timers).toBe(0)
   })
 
-  it('loses patience with a flight that does not land', async () => {
+  it('aborts a reconcile that outlasts the grace period of stop', async () => {
     let aborted = false
     const { queue, clock, controller } = run(
       (_key, signal) =>
@@ -190,7 +190,7 @@ describe('the controller', () => {
     expect(aborted).toBe(true)
   })
 
-  it('shows how many keys wait', async () => {
+  it('exports the queue depth as a metric', async () => {
     const { queue, registry } = run(() => new Promise(() => undefined))
     for (const key of ['n/a', 'n/b', 'n/c']) queue.add(key)
     await settle()

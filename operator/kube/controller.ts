@@ -1,5 +1,5 @@
-// Workers that take keys from a queue and reconcile them. A reconcile that throws is logged, counted and repeated
-// later. Lasting trouble belongs in a condition, not in an exception.
+// Workers that take keys from a queue and reconcile them. A reconcile that throws is logged, counted and retried with
+// backoff. Report persistent problems in a condition instead of throwing.
 
 import type { Clock } from './clock.ts'
 import { sleep } from './clock.ts'
@@ -9,18 +9,18 @@ import type { WorkQueue } from './queue.ts'
 import type { Key, Logger } from './types.ts'
 
 export interface ReconcileResult {
-  /** Come again after this long, change or no change. */
+  /** Reconcile again after this delay, even if nothing changes. */
   requeueAfterMs?: number | undefined
 }
 
 export interface ControllerOptions {
   name: string
   queue: WorkQueue
-  /** The signal aborts when the reconcile takes too long, or when the controller stops without patience. */
+  /** The signal aborts when the reconcile times out, or when the grace period of `stop` expires. */
   reconcile: (key: Key, signal: AbortSignal) => Promise<ReconcileResult | undefined>
-  /** Keys reconciled at the same time; 1 unless told. */
+  /** Number of keys reconciled concurrently. Default 1. */
   concurrency?: number | undefined
-  /** A reconcile that takes longer has its signal aborted; 2 minutes unless told. */
+  /** Timeout per reconcile, after which its signal aborts. Default 2 minutes. */
   timeoutMs?: number | undefined
   clock: Clock
   log: Logger
@@ -28,11 +28,11 @@ export interface ControllerOptions {
 }
 
 export interface Controller {
-  /** Takes no further key, waits for those in flight at most this long (10 s unless told), then aborts them. */
+  /** Stops taking keys, waits up to `graceMs` (default 10 s) for running reconciles, then aborts them. */
   stop(patienceMs?: number): Promise<void>
 }
 
-/** A shorter wish would make a busy loop of a reconciler that always wants to come again. */
+/** Prevents a busy loop if a reconciler always requests an immediate requeue. */
 const SHORTEST_REQUEUE_MS = 100
 
 export function runController(options: ControllerOptions): Controller {
@@ -94,7 +94,7 @@ function afterError({ name, queue, log }: ControllerOptions, key: Key, error: un
   const retryInMs = Math.round(queue.fail(key, atLeastMs))
   const fields = { controller: name, key, retryInMs, err: error }
   if (isConflict(error)) {
-    log.debug(fields, 'looking again after a conflict')
+    log.debug(fields, 'reconcile hit a conflict; retrying')
     return 'conflict'
   }
   log.error(fields, 'reconcile failed')
@@ -112,8 +112,8 @@ function limitedSignal(
   }
   stopping.addEventListener('abort', onStop, { once: true })
   const cancel = clock.after(timeoutMs, () => {
-    log.error({ controller: name, key, timeoutMs }, 'reconcile takes too long')
-    own.abort(new Error(`reconcile of ${key} took longer than ${String(timeoutMs)} ms`))
+    log.error({ controller: name, key, timeoutMs }, 'reconcile timed out')
+    own.abort(new Error(`reconcile of ${key} timed out after ${String(timeoutMs)} ms`))
   })
   return {
     signal: own.signal,

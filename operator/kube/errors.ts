@@ -1,7 +1,7 @@
-// One error for whatever goes wrong between us and the API server, so that callers can tell "look again" (409),
-// "come back later" (429, 5xx, no answer) and "this will never work" (other 4xx) apart.
+// The one error type for API server failures. Callers can distinguish conflicts (409), transient failures (429, 5xx, no
+// response) and permanent ones (other 4xx).
 
-/** Reasons that have no HTTP status of their own; `status` is 0 there. */
+/** Reasons for client-side failures, which have `status` 0. */
 export type LocalReason =
   'ConnectionFailed' | 'Timeout' | 'ResponseTooLarge' | 'MalformedResponse' | 'NotLeader' | 'Aborted'
 
@@ -15,7 +15,7 @@ export interface ApiErrorInit {
 
 export class ApiError extends Error {
   override readonly name = 'ApiError'
-  /** The HTTP status, or 0 when no usable answer came. */
+  /** The HTTP status, or 0 if there was no usable response. */
   readonly status: number
   /** `reason` of the API server's Status object, or a LocalReason. */
   readonly reason: string
@@ -28,7 +28,7 @@ export class ApiError extends Error {
     this.retryAfterMs = init.retryAfterMs
   }
 
-  /** Someone else wrote in between, or made the object first: read again, decide again. */
+  /** The object was changed or created concurrently; reread it and retry. */
   get isConflict(): boolean {
     return this.status === 409
   }
@@ -37,7 +37,7 @@ export class ApiError extends Error {
     return this.status === 404
   }
 
-  /** The resourceVersion or continue token is too old: list again. */
+  /** The resourceVersion or continue token has expired; relist. */
   get isExpired(): boolean {
     return this.status === 410
   }

@@ -12,7 +12,7 @@ import { createHarness, until } from './testing/harness.ts'
 import type { Harness } from './testing/harness.ts'
 import { settle } from './testing/manual-clock.ts'
 
-describe('the event recorder', () => {
+describe('EventRecorder', () => {
   let cluster: FaultyCluster
   let namespace: string
   let harness: Harness
@@ -39,7 +39,7 @@ describe('the event recorder', () => {
     const who = { controller: 'tributary.dev/operator', instance: 'operator-0' }
     return createEventRecorder({ client: cluster.client, ...who, clock, log, metrics, ...more })
   }
-  /** Gives up what hangs. */
+  /** A client with a short timeout, for requests that hang. */
   const impatient = (): KubeClient => cluster.client.withTimeout(2_000)
   const written = (): Promise<Event[]> => cluster.direct.listAll(events, { namespace })
   const started = {
@@ -48,7 +48,7 @@ describe('the event recorder', () => {
     note: 'round 3 of 20 with 10 participants',
   } as const
 
-  it('writes an event that describe shows', async () => {
+  it('writes an Event with the expected fields', async () => {
     const recorder = aRecorder()
     recorder.record(subject, started)
     await recorder.flush()
@@ -65,7 +65,7 @@ describe('the event recorder', () => {
     expect(event?.series).toBeUndefined()
   })
 
-  it('counts what is said again, also after a restart', async () => {
+  it('counts repeats in one series, even across a restart', async () => {
     const recorder = aRecorder()
     for (let times = 0; times < 5; times += 1) recorder.record(subject, started)
     await recorder.flush()
@@ -76,7 +76,7 @@ describe('the event recorder', () => {
     expect(all.map(({ series }) => series?.count)).toEqual([6])
   })
 
-  it('is read well with kubectl describe', async () => {
+  it('shows the Event and its count in kubectl describe', async () => {
     const data = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'thing', namespace } }
     const thing = await cluster.direct.create(configMaps, data)
     const recorder = aRecorder()
@@ -94,25 +94,25 @@ describe('the event recorder', () => {
     expect(text).toMatch(/Normal +RoundStarted +.*\(x3 over .*\) +tributary.dev\/operator.* round 3 of 20/)
   })
 
-  it('writes a repetition once an interval, not each time', async () => {
+  it('writes a repeated Event at most once per interval', async () => {
     const recorder = aRecorder({ seriesIntervalMs: 5_000 })
     recorder.record(subject, started)
-    await until('the first', async () => (await written()).length === 1)
+    await until('the first event', async () => (await written()).length === 1)
     for (let times = 0; times < 20; times += 1) {
       recorder.record(subject, started)
       if (times % 5 === 0) await settle()
     }
     await until('the series', async () => (await written())[0]?.series?.count === 21)
-    // The server shows a write before the proxy has seen its answer.
+    // The write is visible on the server before the proxy has seen its response.
     await recorder.flush()
     expect(cluster.proxy.writes().map(({ method }) => method)).toEqual(['POST', 'PATCH'])
   })
 
   it.each([
-    { name: 'another note', draft: { ...started, note: 'round 4' }, uid: 'uid-1' },
-    { name: 'another reason', draft: { ...started, reason: 'RoundEnded' }, uid: 'uid-1' },
-    { name: 'another object of the same name', draft: started, uid: 'uid-2' },
-  ])('keeps apart: $name', async ({ draft, uid }) => {
+    { name: 'a different note', draft: { ...started, note: 'round 4' }, uid: 'uid-1' },
+    { name: 'a different reason', draft: { ...started, reason: 'RoundEnded' }, uid: 'uid-1' },
+    { name: 'a different object with the same name', draft: started, uid: 'uid-2' },
+  ])('writes a separate Event for $name', async ({ draft, uid }) => {
     const recorder = aRecorder()
     recorder.record(subject, started)
     recorder.record({ ...subject, metadata: { ...subject.metadata, uid } }, draft)
@@ -120,7 +120,7 @@ describe('the event recorder', () => {
     expect(await written()).toHaveLength(2)
   })
 
-  it('cuts a long note at a whole character', async () => {
+  it('truncates a long note at a character boundary', async () => {
     const recorder = aRecorder()
     recorder.record(subject, { ...started, note: 'ü'.repeat(2000) })
     await recorder.flush()
@@ -128,7 +128,7 @@ describe('the event recorder', () => {
     expect(event?.note).toBe(`${'ü'.repeat(510)}…`)
   })
 
-  it('writes events of objects without a namespace where describe looks for them', async () => {
+  it('writes Events of cluster-scoped objects to the default namespace', async () => {
     const recorder = aRecorder()
     recorder.record({ apiVersion: 'v1', kind: 'Node', metadata: { name: 'edge-1', uid: namespace } }, started)
     await recorder.flush()
@@ -136,16 +136,16 @@ describe('the event recorder', () => {
     expect(all.some(({ regarding }) => regarding?.uid === namespace)).toBe(true)
   })
 
-  it('never throws: what cannot be written is counted and dropped', async () => {
+  it('counts and drops an Event that cannot be written, without throwing', async () => {
     cluster.proxy.add({ match: { path: /events/ }, fault: { kind: 'status', status: 500 } })
     const recorder = aRecorder()
     recorder.record(subject, started)
     await recorder.flush()
-    expect(harness.lines.map(({ message }) => message)).toEqual(['event not recorded'])
+    expect(harness.lines.map(({ message }) => message)).toEqual(['failed to record event'])
     expect(await harness.registry.metrics()).toContain('tributary_events_dropped_total 1')
   })
 
-  it('does not grow while the API server is away', async () => {
+  it('limits pending Events while the API server is unreachable', async () => {
     cluster.proxy.add({ match: { path: /events/ }, fault: { kind: 'hang' } })
     const recorder = aRecorder({ maxPending: 3, client: impatient() })
     for (let index = 0; index < 10; index += 1) recorder.record(subject, { ...started, note: String(index) })
@@ -157,11 +157,11 @@ describe('the event recorder', () => {
   })
 
   it.each([
-    { name: 'never arrived', fault: { kind: 'reset' } },
-    { name: 'was answered by silence', fault: { kind: 'hang' } },
-    { name: 'was made, but its answer lost', fault: { kind: 'dropResponse' } },
-    { name: 'met an overloaded server', fault: { kind: 'status', status: 429 } },
-  ] as const)('writes once what $name', async ({ fault }) => {
+    { name: 'a connection reset', fault: { kind: 'reset' } },
+    { name: 'a timeout', fault: { kind: 'hang' } },
+    { name: 'a lost response', fault: { kind: 'dropResponse' } },
+    { name: 'a 429', fault: { kind: 'status', status: 429 } },
+  ] as const)('writes an Event exactly once after $name', async ({ fault }) => {
     const rule = cluster.proxy.add({ match: { method: 'POST', path: /events/ }, fault, times: 1 })
     const client = fault.kind === 'hang' ? impatient() : cluster.client
     const recorder = aRecorder({ seriesIntervalMs: 50, client })
@@ -175,7 +175,7 @@ describe('the event recorder', () => {
     expect(harness.lines).toEqual([])
   })
 
-  it('counts in spite of a conflict', async () => {
+  it('increments the series despite a conflict', async () => {
     cluster.proxy.add({ match: { method: 'PATCH' }, fault: { kind: 'status', status: 409 }, times: 1 })
     const recorder = aRecorder()
     recorder.record(subject, started)

@@ -1,6 +1,6 @@
-// Kubernetes Events (events.k8s.io/v1) for people. The same thing said again about the same object counts up one
-// Event's series, also across restarts, because its name is made from what it says. Recording never throws, never
-// waits and never grows: what cannot be written is tried again for a while, then counted and dropped.
+// Records Kubernetes Events (events.k8s.io/v1). An Event's name is a hash of its content, so a repeat increments the
+// same series, even across restarts. Recording never throws or blocks, and its buffer is bounded. Failed writes are
+// retried a limited number of times, then counted and dropped.
 
 import { SerialQueue } from '#federation/serial-queue.ts'
 import { createHash } from 'node:crypto'
@@ -23,30 +23,30 @@ export interface EventDraft {
   type: 'Normal' | 'Warning'
   /** CamelCase, from a documented list. */
   reason: string
-  /** What was done or tried, CamelCase; the reason unless told. */
+  /** The attempted action, in CamelCase. Defaults to `reason`. */
   action?: string | undefined
-  /** Cut to 1024 bytes. */
+  /** Truncated to 1024 bytes. */
   note: string
 }
 
 export interface EventRecorder {
-  /** Returns at once and never throws. */
+  /** Returns immediately and never throws. */
   record(regarding: EventSubject, draft: EventDraft): void
-  /** Writes what is pending; resolves when written or given up. */
+  /** Resolves when all pending Events have been written or dropped. */
   flush(): Promise<void>
 }
 
 export interface EventRecorderOptions {
   client: KubeClient
-  /** Who reports, for example `tributary.dev/operator`, and which of its instances (the pod's name). */
+  /** The reporting controller, such as `tributary.dev/operator`. `instance` is its pod name. */
   controller: string
   instance: string
   clock: Clock
   log: Logger
   metrics: KubeMetrics
-  /** A repeated Event is written at most this often, counts collected meanwhile; 30 s unless told. */
+  /** Minimum interval between writes of the same Event; repeats in between are counted. Default 30 s. */
   seriesIntervalMs?: number | undefined
-  /** Different Events that may wait for being written; 500 unless told. */
+  /** Maximum number of distinct Events waiting to be written. Default 500. */
   maxPending?: number | undefined
 }
 
@@ -57,10 +57,10 @@ const MAX_FAILURES = 10
 
 interface Occurrence {
   event: Event
-  /** Not yet written. */
+  /** Occurrences not yet written. */
   count: number
   lastAtMs: number
-  /** How often writing it failed. */
+  /** Number of failed writes. */
   failures: number
 }
 
@@ -71,7 +71,10 @@ export function createEventRecorder(options: EventRecorderOptions): EventRecorde
 class Recorder implements EventRecorder {
   readonly #options: EventRecorderOptions
   readonly #pending = new Map<string, Occurrence>()
-  /** Being written, or written a moment ago: a repetition waits for the interval's end. */
+  /**
+   * Events being written or recently written, with a function to cancel the timer. Repeats wait for the interval to
+   * end.
+   */
   readonly #resting = new Map<string, () => void>()
   readonly #maxPending: number
   readonly #writes = new SerialQueue()
@@ -93,7 +96,7 @@ class Recorder implements EventRecorder {
       return
     }
     if (this.#pending.size >= this.#maxPending) {
-      this.#drop(event, 'too many events are waiting')
+      this.#drop(event, 'too many pending events')
       return
     }
     this.#pending.set(key, { event, count: 1, lastAtMs: options.clock.now(), failures: 0 })
@@ -134,7 +137,7 @@ class Recorder implements EventRecorder {
     return error instanceof ApiError && isTransient(error)
   }
 
-  /** It is tried again when its rest is over. */
+  /** Requeues a failed write, to be retried after the cooldown. */
   #putBack(key: string, occurrence: Occurrence): void {
     const since = this.#pending.get(key)
     const { event, count, lastAtMs, failures } = occurrence
@@ -157,7 +160,7 @@ class Recorder implements EventRecorder {
   #drop(event: Event, message: string): void {
     this.#options.metrics.eventsDropped.inc()
     const { reason, regarding, note } = event
-    this.#options.log.warn({ reason, regarding, note, message }, 'event not recorded')
+    this.#options.log.warn({ reason, regarding, note, message }, 'failed to record event')
   }
 }
 
@@ -170,7 +173,7 @@ function eventOf(regarding: EventSubject, draft: EventDraft, options: EventRecor
   return {
     apiVersion: events.apiVersion,
     kind: events.kind,
-    // Events of objects without a namespace live in `default`, where `kubectl describe` looks for them.
+    // Events of cluster-scoped objects go to `default`, where `kubectl describe` looks for them.
     metadata: { name: `${name.slice(0, 200)}.${digest}`, namespace: namespace ?? 'default' },
     eventTime: microTime(options.clock.now()),
     reportingController: options.controller,
@@ -183,7 +186,7 @@ function eventOf(regarding: EventSubject, draft: EventDraft, options: EventRecor
   }
 }
 
-/** Creates the Event, or counts up the one that says the same; it may expire in between, hence the attempts. */
+/** Creates the Event or increments its series. Retries because the Event may change or expire between the two calls. */
 async function writeOccurrence(client: KubeClient, occurrence: Occurrence): Promise<void> {
   for (let attempt = 1; ; attempt += 1) {
     try {
@@ -204,7 +207,7 @@ async function createOrCount(client: KubeClient, { event, count, lastAtMs }: Occ
   )
   if (!existing) return
   const seen = existing.series?.count ?? 1
-  // Made in the same moment by us: an earlier attempt landed whose answer was lost. It is not counted twice.
+  // Same time and instance: our earlier attempt succeeded but its response was lost. Do not count it twice.
   const isOurs =
     existing.eventTime === event.eventTime && existing.reportingInstance === event.reportingInstance
   const series = { count: isOurs ? Math.max(seen, count) : seen + count, lastObservedTime }
@@ -229,7 +232,7 @@ function isTransient({ status, reason }: ApiError): boolean {
   return (status === 0 && reason !== 'NotLeader' && reason !== 'Aborted') || status === 429 || status >= 500
 }
 
-/** Cuts at a character's end, marking the cut. */
+/** Truncates at a UTF-8 character boundary and appends an ellipsis. */
 function cutBytes(text: string, maxBytes: number): string {
   if (Buffer.byteLength(text) <= maxBytes) return text
   const room = maxBytes - Buffer.byteLength('…')

@@ -3,7 +3,7 @@ import { startHealthServer } from '#federation/coordinator/server/health.ts'
 import type { HealthServer } from '#federation/coordinator/server/health.ts'
 import { createHarness } from './testing/harness.ts'
 
-describe('the health server', () => {
+describe('health server', () => {
   let server: HealthServer | undefined
   let problem: string | undefined
 
@@ -32,12 +32,12 @@ describe('the health server', () => {
     problem = undefined
   })
 
-  it('is healthy and ready when every check is content', async () => {
+  it('reports healthy and ready when every check passes', async () => {
     expect(await ask('/healthz')).toEqual({ status: 200, text: '[+] loop\nok\n' })
     expect(await ask('/readyz?verbose')).toEqual({ status: 200, text: '[+] cache\n[+] strict\nok\n' })
   })
 
-  it('names what is not ready, and stays healthy', async () => {
+  it('names the failing readiness checks and stays healthy', async () => {
     problem = 'nodes are not listed yet'
     expect(await ask('/readyz')).toEqual({
       status: 503,
@@ -46,17 +46,17 @@ describe('the health server', () => {
     expect((await ask('/healthz')).status).toBe(200)
   })
 
-  it('shows the metrics', async () => {
+  it('serves Prometheus metrics', async () => {
     expect((await ask('/metrics')).text).toContain('tributary_leader 1')
   })
 
-  it('knows nothing else', async () => {
+  it('rejects unknown paths and POST, but allows HEAD', async () => {
     expect((await ask('/')).status).toBe(404)
     expect((await ask('/healthz', 'POST')).status).toBe(405)
     expect(await ask('/healthz', 'HEAD')).toEqual({ status: 200, text: '' })
   })
 
-  it('says that its port is taken', async () => {
+  it('fails to start if its port is in use', async () => {
     await ask('/healthz')
     const { registry } = createHarness()
     const second = startHealthServer({ port: server?.port ?? 0, host: '127.0.0.1', registry })

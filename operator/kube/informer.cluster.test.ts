@@ -24,7 +24,7 @@ const TIMING: Partial<WatchTiming> = {
   healthyAfterMs: 300,
 }
 
-describe('the informer through a faulty proxy', () => {
+describe('informer through a fault-injecting proxy', () => {
   let cluster: FaultyCluster
   let namespace: string
   let harness: Harness
@@ -75,7 +75,7 @@ describe('the informer through a faulty proxy', () => {
         .join(' ')
     return { informer, changes, contents }
   }
-  /** One that gives up what hangs; a slow answer is none. */
+  /** Uses a short timeout only for hangs, so that a slow response does not fail the other cases. */
   const clientFor = ({ kind }: Fault): KubeClient =>
     kind === 'hang' ? cluster.client.withTimeout(2_000) : cluster.client
   const synced = (informer: Informer<ConfigMap>): Promise<void> =>
@@ -85,7 +85,7 @@ describe('the informer through a faulty proxy', () => {
   const watches = (): number =>
     cluster.proxy.requests.filter(({ path }) => path.includes('watch=true')).length
 
-  it('lists in pages, then follows what happens', async () => {
+  it('lists in pages and then watches for changes', async () => {
     for (const name of ['a', 'b', 'c', 'd', 'e', 'f', 'g']) await put(name)
     const { informer, changes, contents } = start()
     await synced(informer)
@@ -99,7 +99,7 @@ describe('the informer through a faulty proxy', () => {
     expect(contents()).toBe('a=2 c=1 d=1 e=1 f=1 g=1 h=1')
   })
 
-  it('holds only what keep returns, and leaves out what keep leaves out', async () => {
+  it('caches only what the transform returns', async () => {
     await put('a')
     await put('b')
     const { informer } = start({
@@ -115,16 +115,16 @@ describe('the informer through a faulty proxy', () => {
   })
 
   const ends: { name: string; then: StreamEnd; relists: boolean }[] = [
-    { name: 'the regular end', then: 'end', relists: false },
-    { name: 'a close in mid-stream', then: 'close', relists: false },
-    { name: 'a reset', then: 'reset', relists: false },
-    { name: 'silence (half-open)', then: 'hang', relists: false },
+    { name: 'a normal end of stream', then: 'end', relists: false },
+    { name: 'a mid-stream close', then: 'close', relists: false },
+    { name: 'a connection reset', then: 'reset', relists: false },
+    { name: 'a half-open connection', then: 'hang', relists: false },
     { name: 'an ERROR event 500', then: { errorEvent: 500 }, relists: false },
     { name: 'an ERROR event 410', then: { errorEvent: 410 }, relists: true },
-    { name: 'a line that is no JSON', then: { raw: '{"type":"ADDED","obj\n' }, relists: true },
-    { name: 'a line cut off', then: { raw: '{"type":"ADDED","object":{' }, relists: false },
+    { name: 'an invalid JSON line', then: { raw: '{"type":"ADDED","obj\n' }, relists: true },
+    { name: 'a truncated line', then: { raw: '{"type":"ADDED","object":{' }, relists: false },
   ]
-  it.each(ends)('goes on after $name, without loss or repetition', async ({ then, relists }) => {
+  it.each(ends)('resumes after $name without lost or duplicate events', async ({ then, relists }) => {
     await put('a')
     await put('b')
     const rule = cluster.proxy.add({
@@ -148,10 +148,10 @@ describe('the informer through a faulty proxy', () => {
     { name: '400', fault: { kind: 'status', status: 400 }, relists: true },
     { name: '500', fault: { kind: 'status', status: 500 }, relists: false },
     { name: '429', fault: { kind: 'status', status: 429, retryAfterSeconds: 1 }, relists: false },
-    { name: 'a reset', fault: { kind: 'reset' }, relists: false },
-    { name: 'silence', fault: { kind: 'hang' }, relists: false },
+    { name: 'a connection reset', fault: { kind: 'reset' }, relists: false },
+    { name: 'a timeout', fault: { kind: 'hang' }, relists: false },
   ]
-  it.each(refusals)('goes on when opening the watch meets $name', async ({ fault, relists }) => {
+  it.each(refusals)('recovers when opening the watch fails with $name', async ({ fault, relists }) => {
     cluster.proxy.add({ match: { watch: true }, fault, times: 1 })
     const { informer, changes } = start({ client: clientFor(fault) })
     await synced(informer)
@@ -160,7 +160,7 @@ describe('the informer through a faulty proxy', () => {
     expect(lists()).toBe(relists ? 2 : 1)
   })
 
-  it('lists anew when the server keeps refusing its version, as after a restore from a backup', async () => {
+  it('relists when the server keeps rejecting its resourceVersion, as after a restore', async () => {
     cluster.proxy.add({ match: { watch: true }, fault: { kind: 'status', status: 504 }, times: 3 })
     const { informer, changes } = start()
     await synced(informer)
@@ -170,12 +170,12 @@ describe('the informer through a faulty proxy', () => {
   })
 
   it.each([
-    { name: 'a reset', fault: { kind: 'reset' }, wantLists: 4 },
+    { name: 'a connection reset', fault: { kind: 'reset' }, wantLists: 4 },
     { name: 'a 500', fault: { kind: 'status', status: 500 }, wantLists: 4 },
-    { name: 'an answer cut short', fault: { kind: 'truncate', bytes: 50 }, wantLists: 4 },
-    { name: 'silence', fault: { kind: 'hang' }, wantLists: 4 },
+    { name: 'a truncated response', fault: { kind: 'truncate', bytes: 50 }, wantLists: 4 },
+    { name: 'a timeout', fault: { kind: 'hang' }, wantLists: 4 },
     { name: 'a 410', fault: { kind: 'status', status: 410 }, wantLists: 5 },
-  ] as const)('completes its list when a later page meets $name', async ({ fault, wantLists }) => {
+  ] as const)('completes the list when a later page fails with $name', async ({ fault, wantLists }) => {
     for (const name of ['a', 'b', 'c', 'd', 'e', 'f', 'g']) await put(name)
     cluster.proxy.add({ match: { path: /configmaps\?.*continue=/ }, fault, times: 1 })
     const { informer, contents } = start({ client: clientFor(fault) })
@@ -193,7 +193,7 @@ describe('the informer through a faulty proxy', () => {
     await expect(informer.cache.whenSynced(AbortSignal.timeout(50))).rejects.toThrow()
   })
 
-  it('drops repeated events', async () => {
+  it('drops duplicate events', async () => {
     cluster.proxy.add({ match: { watch: true }, fault: { kind: 'duplicateEvents' } })
     const { informer, changes } = start()
     await synced(informer)
@@ -204,7 +204,7 @@ describe('the informer through a faulty proxy', () => {
     expect(changes).toEqual(['added a=1', 'modified a=2', 'deleted a=2'])
   })
 
-  it('finds out after a break what was deleted, and what was made anew under its old name', async () => {
+  it('detects objects that were deleted or recreated during a disconnect', async () => {
     await put('gone')
     await put('reborn', 'old')
     await put('same')
@@ -222,7 +222,7 @@ describe('the informer through a faulty proxy', () => {
     await put('reborn', 'new')
     cluster.proxy.add({ match: { watch: true }, fault: { kind: 'status', status: 410 }, times: 1 })
     cluster.proxy.resetAll()
-    await until('the truth', () => contents() === 'reborn=new same=1')
+    await until('the cache to converge', () => contents() === 'reborn=new same=1')
     expect(changes.slice(changesBefore).sort()).toEqual([
       'added reborn=new',
       'deleted gone=1',
@@ -230,7 +230,7 @@ describe('the informer through a faulty proxy', () => {
     ])
   })
 
-  it('sees through an outage of everything', async () => {
+  it('recovers from a network outage', async () => {
     const { informer, contents } = start()
     await synced(informer)
     cluster.proxy.freeze()
@@ -240,7 +240,7 @@ describe('the informer through a faulty proxy', () => {
     await until('the object', () => contents() === 'a=1')
   })
 
-  it('sees through a crash of the API server', async () => {
+  it('recovers from an API server crash', async () => {
     await put('a')
     const { informer, contents } = start()
     await synced(informer)
@@ -249,7 +249,7 @@ describe('the informer through a faulty proxy', () => {
     await until('the object', () => contents() === 'a=1 b=1')
   })
 
-  it('finds out what a restore of etcd took back, though its version is accepted', async () => {
+  it('detects changes rolled back by an etcd restore, even though its resourceVersion is accepted', async () => {
     const { folder, etcd, apiServer } = cluster.server
     const data = join(folder, 'etcd')
     await put('a')
@@ -268,10 +268,10 @@ describe('the informer through a faulty proxy', () => {
     await rename(`${data}-backup`, data)
     await etcd.restart()
     await apiServer.restart()
-    await until('what is true again', () => contents() === 'a=1')
+    await until('the restored state', () => contents() === 'a=1')
   })
 
-  it('goes on from a bookmark: a quiet resource costs no list', async () => {
+  it('resumes from a bookmark without relisting an idle resource', async () => {
     const { informer, changes } = start({
       timing: { ...TIMING, serverTimeoutSeconds: 3, idleTimeoutMs: 5000 },
     })
@@ -279,7 +279,7 @@ describe('the informer through a faulty proxy', () => {
     await until('the watch', () => watches() === 1)
     const metadata = { name: 'elsewhere', namespace: 'default' }
     await cluster.direct.apply(configMaps, { apiVersion: 'v1', kind: 'ConfigMap', metadata })
-    await until('two regular ends', () => watches() >= 3)
+    await until('two normal stream ends', () => watches() >= 3)
     const versions = cluster.proxy.requests.map(({ path }) => /[?&]resourceVersion=(\d+)/.exec(path)?.[1])
     await put('a')
     await until('the event', () => changes.length === 1)
@@ -288,7 +288,7 @@ describe('the informer through a faulty proxy', () => {
     expect(harness.lines).toEqual([])
   })
 
-  it('slows down when it fails again and again, and counts it', async () => {
+  it('backs off on repeated failures and counts them', async () => {
     cluster.proxy.add({ match: { path: /configmaps/ }, fault: { kind: 'reset' } })
     start()
     await until('some attempts', () => harness.lines.length >= 5)
@@ -299,7 +299,7 @@ describe('the informer through a faulty proxy', () => {
     )
   })
 
-  it('asks for smaller pages when one is too large', async () => {
+  it('reduces the page size when a page is too large', async () => {
     for (const name of ['a', 'b', 'c', 'd', 'e', 'f']) await put(name, 'x'.repeat(2000))
     const { metrics } = createHarness()
     const client = createKubeClient(cluster.proxy.kubeConfig, { metrics, maxResponseBytes: 8000 })
@@ -309,52 +309,55 @@ describe('the informer through a faulty proxy', () => {
     client.close()
   })
 
-  it.each([1, 2, 3])('ends with the truth after any mix of faults and writes (seed %d)', async (seed) => {
-    let state = seed
-    const draw = (below: number): number => {
-      state = (state * 1103515245 + 12345) % 2 ** 31
-      return (state >> 8) % below
-    }
-    const faults: Fault[] = [
-      { kind: 'reset' },
-      { kind: 'status', status: 500 },
-      { kind: 'status', status: 410 },
-      { kind: 'truncate', bytes: 700 },
-      { kind: 'delay', ms: 30 },
-      { kind: 'duplicateEvents' },
-      ...(['end', 'close', 'reset', { errorEvent: 410 }, { errorEvent: 500 }] as StreamEnd[]).map(
-        (then): Fault => ({ kind: 'stream', afterEvents: draw(4), then }),
-      ),
-    ]
-    const { informer, contents } = start()
-    const replayed = new Map<string, string>()
-    informer.cache.subscribe(({ type, object: { metadata, data } }) => {
-      const uid = metadata.uid ?? ''
-      expect(replayed.has(uid)).toBe(type !== 'added')
-      if (type === 'deleted') replayed.delete(uid)
-      else replayed.set(uid, `${metadata.name}=${data?.['value'] ?? ''}`)
-    })
-    for (let turn = 0; turn < 60; turn += 1) {
-      const name = `m${String(draw(8))}`
-      if (draw(3) === 0) await remove(name)
-      else await put(name, String(turn))
-      if (draw(3) === 0) {
-        cluster.proxy.add({ match: { path: /configmaps/ }, fault: faults[draw(faults.length)]!, times: 1 })
+  it.each([1, 2, 3])(
+    'converges to the server state after random faults and writes (seed %d)',
+    async (seed) => {
+      let state = seed
+      const draw = (below: number): number => {
+        state = (state * 1103515245 + 12345) % 2 ** 31
+        return (state >> 8) % below
       }
-      if (draw(6) === 0) cluster.proxy.resetAll()
-      await new Promise((resolve) => setTimeout(resolve, draw(40)))
-    }
-    cluster.proxy.clear()
-    const truth = (await cluster.direct.listAll(configMaps, { namespace }))
-      .map(({ metadata, data }) => `${metadata.name}=${data?.['value'] ?? ''}`)
-      .sort()
-      .join(' ')
-    await until(`the truth: ${truth}`, () => contents() === truth)
-    expect([...replayed.values()].sort().join(' ')).toBe(truth)
-    expect(harness.lines.filter(({ level }) => level === 'error')).toEqual([])
-  })
+      const faults: Fault[] = [
+        { kind: 'reset' },
+        { kind: 'status', status: 500 },
+        { kind: 'status', status: 410 },
+        { kind: 'truncate', bytes: 700 },
+        { kind: 'delay', ms: 30 },
+        { kind: 'duplicateEvents' },
+        ...(['end', 'close', 'reset', { errorEvent: 410 }, { errorEvent: 500 }] as StreamEnd[]).map(
+          (then): Fault => ({ kind: 'stream', afterEvents: draw(4), then }),
+        ),
+      ]
+      const { informer, contents } = start()
+      const replayed = new Map<string, string>()
+      informer.cache.subscribe(({ type, object: { metadata, data } }) => {
+        const uid = metadata.uid ?? ''
+        expect(replayed.has(uid)).toBe(type !== 'added')
+        if (type === 'deleted') replayed.delete(uid)
+        else replayed.set(uid, `${metadata.name}=${data?.['value'] ?? ''}`)
+      })
+      for (let turn = 0; turn < 60; turn += 1) {
+        const name = `m${String(draw(8))}`
+        if (draw(3) === 0) await remove(name)
+        else await put(name, String(turn))
+        if (draw(3) === 0) {
+          cluster.proxy.add({ match: { path: /configmaps/ }, fault: faults[draw(faults.length)]!, times: 1 })
+        }
+        if (draw(6) === 0) cluster.proxy.resetAll()
+        await new Promise((resolve) => setTimeout(resolve, draw(40)))
+      }
+      cluster.proxy.clear()
+      const truth = (await cluster.direct.listAll(configMaps, { namespace }))
+        .map(({ metadata, data }) => `${metadata.name}=${data?.['value'] ?? ''}`)
+        .sort()
+        .join(' ')
+      await until(`the cache to equal ${truth}`, () => contents() === truth)
+      expect([...replayed.values()].sort().join(' ')).toBe(truth)
+      expect(harness.lines.filter(({ level }) => level === 'error')).toEqual([])
+    },
+  )
 
-  it('leaves no connection behind when stopped', async () => {
+  it('sends no requests and applies no changes after it is stopped', async () => {
     const { informer } = start()
     await synced(informer)
     await until('the watch', () => watches() === 1)

@@ -5,7 +5,7 @@ import { nodes } from './resources.ts'
 import { createHarness } from './testing/harness.ts'
 import type { WatchStream } from './watch-stream.ts'
 
-/** An API server that has objects of these names, and to which nothing happens. */
+/** Fake API server that lists nodes with these names and never sends a watch event. */
 function quietServer(...names: string[]): KubeClient {
   const items = names.map((name) => ({
     ...{ apiVersion: 'v1', kind: 'Node' },
@@ -19,7 +19,7 @@ function quietServer(...names: string[]): KubeClient {
   return answers as unknown as KubeClient
 }
 
-it('counts the objects of all caches of one resource', async () => {
+it('sums the object gauge over all caches of the same resource', async () => {
   const { clock, random, log, metrics } = createHarness()
   const shared = { clock, random, log, metrics, type: nodes }
   const servers = [quietServer('a', 'b', 'c'), quietServer('d'), quietServer()]

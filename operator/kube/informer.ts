@@ -1,5 +1,4 @@
-// A watch that runs until it is stopped, feeding a cache: the pair that a reconciler asks for. Holds of each object
-// only what `keep` returns.
+// An informer: a watch that feeds a cache until it is stopped. The cache stores only what `transform` returns.
 
 import { Cache } from './cache.ts'
 import type { Keep, ReadonlyCache } from './cache.ts'
@@ -16,8 +15,8 @@ export interface InformerOptions<T extends KubeObject> extends Selection {
   client: KubeClient
   type: ResourceType<T>
   /**
-   * Makes the small object that stays in memory. Name, namespace, uid and resourceVersion must stay. Unless told, all stays but
-   * `managedFields`.
+   * Trims an object before it is cached; must preserve name, namespace, uid and resourceVersion. The default removes
+   * only `managedFields`.
    */
   keep?: Keep<T> | undefined
   clock: Clock
@@ -29,7 +28,7 @@ export interface InformerOptions<T extends KubeObject> extends Selection {
 
 export interface Informer<T extends KubeObject> {
   readonly cache: ReadonlyCache<T>
-  /** Ends the watch; resolves when nothing runs any more. */
+  /** Stops the watch, and resolves when it has exited. */
   stop(): Promise<void>
 }
 
@@ -40,19 +39,19 @@ export function startInformer<T extends KubeObject>(options: InformerOptions<T>)
   const timing = { ...WATCH_TIMING, ...options.timing }
   const keep = keeper(options)
   const cache = new Cache<T>((error) => {
-    log.error({ err: error, resource }, 'a cache subscriber failed')
+    log.error({ err: error, resource }, 'cache subscriber failed')
   })
   const done = runWatch({
     source: sourceOf(options, timing, stopping.signal),
     sink: (output) => {
       const before = cache.size
       cache.receive(output, keep)
-      // Several caches may hold objects of one resource.
+      // Add the difference instead of setting the gauge, because several caches may share one resource label.
       metrics.cacheObjects.inc({ resource }, cache.size - before)
     },
     onTrouble: ({ reason, message, delayMs }) => {
       metrics.watchRestarts.inc({ resource, reason })
-      log.warn({ resource, reason, message, delayMs: Math.round(delayMs) }, 'watch interrupted')
+      log.warn({ resource, reason, message, delayMs: Math.round(delayMs) }, 'watch interrupted; retrying')
     },
     timing,
     clock,
@@ -81,7 +80,7 @@ function sourceOf<T extends KubeObject>(
   }
 }
 
-/** A `keep` that throws concerns one object: it is left out and said so, the watch goes on. */
+/** If the transform throws, logs the error and skips that object, so that the watch continues. */
 function keeper<T extends KubeObject>(options: InformerOptions<T>): Keep<T> {
   const keep = options.keep ?? withoutManagedFields
   return (object, known) => {
@@ -89,7 +88,7 @@ function keeper<T extends KubeObject>(options: InformerOptions<T>): Keep<T> {
       return keep(object, known)
     } catch (error) {
       const fields = { resource: options.type.plural, key: keyOf(object.metadata), message: messageOf(error) }
-      options.log.error(fields, 'object left out of the cache')
+      options.log.error(fields, 'failed to transform object; not caching it')
       return undefined
     }
   }

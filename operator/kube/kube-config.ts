@@ -1,7 +1,7 @@
-// Where the API server is and who we are there: inside a pod from the mounted service account, else from a kubeconfig.
+// Loads the API server's address and credentials from a kubeconfig or from the pod's service account.
 import { KubeConfig } from '@kubernetes/client-node'
 
-/** @param file path of a kubeconfig; absent: the pod's service account. Throws when neither can be read. */
+/** @param file path of a kubeconfig; if absent, the pod's service account is used. Throws if it cannot be read. */
 export function loadKubeConfig(file?: string): KubeConfig {
   const config = new KubeConfig()
   if (file) config.loadFromFile(file)
@@ -9,7 +9,7 @@ export function loadKubeConfig(file?: string): KubeConfig {
   return config
 }
 
-/** What kubectl would take: KUBECONFIG, ~/.kube/config or the pod's service account. Throws when there is none. */
+/** Uses kubectl's lookup order: KUBECONFIG, ~/.kube/config, then the pod's service account. */
 export function loadUserKubeConfig({ file, context }: { file?: string; context?: string }): KubeConfig {
   const config = new KubeConfig()
   if (file) config.loadFromFile(file)
@@ -17,7 +17,7 @@ export function loadUserKubeConfig({ file, context }: { file?: string; context?:
   if (context !== undefined) {
     const names = config.getContexts().map(({ name }) => name)
     if (!names.includes(context))
-      throw new Error(`there is no context ${JSON.stringify(context)}; there is ${names.join(', ')}`)
+      throw new Error(`context ${JSON.stringify(context)} not found; available contexts: ${names.join(', ')}`)
     config.setCurrentContext(context)
   }
   return config

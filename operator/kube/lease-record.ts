@@ -1,4 +1,4 @@
-// What a Lease object says, and the next thing to write into it. Pure.
+// Pure helpers that read a Lease and build its next version.
 
 import type { Lease } from './resources.ts'
 import type { ObjectRef, OwnerReference } from './types.ts'
@@ -7,7 +7,7 @@ export interface Claim {
   identity: string
   nowMs: number
   durationMs: number
-  /** Of the lease that is made when there is none: with its owner it goes, too. */
+  /** Set on a newly created lease, so that it is garbage-collected with its owner. */
   ownerReferences?: OwnerReference[] | undefined
 }
 
@@ -19,7 +19,10 @@ export function isHeldBy(lease: Lease, identity: string): boolean {
   return holderOf(lease) === identity
 }
 
-/** Takes a lease that is free; `current` carries the version that makes this fail when somebody was faster. */
+/**
+ * Builds the lease for a new holder. Keeps the resourceVersion of `current`, so that the write fails if another
+ * candidate was first.
+ */
 export function acquired(ref: ObjectRef, current: Lease | undefined, claim: Claim): Lease {
   const now = microTime(claim.nowMs)
   return {
@@ -49,7 +52,7 @@ export function released(current: Lease, nowMs: number): Lease {
   return { ...current, spec }
 }
 
-/** metav1.MicroTime wants exactly six digits. */
+/** metav1.MicroTime requires exactly six fractional digits. */
 export function microTime(ms: number): string {
   return new Date(ms).toISOString().replace('Z', '000Z')
 }

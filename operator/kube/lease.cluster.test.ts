@@ -7,7 +7,7 @@ import { startFaultyCluster } from './testing/cluster.ts'
 import type { FaultyCluster } from './testing/cluster.ts'
 import { createHarness, until } from './testing/harness.ts'
 
-/** Long enough for a machine that stands still for a moment. */
+/** Long enough to tolerate brief stalls of the test machine. */
 const TIMING = { leaseDurationMs: 10_000, renewDeadlineMs: 7_000, retryPeriodMs: 150 }
 
 interface Process {
@@ -61,7 +61,7 @@ describe('leader election on a real API server', () => {
   const holder = async (): Promise<string | null | undefined> =>
     (await cluster.direct.get(leases, { namespace, name: 'operator' }))?.spec?.holderIdentity
 
-  it('lets one of two lead, and the other after it has stopped', async () => {
+  it('elects one of two candidates, and the other after the leader stops', async () => {
     const a = start('a', cluster.direct)
     await until('a leads', () => a.election.isLeader)
     const b = start('b', cluster.direct)
@@ -72,20 +72,20 @@ describe('leader election on a real API server', () => {
     expect(await holder()).toBe('b')
   })
 
-  it('keeps leading when the answer to a renewal is lost', async () => {
+  it('keeps leading when the response to a renewal is lost', async () => {
     const a = start('a', cluster.client)
     await until('a leads', () => a.election.isLeader)
     const rule = cluster.proxy.add({ match: { method: 'PUT' }, fault: { kind: 'dropResponse' }, times: 2 })
-    await until('both were lost', () => rule.hits === 2)
+    await until('both responses are dropped', () => rule.hits === 2)
     const renewals = new Set<unknown>()
-    await until('it is renewed after that', async () => {
+    await until('the lease is renewed again', async () => {
       renewals.add((await cluster.direct.get(leases, { namespace, name: 'operator' }))?.spec?.renewTime)
       return renewals.size > 3
     })
     expect(a.log).toEqual(['started'])
   })
 
-  it('cut off, writes nothing once another leads', async () => {
+  it('stops a partitioned leader from writing once another candidate leads', async () => {
     const a = start('a', cluster.client)
     await until('a leads', () => a.election.isLeader)
     const leadership = a.leadership()!
@@ -102,7 +102,7 @@ describe('leader election on a real API server', () => {
     cluster.proxy.thaw()
     const sentBefore = cluster.proxy.writes().length
     await expect(writer.apply(configMaps, { ...written, data: { late: 'yes' } })).rejects.toThrow(
-      /write refused/,
+      /write rejected/,
     )
     expect(cluster.proxy.writes().length).toBe(sentBefore)
     expect((await cluster.direct.get(configMaps, written.metadata))?.data).toBeUndefined()

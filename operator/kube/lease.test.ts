@@ -10,7 +10,7 @@ import { ManualClock, settle } from './testing/manual-clock.ts'
 const TIMING = { leaseDurationMs: 15_000, renewDeadlineMs: 10_000, retryPeriodMs: 2_000 }
 const REF = { namespace: 'n', name: 'operator' }
 
-/** One Lease with optimistic locking, as the API server keeps it; each process has its own line to it. */
+/** Fake API server with one Lease and optimistic locking. Each process has its own connection, which can fail. */
 class LeaseServer {
   lease: Lease | undefined
   #version = 0
@@ -77,7 +77,7 @@ function aProcess(server: LeaseServer, clock: ManualClock, identity: string): Pr
 }
 
 describe('leader election', () => {
-  it('takes a lease that nobody has, and keeps it', async () => {
+  it('acquires a free lease and keeps renewing it', async () => {
     const server = new LeaseServer()
     const clock = new ManualClock()
     const a = aProcess(server, clock, 'a')
@@ -96,7 +96,7 @@ describe('leader election', () => {
     }).not.toThrow()
   })
 
-  it('stands by while another renews', async () => {
+  it('stays a candidate while another holder renews', async () => {
     const server = new LeaseServer()
     const clock = new ManualClock()
     aProcess(server, clock, 'a')
@@ -106,7 +106,7 @@ describe('leader election', () => {
     expect([b.election.isLeader, b.log]).toEqual([false, []])
   })
 
-  it('ends by its own clock when the API server is gone, before anybody can take over', async () => {
+  it('steps down when the API server is unreachable, before another candidate can acquire the lease', async () => {
     const server = new LeaseServer()
     const clock = new ManualClock()
     const a = aProcess(server, clock, 'a')
@@ -119,7 +119,7 @@ describe('leader election', () => {
     expect(a.log).toEqual(['started', 'lost: the lease could not be renewed for 10000 ms (aborted: true)'])
     expect(() => {
       a.leadership().assertHeld()
-    }).toThrow(/write refused/)
+    }).toThrow(/write rejected/)
     await clock.advance(5_000)
     expect(b.election.isLeader).toBe(false)
     await clock.advance(5_000)
@@ -127,7 +127,7 @@ describe('leader election', () => {
     expect(server.lease?.spec?.leaseTransitions).toBe(1)
   })
 
-  it('ends in time when the API server is silent', async () => {
+  it('steps down at the renew deadline when requests hang', async () => {
     const server = new LeaseServer()
     const clock = new ManualClock()
     const a = aProcess(server, clock, 'a')
@@ -138,7 +138,7 @@ describe('leader election', () => {
     expect(a.election.isLeader).toBe(false)
   })
 
-  it('counts from the moment a renewal was sent, not from its answer', async () => {
+  it('measures the deadline from when a renewal was sent, not from its response', async () => {
     const server = new LeaseServer()
     const clock = new ManualClock()
     const slow = server.line()
@@ -162,7 +162,7 @@ describe('leader election', () => {
     expect(lostAt).toEqual([10_000])
   })
 
-  it('goes on through a short outage', async () => {
+  it('keeps leading through a short outage', async () => {
     const server = new LeaseServer()
     const clock = new ManualClock()
     const a = aProcess(server, clock, 'a')
@@ -174,7 +174,7 @@ describe('leader election', () => {
     expect(a.log).toEqual(['started'])
   })
 
-  it('notices at its next write that it was suspended past its lease', async () => {
+  it('detects at the next write that it was suspended past its lease', async () => {
     const server = new LeaseServer()
     const clock = new ManualClock()
     const a = aProcess(server, clock, 'a')
@@ -186,7 +186,7 @@ describe('leader election', () => {
     expect(a.log[1]).toMatch(/^lost: .*suspended/)
   })
 
-  it('notices it even when the monotonic clock stood still meanwhile', async () => {
+  it('detects a suspension even if the monotonic clock was paused', async () => {
     const server = new LeaseServer()
     const clock = new ManualClock()
     const a = aProcess(server, clock, 'a')
@@ -212,7 +212,7 @@ describe('leader election', () => {
     expect(b.election.isLeader).toBe(true)
   })
 
-  it('ends when somebody else took the lease', async () => {
+  it('steps down when another holder takes the lease', async () => {
     const server = new LeaseServer()
     const clock = new ManualClock()
     const a = aProcess(server, clock, 'a')
@@ -224,7 +224,7 @@ describe('leader election', () => {
     expect(a.log[1]).toBe('lost: the lease is held by thief (aborted: true)')
   })
 
-  it('gives the lease back when stopped, so that the next takes it at once', async () => {
+  it('releases the lease on stop, so that the next candidate need not wait for it to expire', async () => {
     const server = new LeaseServer()
     const clock = new ManualClock()
     const a = aProcess(server, clock, 'a')
@@ -238,7 +238,7 @@ describe('leader election', () => {
     expect(b.election.isLeader).toBe(true)
   })
 
-  it('leaves the lease alone when stopped as a candidate', async () => {
+  it('does not release the lease when a candidate stops', async () => {
     const server = new LeaseServer()
     const clock = new ManualClock()
     aProcess(server, clock, 'a')
@@ -249,7 +249,7 @@ describe('leader election', () => {
     expect(server.lease?.spec?.holderIdentity).toBe('a')
   })
 
-  it('never has two leaders, whichever lines fail', async () => {
+  it('never has two leaders under random connection failures', async () => {
     const server = new LeaseServer()
     const clock = new ManualClock()
     const processes = ['a', 'b', 'c'].map((identity) => aProcess(server, clock, identity))
@@ -265,7 +265,7 @@ describe('leader election', () => {
     expect(led.length).toBeGreaterThan(1)
   })
 
-  it('refuses durations that leave no margin', () => {
+  it('rejects a renew deadline that is not shorter than the lease duration', () => {
     const { clock, random, log, metrics } = createHarness(new ManualClock())
     const common = {
       client: new LeaseServer().line().client,

@@ -1,10 +1,9 @@
-// Leader election on a coordination.k8s.io/v1 Lease.
-// Guarantees: leadership ends by this process's own clocks `renewDeadline` after the last renewal was sent, whether
-// or not the API server can be reached, and nobody else takes over before `leaseDuration`; in between lies the time
-// for a write under way to land. The other holder's timestamps are never compared with our clock: its lease counts
-// as expired when we have seen it unchanged for its duration. A process that was suspended notices at its next
-// write: the guard compares clocks then, not only when a timer fires.
-// Assumes: an identity is never used by two processes.
+// Leader election on a coordination.k8s.io/v1 Lease. Identities must be unique per process.
+// Leadership ends `renewDeadline` after the last successful renewal was sent, by this process's own clocks, even if the
+// API server is unreachable. No other candidate acquires the lease before `leaseDuration`; the gap lets in-flight
+// writes finish. Another holder's timestamps are never compared with our clock: its lease expires once we have seen it
+// unchanged for its duration. The write guard also checks the clocks, so a suspended process notices the loss at its
+// next write, before any timer fires.
 
 import type { KubeClient, WriteGuard } from './api.ts'
 import { sleep } from './clock.ts'
@@ -16,15 +15,15 @@ import { leases } from './resources.ts'
 import type { Lease } from './resources.ts'
 import type { Logger, ObjectRef, OwnerReference, Random } from './types.ts'
 
-/** Held from onStarted until `signal` aborts. `client.guardedBy(leadership)` refuses writes after that. */
+/** Held from onStarted until `signal` aborts. After that, `client.guardedBy(leadership)` rejects writes. */
 export type Leadership = WriteGuard
 
 export interface LeaseTiming {
-  /** How long the others wait for a leader that they do not hear. */
+  /** How long candidates wait after the last observed renewal before they acquire the lease. */
   leaseDurationMs: number
-  /** How long the leader tries to renew before it gives up. */
+  /** How long the leader retries a renewal before it steps down. */
   renewDeadlineMs: number
-  /** Between two attempts. */
+  /** Interval between attempts to acquire or renew. */
   retryPeriodMs: number
 }
 
@@ -35,21 +34,21 @@ export interface LeaderElectionOptions {
   ownerReferences?: OwnerReference[] | undefined
   /** Unique to this process. */
   identity: string
-  /** Called once, when the lease is held. */
+  /** Called once, when the lease is acquired. */
   onStarted: (leadership: Leadership) => void
-  /** Called at most once, after the signal aborted: the process should end. Not called after `stop`. */
+  /** Called at most once, after the signal has aborted; the process should exit. Not called after `stop`. */
   onLost: (reason: string) => void
   clock: Clock
   random: Random
   log: Logger
   metrics: KubeMetrics
-  /** Each longer than the next. */
+  /** Requires leaseDurationMs > renewDeadlineMs > retryPeriodMs. */
   timing: LeaseTiming
 }
 
 export interface LeaderElection {
   readonly isLeader: boolean
-  /** Aborts the leadership, then gives the lease back. Stop the controllers first. */
+  /** Ends leadership, then releases the lease. Stop the controllers first. */
   stop(): Promise<void>
 }
 
@@ -63,7 +62,7 @@ export function startLeaderElection(options: LeaderElectionOptions): LeaderElect
   }
 }
 
-/** A moment on both clocks. */
+/** A point in time on both clocks. */
 interface Moment {
   wall: number
   monotonic: number
@@ -73,14 +72,14 @@ class Election {
   readonly #options: LeaderElectionOptions
   readonly #client: KubeClient
   readonly #timing: LeaseTiming
-  /** Aborts at loss or stop: nothing is written for this leadership any more. */
+  /** Aborts on loss or stop, which ends all guarded writes. */
   readonly #leadership = new AbortController()
   readonly #stopping = new AbortController()
   readonly #loop: Promise<void>
   #role: 'candidate' | 'leader' | 'ended' = 'candidate'
   #renewedAt: Moment = { wall: 0, monotonic: 0 }
   #cancelDeadline: () => void = () => undefined
-  /** The foreign lease as last seen, and when we first saw it so. */
+  /** The resourceVersion of another holder's lease, and when we first saw that version. */
   #foreign: { version: string; since: number } | undefined
 
   constructor(options: LeaderElectionOptions) {
@@ -90,7 +89,7 @@ class Election {
     if (renewDeadlineMs >= leaseDurationMs || retryPeriodMs >= renewDeadlineMs) {
       throw new Error('lease: expected retryPeriodMs < renewDeadlineMs < leaseDurationMs')
     }
-    // A request that hangs must leave time for another attempt within the deadline; a slow answer must still count.
+    // Half the deadline leaves time to retry after a hung request, while still allowing for a slow response.
     this.#client = options.client.withTimeout(renewDeadlineMs / 2)
     this.#loop = this.#run()
   }
@@ -120,8 +119,8 @@ class Election {
       if (await this.#acquireOrRenew()) this.#held(sentAt)
     } catch (error) {
       const fields = { lease: this.#options.lease.name, role: this.#role, message: messageOf(error) }
-      if (isConflict(error)) this.#options.log.debug(fields, 'lease changed meanwhile')
-      else this.#options.log.warn(fields, 'lease could not be read or written')
+      if (isConflict(error)) this.#options.log.debug(fields, 'lease update conflicted; retrying')
+      else this.#options.log.warn(fields, 'failed to acquire or renew lease')
     }
   }
 
@@ -177,7 +176,7 @@ class Election {
     try {
       this.#options.onStarted({ signal, assertHeld })
     } catch (error) {
-      this.#lose(`the leader could not start: ${messageOf(error)}`)
+      this.#lose(`failed to start the leader: ${messageOf(error)}`)
     }
   }
 
@@ -198,7 +197,7 @@ class Election {
     return this.#sinceRenewal() >= this.#timing.renewDeadlineMs
   }
 
-  /** The faster clock decides: the monotonic one may stand still while a machine sleeps. */
+  /** Uses the clock that advanced more, because the monotonic clock may pause while the machine sleeps. */
   #sinceRenewal(): number {
     const { clock } = this.#options
     return Math.max(clock.now() - this.#renewedAt.wall, clock.monotonic() - this.#renewedAt.monotonic)
@@ -223,7 +222,7 @@ class Election {
     if (!this.#leadership.signal.aborted) this.#leadership.abort(notLeader(reason))
   }
 
-  /** A courtesy to the successor, who would otherwise wait for the lease to expire. */
+  /** Best effort: saves the next leader from waiting for the lease to expire. */
   async #release(): Promise<void> {
     const { lease: ref, identity, log, clock } = this.#options
     try {
@@ -232,11 +231,11 @@ class Election {
         await this.#client.replace(leases, released(current, clock.now()))
       }
     } catch (error) {
-      log.warn({ lease: ref.name, message: messageOf(error) }, 'lease could not be given back')
+      log.warn({ lease: ref.name, message: messageOf(error) }, 'failed to release lease')
     }
   }
 }
 
 function notLeader(reason: string): ApiError {
-  return new ApiError({ status: 0, reason: 'NotLeader', message: `write refused: ${reason}` })
+  return new ApiError({ status: 0, reason: 'NotLeader', message: `write rejected: ${reason}` })
 }

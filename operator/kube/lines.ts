@@ -1,4 +1,4 @@
-// Cuts a byte stream into lines. Holds at most one unfinished line, and refuses one that grows beyond the limit.
+// Splits a byte stream into lines. Buffers at most one incomplete line, and throws if a line exceeds the limit.
 
 import { ApiError } from './errors.ts'
 
@@ -6,10 +6,10 @@ const NEWLINE = 0x0a
 
 export class LineSplitter {
   readonly #maxLineBytes: number
-  /** Pieces of the unfinished line. */
+  /** Chunks of the incomplete line. */
   #pieces: Buffer[] = []
   #size = 0
-  /** Finished lines, oldest first. */
+  /** Complete lines, oldest first. */
   #lines: Buffer[] = []
 
   constructor(maxLineBytes: number) {
@@ -26,7 +26,7 @@ export class LineSplitter {
     this.#extend(chunk.subarray(start))
   }
 
-  /** The oldest finished line; empty lines are skipped. */
+  /** Removes and returns the oldest complete line. Empty lines are skipped. */
   shift(): Buffer | undefined {
     return this.#lines.shift()
   }

@@ -1,14 +1,14 @@
-// When to list anew although the watch works. A server whose data were set back to a backup accepts a watch from our
-// version and says nothing of what changed before it: only a list shows that. Such a server was away for a moment, so a
-// list is due soon after an outage, and once in a while in any case. Both are rare: a list of ten thousand nodes is 100 MB.
+// Decides when to relist although the watch is healthy. An API server restored from a backup accepts our
+// resourceVersion but never reports what was rolled back; only a list reveals that. A restore implies an outage, so
+// relist soon after one, and periodically in any case. Both are infrequent, because a list of 10,000 nodes is 100 MB.
 
 import type { Clock } from './clock.ts'
 import type { Random } from './types.ts'
 
 export interface ListAgeLimits {
-  /** A list is not older than this; half of it is drawn, so that several operators do not list together. */
+  /** Maximum age of a list. Jittered down by up to half, so that replicas do not relist at the same time. */
   relistAfterMs: number
-  /** Nor than this, once the server could not be reached. */
+  /** Maximum age of a list once the server has been unreachable. */
   relistAfterOutageMs: number
 }
 

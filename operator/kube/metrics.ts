@@ -1,4 +1,4 @@
-// The Prometheus metrics of the Kubernetes layer, made once per registry and handed to whoever counts.
+// Prometheus metrics of the Kubernetes layer. Create them once per registry.
 
 import { Counter, Gauge, Histogram } from 'prom-client'
 import type { Registry } from 'prom-client'
@@ -8,7 +8,7 @@ export interface KubeMetrics {
   reconciles: Counter<'controller' | 'result'>
   reconcileErrors: Counter<'controller'>
   reconcileSeconds: Histogram<'controller'>
-  /** Reads the depth whenever the metrics are collected. */
+  /** Calls `depth` on every scrape. */
   trackQueue(controller: string, depth: () => number): void
   untrackQueue(controller: string): void
   watchRestarts: Counter<'resource' | 'reason'>
@@ -25,7 +25,7 @@ export function createKubeMetrics(registry: Registry): KubeMetrics {
     ...queueDepth(registry),
     requests: new Counter({
       name: 'tributary_kube_requests_total',
-      help: 'Requests to the Kubernetes API by verb, resource and HTTP status (0: no answer).',
+      help: 'Requests to the Kubernetes API by verb, resource and HTTP status (0: no response).',
       labelNames: ['verb', 'resource', 'code'],
       registers,
     }),
@@ -37,20 +37,20 @@ export function createKubeMetrics(registry: Registry): KubeMetrics {
     }),
     reconcileErrors: new Counter({
       name: 'tributary_reconcile_errors_total',
-      help: 'Reconciles that threw, conflicts not counted.',
+      help: 'Failed reconciles, excluding conflicts.',
       labelNames: ['controller'],
       registers,
     }),
     reconcileSeconds: new Histogram({
       name: 'tributary_reconcile_duration_seconds',
-      help: 'How long one reconcile took.',
+      help: 'Duration of a reconcile.',
       labelNames: ['controller'],
       buckets: RECONCILE_BUCKETS,
       registers,
     }),
     watchRestarts: new Counter({
       name: 'tributary_watch_restarts_total',
-      help: 'Times a list or watch had to be taken up again, by resource and reason; planned ends not counted.',
+      help: 'List and watch restarts by resource and reason, excluding normal stream ends.',
       labelNames: ['resource', 'reason'],
       registers,
     }),
@@ -77,7 +77,7 @@ function queueDepth(registry: Registry): Pick<KubeMetrics, 'trackQueue' | 'untra
   const depths = new Map<string, () => number>()
   const gauge = new Gauge({
     name: 'tributary_queue_depth',
-    help: 'Keys that are ready and wait for a worker.',
+    help: 'Keys that are ready and waiting for a worker.',
     labelNames: ['controller'],
     registers: [registry],
     collect() {

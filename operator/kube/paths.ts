@@ -1,5 +1,4 @@
-// Where a resource lives on the API server. Names are checked before they become part of a path: a name with a
-// slash or a dot-dot would otherwise reach another resource.
+// Builds API server paths. Validates names first, because a slash or `..` could address another resource.
 
 import type { KubeObject, ObjectRef, ResourceType } from './types.ts'
 
@@ -8,7 +7,7 @@ export type Query = Record<string, string | number | boolean | undefined>
 export function collectionPath(type: ResourceType<KubeObject>, namespace?: string): string {
   const root = type.apiVersion.includes('/') ? `/apis/${type.apiVersion}` : `/api/${type.apiVersion}`
   if (!type.namespaced && namespace)
-    throw new Error(`${type.kind} belongs to no namespace, got "${namespace}"`)
+    throw new Error(`${type.kind} is cluster-scoped, but got namespace "${namespace}"`)
   const scope = namespace ? `/namespaces/${segment('namespace', namespace)}` : ''
   return `${root}${scope}/${type.plural}`
 }

@@ -13,28 +13,28 @@ function aQueue(random = 1, longestRestMs = 0): { queue: WorkQueue; clock: Manua
   return { queue, clock }
 }
 
-/** Everything that can be taken right now. */
+/** Takes all keys that are ready now. */
 async function takeReady(queue: WorkQueue): Promise<string[]> {
   const keys: string[] = []
   while (queue.depth > 0) keys.push((await queue.take()) ?? 'stopped')
   return keys
 }
 
-describe('the work queue', () => {
-  it('gives keys in the order in which they became ready, each once', async () => {
+describe('WorkQueue', () => {
+  it('returns each key once, in the order in which the keys became ready', async () => {
     const { queue } = aQueue()
     for (const key of ['b', 'a', 'b']) queue.add(key)
     expect(await takeReady(queue)).toEqual(['b', 'a'])
   })
 
-  it('wakes a taker that waits', async () => {
+  it('wakes a waiting worker when a key is added', async () => {
     const { queue } = aQueue()
     const taking = queue.take()
     queue.add('a')
     expect(await taking).toBe('a')
   })
 
-  it('gives a key in flight to nobody else, and once more afterwards', async () => {
+  it('holds back a key that is added while in flight, and returns it once afterwards', async () => {
     const { queue } = aQueue()
     queue.add('a')
     await queue.take()
@@ -48,9 +48,9 @@ describe('the work queue', () => {
   })
 
   it.each([
-    { name: 'a later wish is forgotten', delays: [100, 500], wantAt: 100 },
-    { name: 'an earlier wish wins', delays: [500, 100], wantAt: 100 },
-    { name: 'now wins', delays: [500, 0], wantAt: 0 },
+    { name: 'ignores a later request for a waiting key', delays: [100, 500], wantAt: 100 },
+    { name: 'moves a waiting key up for an earlier request', delays: [500, 100], wantAt: 100 },
+    { name: 'makes a waiting key ready for an immediate request', delays: [500, 0], wantAt: 0 },
   ])('$name', async ({ delays, wantAt }) => {
     const { queue, clock } = aQueue()
     for (const delayMs of delays) queue.addAfter('a', delayMs)
@@ -61,7 +61,7 @@ describe('the work queue', () => {
     expect(clock.timers).toBe(0)
   })
 
-  it('remembers the earliest wish of a flight', async () => {
+  it('uses the earliest delay requested while a key is in flight', async () => {
     const { queue, clock } = aQueue()
     queue.add('a')
     await queue.take()
@@ -75,7 +75,7 @@ describe('the work queue', () => {
     expect(queue.depth).toBe(1)
   })
 
-  it('slows a failing key down, up to the limit, and forgets after a success', async () => {
+  it('backs off exponentially up to the limit, and resets after a success', async () => {
     const { queue, clock } = aQueue()
     const delays: number[] = []
     for (let attempt = 0; attempt < 6; attempt += 1) {
@@ -92,21 +92,21 @@ describe('the work queue', () => {
     expect(queue.fail('a')).toBe(100)
   })
 
-  it('draws half of the delay', async () => {
+  it('applies jitter to half of the backoff', async () => {
     const { queue } = aQueue(0.5)
     queue.add('a')
     await queue.take()
     expect(queue.fail('a')).toBe(75)
   })
 
-  it('waits at least as long as the server said', async () => {
+  it('honors the minimum delay passed to fail()', async () => {
     const { queue } = aQueue()
     queue.add('a')
     await queue.take()
     expect(queue.fail('a', 5000)).toBe(5000)
   })
 
-  it('lets news during a failed flight shorten the wait, but not to nothing', async () => {
+  it('shortens the backoff to its minimum if the key was added during the failed run', async () => {
     const { queue, clock } = aQueue()
     for (let attempt = 0; attempt < 4; attempt += 1) {
       queue.add('a')
@@ -119,7 +119,7 @@ describe('the work queue', () => {
     expect(queue.depth).toBe(1)
   })
 
-  it('lets news cut a back-off short', async () => {
+  it('cancels the backoff when the key is added again', async () => {
     const { queue, clock } = aQueue()
     queue.add('a')
     await queue.take()
@@ -129,7 +129,7 @@ describe('the work queue', () => {
     expect(clock.timers).toBe(0)
   })
 
-  it('gives nothing once stopped, lets flights land and leaves no timer', async () => {
+  it('returns no keys after stop, lets running keys complete, and leaves no timers', async () => {
     const { queue, clock } = aQueue()
     queue.add('flying')
     await queue.take()
@@ -144,19 +144,19 @@ describe('the work queue', () => {
   })
 
   it.each([
-    { name: 'news during the flight', newsAt: 5, flightMs: 10, wantAt: 50 },
-    { name: 'news while it rests', newsAt: 20, flightMs: 10, wantAt: 50 },
-    { name: 'news after the rest', newsAt: 60, flightMs: 10, wantAt: 60 },
-    { name: 'news after a long flight', newsAt: 500, flightMs: 400, wantAt: 600 },
-  ])('lets a key rest four times as long as its flight took, but not for long: $name', async (given) => {
-    const { newsAt, flightMs, wantAt } = given
+    { name: 'added during the run', addedAt: 5, runMs: 10, wantAt: 50 },
+    { name: 'added during the cooldown', addedAt: 20, runMs: 10, wantAt: 50 },
+    { name: 'added after the cooldown', addedAt: 60, runMs: 10, wantAt: 60 },
+    { name: 'added after a long run', addedAt: 500, runMs: 400, wantAt: 600 },
+  ])('cools a key down for four times its run time, up to the limit: $name', async (given) => {
+    const { addedAt, runMs, wantAt } = given
     const { queue, clock } = aQueue(1, 200)
     queue.add('a')
     await queue.take()
-    clock.after(flightMs, () => {
+    clock.after(runMs, () => {
       queue.done('a')
     })
-    clock.after(newsAt, () => {
+    clock.after(addedAt, () => {
       queue.add('a')
     })
     await clock.advance(wantAt - 1)
@@ -165,7 +165,7 @@ describe('the work queue', () => {
     expect([early, queue.depth]).toEqual([0, 1])
   })
 
-  it('forgets a key that has rested, and one that rests when it stops', async () => {
+  it('drops a key when its cooldown ends or the queue stops', async () => {
     const { queue, clock } = aQueue(1, 200)
     const flight = async (key: string): Promise<void> => {
       queue.add(key)
@@ -182,14 +182,14 @@ describe('the work queue', () => {
     expect([queue.size, clock.timers]).toEqual([0, 0])
   })
 
-  it('refuses to end a flight that is none', () => {
+  it('throws if done() is called for a key that is not in flight', () => {
     const { queue } = aQueue()
     expect(() => {
       queue.done('a')
     }).toThrow('"a" is not in flight')
   })
 
-  it('never loses a wish, never doubles a flight and empties itself, whatever happens in whatever order', async () => {
+  it('never loses a request or runs a key twice at once, and drains, under random operations', async () => {
     const action = fc.record({
       key: fc.constantFrom('a', 'b', 'c'),
       act: fc.constantFrom('add', 'addAfter', 'take', 'done', 'fail', 'wait'),

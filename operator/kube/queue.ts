@@ -1,6 +1,5 @@
-// A work queue of keys. Per key: in the queue at most once, in flight at most once, woken at the earliest moment
-// that anybody asked for, slowed down after failures. A busy key rests between its flights. A key that is idle leaves nothing
-// behind.
+// A deduplicating work queue. Each key is queued at most once and processed by one worker at a time. It becomes ready
+// at the earliest requested time, backs off after failures, and cools down between runs. Idle keys use no memory.
 
 import { backoffMs } from '#federation/wire/backoff.ts'
 import type { Clock } from './clock.ts'
@@ -9,31 +8,31 @@ import type { Key, Random } from './types.ts'
 export interface QueueOptions {
   clock: Clock
   random: Random
-  /** First back-off after a failure; doubles with each further one. 500 ms unless told. */
+  /** Backoff after the first failure; doubles with each further one. Default 500 ms. */
   backOffMinMs?: number | undefined
-  /** 5 minutes unless told. */
+  /** Default 5 minutes. */
   backOffMaxMs?: number | undefined
-  /** After a flight a key rests four times as long as that took, at most so long; not at all unless told. */
+  /** After a run, a key cools down for four times the run's duration, up to this limit. Default 0 (no cooldown). */
   longestRestMs?: number | undefined
 }
 
 const REST = 4
 
 export interface WorkQueue {
-  /** Keys that are ready and wait for a worker. */
+  /** Number of keys that are ready for a worker. */
   readonly depth: number
-  /** Keys known at all: waiting, ready or in flight. */
+  /** Number of tracked keys: waiting, ready, in flight or cooling down. */
   readonly size: number
-  /** As soon as possible. Already there, waiting or in flight: once more at most, at the earliest asked moment. */
+  /** Enqueues the key as soon as possible. Repeated requests coalesce into one run, at the earliest requested time. */
   add(key: Key): void
   addAfter(key: Key, delayMs: number): void
-  /** The next key, in flight until `done` or `fail`; undefined once stopped. */
+  /** Waits for the next key, which stays in flight until `done` or `fail`. Returns undefined once stopped. */
   take(): Promise<Key | undefined>
-  /** Ends a flight that went well and forgets earlier failures. */
+  /** Completes a successful run and resets the key's backoff. */
   done(key: Key): void
-  /** Ends a flight that failed: the key comes again after its back-off. Returns that delay. */
+  /** Completes a failed run and requeues the key with backoff. Returns the delay. */
   fail(key: Key, atLeastMs?: number): number
-  /** Nothing is taken any more; what is in flight may end. */
+  /** Stops handing out keys. Keys in flight may still complete. */
   stop(): void
 }
 
@@ -41,7 +40,7 @@ type Entry = { failures: number } & (
   | { phase: 'waiting'; dueAt: number; cancel: () => void }
   | { phase: 'ready' }
   | { phase: 'active'; sinceMs: number; againAt?: number }
-  | { phase: 'resting'; untilMs: number; cancel: () => void }
+  | { phase: 'cooldown'; untilMs: number; cancel: () => void }
 )
 
 export function createWorkQueue(options: QueueOptions): WorkQueue {
@@ -89,7 +88,7 @@ class KeyQueue implements WorkQueue {
     const dueAt = this.#clock.monotonic() + Math.max(0, delayMs)
     const entry = this.#entries.get(key)
     if (!entry) this.#schedule(key, dueAt, 0)
-    else if (entry.phase === 'resting') {
+    else if (entry.phase === 'cooldown') {
       entry.cancel()
       this.#schedule(key, Math.max(dueAt, entry.untilMs), 0)
     } else if (entry.phase === 'active') entry.againAt = Math.min(entry.againAt ?? Infinity, dueAt)
@@ -119,7 +118,7 @@ class KeyQueue implements WorkQueue {
     const { failures, againAt } = this.#land(key)
     const now = this.#clock.monotonic()
     const delayMs = Math.max(atLeastMs, backoffMs(this.#backOff, failures, this.#random()))
-    // News that came during the flight may be what it needs, or its own doing: not at once, but soon.
+    // A change during the run may fix the failure, or be caused by the run itself, so retry soon but not immediately.
     const soonest = now + Math.max(atLeastMs, this.#backOff.initialMs)
     const dueAt = Math.min(now + delayMs, Math.max(againAt ?? Infinity, soonest))
     this.#schedule(key, dueAt, failures + 1)
@@ -129,7 +128,7 @@ class KeyQueue implements WorkQueue {
   stop(): void {
     this.#stopped = true
     for (const [key, entry] of this.#entries) {
-      if (entry.phase === 'waiting' || entry.phase === 'resting') entry.cancel()
+      if (entry.phase === 'waiting' || entry.phase === 'cooldown') entry.cancel()
       if (entry.phase !== 'active') this.#entries.delete(key)
     }
     this.#ready.clear()
@@ -143,13 +142,13 @@ class KeyQueue implements WorkQueue {
     return entry
   }
 
-  /** News that comes meanwhile waits for the end of it. */
+  /** Changes that arrive during the cooldown wait for it to end. */
   #rest(key: Key, restMs: number): void {
     const cancel = this.#clock.after(restMs, () => {
       this.#entries.delete(key)
     })
     this.#entries.set(key, {
-      phase: 'resting',
+      phase: 'cooldown',
       untilMs: this.#clock.monotonic() + restMs,
       cancel,
       failures: 0,

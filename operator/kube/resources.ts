@@ -1,4 +1,4 @@
-// The built-in resources that Tributary reads or writes, with the fields that it uses and no others.
+// Types of the built-in resources that Tributary reads or writes, limited to the fields that it uses.
 
 import { resourceType } from './types.ts'
 import type { KubeObject } from './types.ts'

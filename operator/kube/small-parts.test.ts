@@ -7,7 +7,7 @@ import { configMaps, deployments, nodes } from './resources.ts'
 import { ManualClock } from './testing/manual-clock.ts'
 import { keyOf, refOf } from './types.ts'
 
-describe('lines', () => {
+describe('LineSplitter', () => {
   const linesOf = (chunks: string[], limit = 100): string[] => {
     const splitter = new LineSplitter(limit)
     for (const chunk of chunks) splitter.push(Buffer.from(chunk))
@@ -17,24 +17,28 @@ describe('lines', () => {
   }
 
   it.each([
-    { name: 'several in one chunk', chunks: ['a\nb\n'], want: ['a', 'b'] },
-    { name: 'one over several chunks', chunks: ['a', 'b', 'c\n'], want: ['abc'] },
-    { name: 'a newline of its own', chunks: ['a', '\n', 'b\n'], want: ['a', 'b'] },
-    { name: 'an unfinished one is held back', chunks: ['a\nb'], want: ['a'] },
-    { name: 'empty ones are skipped', chunks: ['\n\na\n'], want: ['a'] },
-    { name: 'one as long as the limit', chunks: [`${'x'.repeat(100)}\ny\n`], want: ['x'.repeat(100), 'y'] },
+    { name: 'splits several lines in one chunk', chunks: ['a\nb\n'], want: ['a', 'b'] },
+    { name: 'joins a line that spans several chunks', chunks: ['a', 'b', 'c\n'], want: ['abc'] },
+    { name: 'handles a newline in its own chunk', chunks: ['a', '\n', 'b\n'], want: ['a', 'b'] },
+    { name: 'holds back an incomplete line', chunks: ['a\nb'], want: ['a'] },
+    { name: 'skips empty lines', chunks: ['\n\na\n'], want: ['a'] },
+    {
+      name: 'accepts a line exactly at the limit',
+      chunks: [`${'x'.repeat(100)}\ny\n`],
+      want: ['x'.repeat(100), 'y'],
+    },
   ])('$name', ({ chunks, want }) => {
     expect(linesOf(chunks)).toEqual(want)
   })
 
   it.each([
     { name: 'in one chunk', chunks: [`${'x'.repeat(101)}\n`] },
-    { name: 'over chunks, before its end is seen', chunks: ['x'.repeat(60), 'x'.repeat(60)] },
-  ])('refuses a line beyond the limit, $name', ({ chunks }) => {
+    { name: 'across chunks, before the newline arrives', chunks: ['x'.repeat(60), 'x'.repeat(60)] },
+  ])('rejects a line over the limit, $name', ({ chunks }) => {
     expect(() => linesOf(chunks)).toThrow(/longer than 100 bytes/)
   })
 
-  it('cuts no character in two', () => {
+  it('keeps multi-byte characters intact across chunks', () => {
     const bytes = Buffer.from('grün\n')
     const splitter = new LineSplitter(100)
     for (const byte of bytes) splitter.push(Buffer.from([byte]))
@@ -42,8 +46,8 @@ describe('lines', () => {
   })
 })
 
-describe('paths', () => {
-  it('follows the group, the namespace and the name', () => {
+describe('API paths', () => {
+  it('builds a path from the API group, namespace and name', () => {
     expect(collectionPath(configMaps, 'n')).toBe('/api/v1/namespaces/n/configmaps')
     expect(collectionPath(configMaps)).toBe('/api/v1/configmaps')
     expect(objectPath(nodes, { name: 'edge-1.local' })).toBe('/api/v1/nodes/edge-1.local')
@@ -52,29 +56,32 @@ describe('paths', () => {
     )
   })
 
-  it('says what is missing or too much', () => {
+  it('rejects a missing or unexpected namespace', () => {
     expect(() => objectPath(configMaps, { name: 'a' })).toThrow('ConfigMap "a": namespace is missing')
-    expect(() => collectionPath(nodes, 'n')).toThrow('Node belongs to no namespace')
+    expect(() => collectionPath(nodes, 'n')).toThrow('Node is cluster-scoped')
   })
 
-  it('quotes queries and leaves out what is not asked for', () => {
+  it('encodes query parameters and omits empty ones', () => {
     const query = { labelSelector: 'a=b,c', limit: 5, watch: true, continue: undefined, fieldSelector: '' }
     expect(withQuery('/x', query)).toBe('/x?labelSelector=a%3Db%2Cc&limit=5&watch=true')
     expect(withQuery('/x', {})).toBe('/x')
   })
 })
 
-describe('keys', () => {
-  it.each([{ namespace: 'n', name: 'a' }, { name: 'a' }])('come and go', (ref) => {
-    expect(refOf(keyOf(ref))).toEqual(ref)
-  })
+describe('object keys', () => {
+  it.each([{ namespace: 'n', name: 'a' }, { name: 'a' }])(
+    'round-trips a reference through its key',
+    (ref) => {
+      expect(refOf(keyOf(ref))).toEqual(ref)
+    },
+  )
 })
 
 describe('lease records', () => {
   const ref = { namespace: 'n', name: 'l' }
   const claim = { identity: 'me', nowMs: 0, durationMs: 15_000 }
 
-  it('counts a change of holder and keeps the version', () => {
+  it('counts a change of holder and keeps the resourceVersion', () => {
     const theirs = acquired(ref, undefined, { ...claim, identity: 'them' })
     theirs.metadata.resourceVersion = '7'
     const mine = acquired(ref, theirs, claim)
@@ -82,7 +89,7 @@ describe('lease records', () => {
     expect(mine.spec).toMatchObject({ holderIdentity: 'me', leaseTransitions: 1 })
   })
 
-  it('renews only the time, and gives back only the name', () => {
+  it('updates only renewTime on renewal, and clears the holder on release', () => {
     const lease = acquired(ref, undefined, claim)
     expect(renewed(lease, { ...claim, nowMs: 1500 }).spec).toEqual({
       ...lease.spec,
@@ -92,8 +99,8 @@ describe('lease records', () => {
   })
 })
 
-describe('sleeping', () => {
-  it('ends early when the signal aborts, and leaves no timer', async () => {
+describe('sleep', () => {
+  it('resolves early when the signal aborts, and leaves no timer', async () => {
     const clock = new ManualClock()
     const stopping = new AbortController()
     const sleeping = sleep(clock, 1000, stopping.signal)

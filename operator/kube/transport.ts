@@ -1,6 +1,6 @@
-// One HTTPS request to the API server, bounded in time and size. kubeconfig, TLS material and credentials are
-// client-node's business (tokens are re-read there); the socket is ours, because watches need to see its silence.
-// Guarantees: every failure is an ApiError; nothing stays open after a failure, a time-out or an abort.
+// Sends HTTPS requests to the API server with a timeout and a size limit. client-node supplies the kubeconfig, TLS
+// material and refreshed tokens; we own the socket, because watches must detect an idle connection.
+// Every failure is an ApiError, and no request stays open after a failure, timeout or abort.
 
 import * as http from 'node:http'
 import * as https from 'node:https'
@@ -9,18 +9,18 @@ import { ApiError, messageOf } from './errors.ts'
 
 export interface TransportRequest {
   method: string
-  /** Path and query below the server's address. */
+  /** Path and query, relative to the server's address. */
   path: string
   body?: { contentType: string; value: unknown } | undefined
-  /** Until the whole answer is there; for streams: until its headers are. */
+  /** Covers the whole response; for streams, only the headers. */
   timeoutMs: number
   signal?: AbortSignal | undefined
 }
 
 export interface Transport {
-  /** The parsed body of a 2xx answer. */
+  /** Returns the parsed body of a 2xx response. */
   json(request: TransportRequest, maxBytes: number): Promise<unknown>
-  /** The body of a 2xx answer, still flowing. Aborting the request's signal closes it at any time. */
+  /** Returns the body of a 2xx response as a stream. Aborting the request's signal closes it at any time. */
   stream(request: TransportRequest): Promise<http.IncomingMessage>
   /** Closes idle connections. */
   close(): void
@@ -28,7 +28,7 @@ export interface Transport {
 
 const MAX_ERROR_BYTES = 256 * 1024
 const LONGEST_RETRY_AFTER_MS = 60_000
-/** More than the hub's TokenReviews at a time: with fewer, each burst of them ends in new TLS handshakes. */
+/** Exceeds the hub's concurrent TokenReviews. With fewer idle sockets, every burst would need new TLS handshakes. */
 const IDLE_SOCKETS = 64
 
 export function createTransport(kubeConfig: KubeConfig, userAgent: string): Transport {
@@ -64,8 +64,8 @@ export function createTransport(kubeConfig: KubeConfig, userAgent: string): Tran
 }
 
 /**
- * Runs the work under a signal that aborts at the time-out or with the caller's signal, and names which it was.
- * After success the caller's signal still reaches what the work opened, until `release`.
+ * Runs `work` with a signal that aborts on timeout or with the caller's signal; the error says which. After success,
+ * the caller's signal can still abort the open response until `release` is called.
  */
 async function bounded<T>(
   request: TransportRequest,
@@ -89,7 +89,7 @@ async function bounded<T>(
   } catch (error) {
     release()
     controller.abort()
-    // Whatever came of breaking it off, the reason for that is what the caller wants to know.
+    // Report why the request was aborted, not the error that the abort caused.
     if (controller.signal.reason instanceof ApiError) throw controller.signal.reason
     throw error instanceof ApiError ? error : connectionError(request, error)
   } finally {
@@ -97,7 +97,7 @@ async function bounded<T>(
   }
 }
 
-/** Credentials may come from a program that hangs; this makes the time-out hold there too. */
+/** Enforces the timeout even if a credential plugin hangs. */
 function rejectOnAbort(signal: AbortSignal): Promise<never> {
   return new Promise((_resolve, reject) => {
     signal.addEventListener(
@@ -117,11 +117,11 @@ async function prepare(
   request: TransportRequest,
 ): Promise<{ url: URL; options: https.RequestOptions }> {
   const cluster = kubeConfig.getCurrentCluster()
-  if (!cluster) throw new Error('kubeconfig: current-context names no cluster')
+  if (!cluster) throw new Error('kubeconfig: current-context has no cluster')
   const url = new URL(cluster.server.replace(/\/+$/, '') + request.path)
   const options: https.RequestOptions = {
     method: request.method,
-    // The keys of service-account tokens come as their own kind of JSON and as no other.
+    // The JWKS endpoint only serves application/jwk-set+json.
     headers: { accept: 'application/json, application/jwk-set+json', 'user-agent': userAgent },
   }
   await kubeConfig.applyToHTTPSOptions(options)
@@ -143,7 +143,7 @@ function exchange(
   return new Promise((resolve, reject) => {
     const send = (url.protocol === 'http:' ? http : https).request
     const outgoing = send(url, { ...options, headers }, resolve)
-    // An answer may have come before the error (a reset in mid-body); reading the body reports it then.
+    // If the error follows the headers (a reset in mid-body), reading the body reports it instead.
     outgoing.on('error', reject)
     outgoing.end(payload)
   })
@@ -158,7 +158,7 @@ async function readBody(response: http.IncomingMessage, maxBytes: number): Promi
       throw new ApiError({
         status: 0,
         reason: 'ResponseTooLarge',
-        message: `answer larger than ${String(maxBytes)} bytes`,
+        message: `response larger than ${String(maxBytes)} bytes`,
       })
     }
     chunks.push(chunk)
@@ -173,7 +173,7 @@ function parseJson(body: Buffer, request: TransportRequest): unknown {
     throw new ApiError({
       status: 0,
       reason: 'MalformedResponse',
-      message: `${describe(request)}: answer is not JSON: ${messageOf(error)}`,
+      message: `${describe(request)}: response is not JSON: ${messageOf(error)}`,
       cause: error,
     })
   }
@@ -222,7 +222,7 @@ function describe(request: TransportRequest): string {
 }
 
 function timeoutError(request: TransportRequest): ApiError {
-  const message = `${describe(request)}: no answer within ${String(request.timeoutMs)} ms`
+  const message = `${describe(request)}: timed out after ${String(request.timeoutMs)} ms`
   return new ApiError({ status: 0, reason: 'Timeout', message })
 }
 

@@ -1,5 +1,5 @@
-// Shapes that every part of the Kubernetes layer shares: plain objects as the API server sends them (timestamps
-// stay strings), a value that names a resource, and the few things received from main.ts (clock, randomness, log).
+// Types shared by the Kubernetes layer: plain API objects (timestamps stay strings), resource descriptors, and the
+// logger and random source that main.ts injects.
 
 export interface OwnerReference {
   apiVersion: string
@@ -32,7 +32,7 @@ export interface KubeObject {
 
 declare const objectType: unique symbol
 
-/** Names a resource to the API server; T is what its objects look like to the compiler. */
+/** Identifies an API resource. T is the type of its objects. */
 export interface ResourceType<T extends KubeObject> {
   readonly apiVersion: string
   readonly kind: string
@@ -46,7 +46,7 @@ export interface ObjectRef {
   name: string
 }
 
-/** `namespace/name`, or `name` for what belongs to no namespace. */
+/** `namespace/name`, or just `name` for cluster-scoped objects. */
 export type Key = string
 
 export type DeepPartial<T> = T extends (infer Item)[]
@@ -55,7 +55,7 @@ export type DeepPartial<T> = T extends (infer Item)[]
     ? { [Field in keyof T]?: DeepPartial<T[Field]> | undefined }
     : T
 
-/** What server-side apply takes: the fields that the caller wants to own, and the object's identity. */
+/** Input of server-side apply: the object's identity and the fields that the caller wants to own. */
 export type Applied<T extends KubeObject> = DeepPartial<Omit<T, keyof KubeObject>> & KubeObject
 
 export interface Logger {
@@ -65,7 +65,7 @@ export interface Logger {
   error(fields: object, message: string): void
 }
 
-/** A number in [0, 1), as from Math.random. */
+/** Returns a number in [0, 1), like Math.random. */
 export type Random = () => number
 
 export function resourceType<T extends KubeObject>(names: {

@@ -1,6 +1,6 @@
-// One open watch: newline-separated JSON, line length bounded, silence bounded. `next` gives the events in order,
-// `undefined` at the server's regular end of the stream, and throws an ApiError for everything else. Silence counts
-// only while somebody waits in `next`: a slow reader is not a dead server.
+// Reads one watch response as newline-delimited JSON, with a line size limit and an idle timeout. `next` returns events
+// in order, `undefined` at a normal end of stream, and throws an ApiError otherwise. The idle timer runs only inside
+// `next`, so a slow reader does not trigger it.
 
 import type { IncomingMessage } from 'node:http'
 import { ApiError, messageOf } from './errors.ts'
@@ -20,7 +20,7 @@ export interface WatchStream<T extends KubeObject> {
 export interface WatchStreamOptions {
   idleTimeoutMs: number
   signal?: AbortSignal | undefined
-  /** 8 MiB unless told: etcd takes 1.5 MiB, JSON makes more of it. */
+  /** Default 8 MiB: etcd stores objects of up to 1.5 MiB, and their JSON is larger. */
   maxLineBytes?: number | undefined
 }
 
@@ -61,7 +61,7 @@ async function nextChunk(
   idleTimeoutMs: number,
 ): Promise<Buffer | undefined> {
   const timer = setTimeout(() => {
-    const message = `watch: silent for ${String(idleTimeoutMs)} ms`
+    const message = `watch: no data for ${String(idleTimeoutMs)} ms`
     response.destroy(new ApiError({ status: 0, reason: 'Timeout', message }))
   }, idleTimeoutMs)
   try {
@@ -83,7 +83,7 @@ function parseEvent<T extends KubeObject>(line: Buffer): WatchEvent<T> {
   const event = parseLine(line)
   if (event.type === 'ERROR') throw serverError(event.object)
   const { metadata } = event.object as Partial<KubeObject>
-  // The resource version is what the watch goes on from after a break: without one, better to start anew.
+  // A watch resumes from the last resourceVersion, so an event without one forces a relist.
   if (!EVENT_TYPES.has(event.type) || !metadata?.resourceVersion)
     throw malformed(`event of type "${event.type}"`)
   return event as WatchEvent<T>

@@ -15,7 +15,7 @@ const anObject = (name: string, resourceVersion = '1'): KubeObject => ({
 const anError = (status: number, reason = 'x', retryAfterMs?: number): ApiError =>
   new ApiError({ status, reason, message: 'no', retryAfterMs })
 
-/** A stream of prepared answers; after the last it stays silent. */
+/** A stream that yields the given results and then hangs. */
 const aStream = (...answers: (WatchEvent<KubeObject> | 'end' | ApiError)[]): WatchStream<KubeObject> => ({
   next: () => {
     const answer = answers.shift()
@@ -38,25 +38,30 @@ const aPage = (page: Partial<ListPage<KubeObject>>): ListPage<KubeObject> => ({
 
 const empty: WatchState<KubeObject> = { phase: 'Empty', pageSize: 500 }
 const listing: WatchState<KubeObject> = { phase: 'Listing', pageSize: 500, continueToken: 'next' }
-const listed: WatchState<KubeObject> = { phase: 'Listed', pageSize: 500, resourceVersion: '10', refusals: 0 }
+const listed: WatchState<KubeObject> = {
+  phase: 'Listed',
+  pageSize: 500,
+  resourceVersion: '10',
+  serverErrors: 0,
+}
 const watching = (
   ...answers: Parameters<typeof aStream>
 ): WatchState<KubeObject> & { phase: 'Watching' } => ({
   phase: 'Watching',
   pageSize: 500,
   resourceVersion: '10',
-  refusals: 0,
+  serverErrors: 0,
   stream: aStream(...answers),
 })
 
-describe('one step', () => {
-  it('begins with announcing a new list', async () => {
+describe('watch step', () => {
+  it('starts by announcing a new list', async () => {
     const { state, output } = await step(empty, aSource({}))
     expect(state).toEqual({ phase: 'Listing', pageSize: 500 })
     expect(output).toEqual({ type: 'restarted' })
   })
 
-  it('asks for the page that the last one named', async () => {
+  it('requests the next page with the continue token', async () => {
     const asked: unknown[] = []
     const list = (limit: number, token?: string): Promise<ListPage<KubeObject>> => {
       asked.push(limit, token)
@@ -68,12 +73,12 @@ describe('one step', () => {
     expect(output).toEqual({ type: 'page', objects: [anObject('a')] })
   })
 
-  it('is listed after the last page, at its version', async () => {
+  it('enters Listed with the resourceVersion of the last page', async () => {
     const { state } = await step(listing, aSource({ list: () => Promise.resolve(aPage({})) }))
     expect(state).toEqual(listed)
   })
 
-  it('watches from the version of the list', async () => {
+  it('watches from the resourceVersion of the list', async () => {
     const versions: string[] = []
     const stream = aStream()
     const watch = (version: string): Promise<WatchStream<KubeObject>> => {
@@ -89,81 +94,86 @@ describe('one step', () => {
     { type: 'ADDED', want: 'applied' },
     { type: 'MODIFIED', want: 'applied' },
     { type: 'DELETED', want: 'deleted' },
-  ] as const)('turns $type into $want and moves on to its version', async ({ type, want }) => {
+  ] as const)('maps $type to $want and advances the resourceVersion', async ({ type, want }) => {
     const { state, output } = await step(watching({ type, object: anObject('a', '11') }), aSource({}))
     expect(output).toEqual({ type: want, object: anObject('a', '11') })
     expect(state).toMatchObject({ phase: 'Watching', resourceVersion: '11' })
   })
 
-  it('moves on to the version of a bookmark, silently, and forgets refusals', async () => {
-    const before = { ...watching({ type: 'BOOKMARK', object: anObject('', '12') }), refusals: 2 }
+  it('advances on a bookmark without output, and resets the server error count', async () => {
+    const before = { ...watching({ type: 'BOOKMARK', object: anObject('', '12') }), serverErrors: 2 }
     const { state, output } = await step(before, aSource({}))
     expect(output).toBeUndefined()
-    expect(state).toMatchObject({ resourceVersion: '12', refusals: 0 })
+    expect(state).toMatchObject({ resourceVersion: '12', serverErrors: 0 })
   })
 
-  it('goes on from its version when the stream ends', async () => {
+  it('resumes from the last resourceVersion when the stream ends', async () => {
     const { state, failure } = await step(watching('end'), aSource({}))
     expect(state).toEqual(listed)
     expect(failure).toBeUndefined()
   })
 
-  it('takes what is no ApiError for a broken connection', async () => {
+  it('treats any error other than an ApiError as a connection failure', async () => {
     const { state, failure } = await step(listed, aSource({}))
     expect(state).toEqual(listed)
     expect(failure).toMatchObject({ status: 0, reason: 'ConnectionFailed' })
   })
 })
 
-describe('falling back', () => {
+describe('fallBack', () => {
   const cases: { name: string; from: WatchState<KubeObject>; failure: ApiError; want: object }[] = [
-    { name: 'a page that fails is asked for again', from: listing, failure: anError(500), want: listing },
-    { name: 'an expired page means a new list', from: listing, failure: anError(410), want: empty },
+    { name: 'retries a failed page', from: listing, failure: anError(500), want: listing },
+    { name: 'relists after an expired continue token', from: listing, failure: anError(410), want: empty },
     {
-      name: 'a page too large means a new list in smaller pages',
+      name: 'relists with smaller pages if a page is too large',
       from: listing,
       failure: anError(0, 'ResponseTooLarge'),
       want: { phase: 'Empty', pageSize: 125 },
     },
     {
-      name: 'a page of one is not made smaller',
+      name: 'does not reduce the page size below 1',
       from: { phase: 'Listing', pageSize: 1 },
       failure: anError(0, 'ResponseTooLarge'),
       want: { phase: 'Empty', pageSize: 1 },
     },
-    { name: 'a watch that cannot connect is opened again', from: listed, failure: anError(0), want: listed },
-    { name: 'a watch refused for load is opened again', from: listed, failure: anError(429), want: listed },
+    { name: 'reopens the watch after a connection failure', from: listed, failure: anError(0), want: listed },
+    { name: 'reopens the watch after a 429', from: listed, failure: anError(429), want: listed },
     {
-      name: 'a watch refused for credentials is opened again',
+      name: 'reopens the watch after a 401',
       from: listed,
       failure: anError(401),
       want: listed,
     },
-    { name: 'an expired version means a new list', from: listed, failure: anError(410), want: empty },
-    { name: 'a version not understood means a new list', from: listed, failure: anError(400), want: empty },
-    { name: 'a kind that vanished means a new list', from: listed, failure: anError(404), want: empty },
-    { name: 'a 5xx is a refusal', from: listed, failure: anError(504), want: { ...listed, refusals: 1 } },
+    { name: 'relists after an expired resourceVersion', from: listed, failure: anError(410), want: empty },
+    { name: 'relists after an invalid resourceVersion', from: listed, failure: anError(400), want: empty },
+    { name: 'relists if the resource is not found', from: listed, failure: anError(404), want: empty },
     {
-      name: 'the third refusal in a row means a new list',
-      from: { ...watching(), refusals: 2 },
+      name: 'counts a 5xx as a server error',
+      from: listed,
+      failure: anError(504),
+      want: { ...listed, serverErrors: 1 },
+    },
+    {
+      name: 'relists after the third consecutive server error',
+      from: { ...watching(), serverErrors: 2 },
       failure: anError(500),
       want: empty,
     },
     {
-      name: 'a reset does not count as a refusal',
-      from: { ...watching(), refusals: 2 },
+      name: 'does not count a connection reset as a server error',
+      from: { ...watching(), serverErrors: 2 },
       failure: anError(0),
-      want: { ...listed, refusals: 2 },
+      want: { ...listed, serverErrors: 2 },
     },
-    { name: 'an expired watch means a new list', from: watching(), failure: anError(410), want: empty },
+    { name: 'relists when an open watch expires', from: watching(), failure: anError(410), want: empty },
     {
-      name: 'an event that cannot be read means a new list',
+      name: 'relists after a malformed event',
       from: watching(),
       failure: anError(0, 'MalformedResponse'),
       want: empty,
     },
     {
-      name: 'an event too large means a new list',
+      name: 'relists after an oversized event',
       from: watching(),
       failure: anError(0, 'ResponseTooLarge'),
       want: empty,
@@ -174,7 +184,7 @@ describe('falling back', () => {
   })
 })
 
-describe('running', () => {
+describe('runWatch', () => {
   const run = (
     source: WatchSource<KubeObject>,
   ): { clock: ManualClock; outputs: string[]; troubles: Trouble[]; stop: () => void } => {
@@ -204,7 +214,7 @@ describe('running', () => {
     return { clock, outputs, troubles, stop }
   }
 
-  it('says when the list is complete, before any event', async () => {
+  it('signals the end of the list before any watch event', async () => {
     const { outputs, stop } = run(
       aSource({
         list: () => Promise.resolve(aPage({ items: [anObject('a')] })),
@@ -216,7 +226,7 @@ describe('running', () => {
     stop()
   })
 
-  it('waits longer after each failure, up to the limit, and at least as long as it is told', async () => {
+  it('backs off exponentially up to the limit, and honors Retry-After', async () => {
     const { clock, troubles, stop } = run(
       aSource({ list: () => Promise.reject(anError(429, 'TooManyRequests', 300)) }),
     )
@@ -225,7 +235,7 @@ describe('running', () => {
     stop()
   })
 
-  it('does not take lists that succeed between failing watches for progress', async () => {
+  it('does not reset the backoff when lists succeed between failing watches', async () => {
     const { clock, troubles, stop } = run(
       aSource({ list: () => Promise.resolve(aPage({})), watch: () => Promise.reject(anError(410)) }),
     )
@@ -234,7 +244,7 @@ describe('running', () => {
     stop()
   })
 
-  it('slows down when streams end at once, and not when they end in their time', async () => {
+  it('backs off when streams close immediately, but not when they end normally', async () => {
     const opened: number[] = []
     const stream = (clock: ManualClock): WatchStream<KubeObject> => ({
       next: () =>
@@ -260,7 +270,7 @@ describe('running', () => {
     stop()
   })
 
-  it('begins with the smallest wait again after an event', async () => {
+  it('resets the backoff after an event', async () => {
     let opened = 0
     const { clock, troubles, stop } = run(
       aSource({
@@ -287,7 +297,7 @@ describe('running', () => {
     close: () => undefined,
   })
 
-  it('lists anew once the list is an hour old, though the watch works', async () => {
+  it('relists after an hour even if the watch is healthy', async () => {
     const { clock, outputs, troubles, stop } = run(
       aSource({
         list: () => Promise.resolve(aPage({})),
@@ -302,7 +312,7 @@ describe('running', () => {
     stop()
   })
 
-  it('lists anew soon after the server was away: its data may have been set back', async () => {
+  it('relists soon after an outage, in case the server was restored from a backup', async () => {
     let opened = 0
     const { clock, outputs, stop } = run(
       aSource({

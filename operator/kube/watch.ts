@@ -1,13 +1,13 @@
-// A watch that does not end. It is an explicit state machine with one `step`:
+// A list-and-watch loop that recovers from every failure, as an explicit state machine with one `step`:
 //
 //   Empty ──▶ Listing(page) ──▶ Listed ──▶ Watching
 //     ▲            │ ▲ next page    ▲ │        │
-//     │            │ └── retry      │ └─ retry │  end of stream, reset, silence, 5xx: go on from the last version
-//     └────────────┴──── 410, refused for good, unreadable ────┘  everything is listed anew
-//                        or the list is too old (list-age.ts)
+//     │            │ └── retry      │ └─ retry │  end of stream, reset, timeout, 5xx: resume from the last version
+//     └────────────┴──── 410, permanent error, bad event ──────┘  full relist
+//                        or a relist is due (relist-schedule.ts)
 //
-// Every failure falls back a state, waits (exponentially, with jitter, at least Retry-After) and goes on.
-// Versions are opaque: taken from the server, handed back to it, never compared by size.
+// After a failure it falls back a state and retries with jittered exponential backoff, honoring Retry-After.
+// Resource versions are opaque: they are passed back to the server and never ordered.
 
 import { Backoff } from '#federation/wire/backoff.ts'
 import type { ListPage } from './api.ts'
@@ -20,15 +20,17 @@ import type { KubeObject, Random } from './types.ts'
 import type { WatchEvent, WatchStream } from './watch-stream.ts'
 
 export interface WatchTiming extends ListAgeLimits {
-  /** Objects a list page. */
+  /** List page size. */
   pageSize: number
-  /** The server ends and we reopen each stream this often; it sends a bookmark just before. */
+  /** The server closes each stream after this long, sending a bookmark just before, and we reopen it. */
   serverTimeoutSeconds: number
-  /** A stream silent for longer is dead. Longer than serverTimeoutSeconds, or quiet resources look dead. */
+  /**
+   * Timeout for a stream without data. Must exceed serverTimeoutSeconds, or watches of idle resources would time out.
+   */
   idleTimeoutMs: number
   backOffMinMs: number
   backOffMaxMs: number
-  /** A stream that lived for this long was a good one: the next failure starts from the smallest back-off. */
+  /** A stream that stays open this long counts as healthy and resets the backoff. */
   healthyAfterMs: number
 }
 
@@ -46,17 +48,17 @@ export const WATCH_TIMING: WatchTiming = {
 export type WatchState<T extends KubeObject> =
   | { phase: 'Empty'; pageSize: number }
   | { phase: 'Listing'; pageSize: number; continueToken?: string | undefined }
-  | { phase: 'Listed'; pageSize: number; resourceVersion: string; refusals: number }
+  | { phase: 'Listed'; pageSize: number; resourceVersion: string; serverErrors: number }
   | {
       phase: 'Watching'
       pageSize: number
       resourceVersion: string
-      /** How often in a row the server refused to watch from this version. */
-      refusals: number
+      /** Consecutive 5xx responses to a watch from this resourceVersion. */
+      serverErrors: number
       stream: WatchStream<T>
     }
 
-/** What the owner of a cache needs to know. `listed` ends what `restarted` began. */
+/** Input for a cache. A list starts with `restarted` and ends with `listed`. */
 export type WatchOutput<T extends KubeObject> =
   | { type: 'restarted' }
   | { type: 'page'; objects: T[] }
@@ -72,11 +74,11 @@ export interface WatchSource<T extends KubeObject> {
 export interface Step<T extends KubeObject> {
   state: WatchState<T>
   output?: WatchOutput<T>
-  /** Present when the step failed: wait before the next. */
+  /** Set if the step failed; the caller backs off before the next step. */
   failure?: ApiError
 }
 
-/** Performs the one thing that the state asks for. Never throws. */
+/** Performs one state transition. Never throws. */
 export async function step<T extends KubeObject>(
   state: WatchState<T>,
   source: WatchSource<T>,
@@ -109,7 +111,7 @@ function afterPage<T extends KubeObject>(state: In<T, 'Listing'>, page: ListPage
     return { state: { phase: 'Listing', pageSize, continueToken: page.continueToken }, output }
   }
   const { resourceVersion } = page
-  return { state: { phase: 'Listed', pageSize, resourceVersion, refusals: 0 }, output }
+  return { state: { phase: 'Listed', pageSize, resourceVersion, serverErrors: 0 }, output }
 }
 
 function afterEvent<T extends KubeObject>(
@@ -118,13 +120,13 @@ function afterEvent<T extends KubeObject>(
 ): Step<T> {
   if (!event) return { state: listedAgain(state) }
   const resourceVersion = event.object.metadata.resourceVersion ?? state.resourceVersion
-  const next: WatchState<T> = { ...state, resourceVersion, refusals: 0 }
+  const next: WatchState<T> = { ...state, resourceVersion, serverErrors: 0 }
   if (event.type === 'BOOKMARK') return { state: next }
   const type = event.type === 'DELETED' ? 'deleted' : 'applied'
   return { state: next, output: { type, object: event.object } }
 }
 
-/** The state from which to go on after a failure. */
+/** Returns the state to resume from after a failure. */
 export function fallBack<T extends KubeObject>(state: WatchState<T>, failure: ApiError): WatchState<T> {
   switch (state.phase) {
     case 'Empty':
@@ -134,7 +136,7 @@ export function fallBack<T extends KubeObject>(state: WatchState<T>, failure: Ap
       return failure.isExpired ? empty(state.pageSize) : state
     case 'Listed':
     case 'Watching':
-      return mustListAgain(failure, state.refusals) ? empty(state.pageSize) : listedAgain(state, failure)
+      return mustListAgain(failure, state.serverErrors) ? empty(state.pageSize) : listedAgain(state, failure)
   }
 }
 
@@ -142,13 +144,13 @@ const REFUSALS_BEFORE_LISTING = 3
 const REFUSED_FOR_GOOD = new Set([400, 404, 410, 422])
 
 /**
- * A version that is gone (410), or that the server does not understand, will not get better. Nor will an event that
- * we cannot read: it would come again. A server restored from a backup refuses our version with 504 for ever.
+ * Retrying cannot fix an expired (410) or invalid resourceVersion, or an unreadable event, which would be sent again. A
+ * server restored from a backup may reject our resourceVersion with 504 indefinitely.
  */
-function mustListAgain(failure: ApiError, refusals: number): boolean {
+function mustListAgain(failure: ApiError, serverErrors: number): boolean {
   if (REFUSED_FOR_GOOD.has(failure.status)) return true
   if (failure.reason === 'ResponseTooLarge' || failure.reason === 'MalformedResponse') return true
-  return failure.status >= 500 && refusals + 1 >= REFUSALS_BEFORE_LISTING
+  return failure.status >= 500 && serverErrors + 1 >= REFUSALS_BEFORE_LISTING
 }
 
 function listedAgain<T extends KubeObject>(
@@ -156,8 +158,13 @@ function listedAgain<T extends KubeObject>(
   failure?: ApiError,
 ): WatchState<T> {
   const refused = failure !== undefined && failure.status >= 500
-  const { pageSize, resourceVersion, refusals } = state
-  return { phase: 'Listed', pageSize, resourceVersion, refusals: refused ? refusals + 1 : refusals }
+  const { pageSize, resourceVersion, serverErrors } = state
+  return {
+    phase: 'Listed',
+    pageSize,
+    resourceVersion,
+    serverErrors: refused ? serverErrors + 1 : serverErrors,
+  }
 }
 
 function empty(pageSize: number): { phase: 'Empty'; pageSize: number } {
@@ -172,14 +179,14 @@ function asApiError(error: unknown): ApiError {
 export interface Trouble {
   reason: string
   message: string
-  /** What we wait before going on. */
+  /** Delay before the retry. */
   delayMs: number
 }
 
 export interface RunWatchOptions<T extends KubeObject> {
   source: WatchSource<T>
   sink: (output: WatchOutput<T>) => void
-  /** Told of every failure and of streams that ended at once, with the wait that follows. */
+  /** Called for every failure, and for streams that closed immediately. */
   onTrouble: (trouble: Trouble) => void
   timing: WatchTiming
   clock: Clock
@@ -187,7 +194,7 @@ export interface RunWatchOptions<T extends KubeObject> {
   signal: AbortSignal
 }
 
-/** Steps until the signal aborts. */
+/** Runs the state machine until the signal aborts. */
 export async function runWatch<T extends KubeObject>(options: RunWatchOptions<T>): Promise<void> {
   const { source, sink, timing, clock, signal } = options
   const patience = new Patience(timing, options.random)
@@ -228,12 +235,15 @@ function keepAge<T extends KubeObject>(
   if (before.phase === 'Listed' && failure?.reason === 'ConnectionFailed') age.serverWasAway()
 }
 
-/** The compiler believes that `aborted` cannot change during an await. */
+/** A function call stops TypeScript from narrowing `aborted` across an await. */
 function isAborted(signal: AbortSignal): boolean {
   return signal.aborted
 }
 
-/** Counts failures in a row. Only a watch that works ends a row: lists may succeed between failing watches. */
+/**
+ * Backs off on consecutive failures. Only a healthy watch resets it, because lists may succeed while watches keep
+ * failing.
+ */
 class Patience {
   readonly #timing: WatchTiming
   readonly #backoff: Backoff
@@ -259,7 +269,7 @@ class Patience {
 
   #trouble(failure: ApiError | undefined): Trouble {
     const delayMs = this.#backoff.next()
-    if (!failure) return { reason: 'EndedAtOnce', message: 'watch: the stream ended at once', delayMs }
+    if (!failure) return { reason: 'EndedAtOnce', message: 'watch: the stream closed immediately', delayMs }
     const reason = failure.status > 0 ? `Http${String(failure.status)}` : failure.reason
     return { reason, message: failure.message, delayMs: Math.max(delayMs, failure.retryAfterMs ?? 0) }
   }

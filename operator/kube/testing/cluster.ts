@@ -1,4 +1,4 @@
-// A real kube-apiserver with a faulty proxy before it, for cluster tests of this layer.
+// A real kube-apiserver behind a fault-injecting proxy, for this layer's cluster tests.
 
 import { KubeConfig } from '@kubernetes/client-node'
 import { startApiServer } from '#e2e/cluster/api-server.ts'
@@ -13,11 +13,11 @@ import { createHarness } from './harness.ts'
 export interface FaultyCluster {
   server: ApiServer
   proxy: FaultProxy
-  /** Straight to the API server. */
+  /** Bypasses the proxy. */
   direct: KubeClient
-  /** Through the proxy, with a short time-out. */
+  /** Goes through the proxy, with a short timeout. */
   client: KubeClient
-  /** A namespace of its own for each test. */
+  /** Creates a fresh namespace for a test. */
   namespace(): Promise<string>
   stop(): Promise<void>
 }

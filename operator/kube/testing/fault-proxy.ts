@@ -1,6 +1,5 @@
-// A reverse proxy between a client and a real kube-apiserver that makes requests go wrong on demand. It terminates
-// TLS with a certificate of its own and speaks to the server with the credentials of the given kubeconfig, unless
-// the client brings a bearer token. Everything that passes is recorded.
+// A fault-injecting reverse proxy in front of a real kube-apiserver. It terminates TLS with its own certificate and
+// authenticates with the given kubeconfig, unless the client sends a bearer token. It records every request.
 
 import * as https from 'node:https'
 import type { IncomingMessage, ServerResponse } from 'node:http'
@@ -12,18 +11,18 @@ import { forwardWatch } from './fault-stream.ts'
 import { selfSigned } from './self-signed.ts'
 
 export interface FaultProxyOptions {
-  /** The path and query that the server gets instead of the client's. */
+  /** Rewrites the path and query before they are sent to the server. */
   rewrite?: (path: string) => string
-  /** Told of each answer of the server, whatever the client gets; not of watches. */
+  /** Called with every non-watch response from the server, before response faults are applied. */
   answered?: (request: ProxiedRequest, answer: { status: number; body: Buffer }) => void
-  /** Told of each event of a watch that the server sent, whatever the client gets. */
+  /** Called with every watch event from the server, before faults are applied. */
   watched?: (path: string, event: WatchedEvent) => void
 }
 
 export interface SeenRequest {
   method: string
   path: string
-  /** The status that the client got; 0 when it got none. */
+  /** The HTTP status of the response; 0 if there was none. */
   status: number
   fault?: Fault['kind']
 }
@@ -39,7 +38,7 @@ export interface FaultProxy {
   clear(): void
   /** Resets every open connection. */
   resetAll(): void
-  /** The network is gone: open connections fall silent, new requests hang. */
+  /** Simulates a network outage: open connections go silent and new requests hang. */
   freeze(): void
   thaw(): void
   close(): Promise<void>
@@ -108,7 +107,7 @@ function kubeConfigFor(server: string, certificate: string): KubeConfig {
 
 interface Upstream {
   server: URL
-  /** With the administrator's certificate, and without any for requests that bring a token. */
+  /** Sends the admin's client certificate. `anonymous` sends none, for requests that carry a token. */
   administrator: https.Agent
   anonymous: https.Agent
 }
@@ -131,7 +130,7 @@ class Proxy {
   frozen = false
   readonly #upstream: Upstream
   readonly #options: FaultProxyOptions
-  /** The TCP sockets below TLS, by the client's port: only these can send a reset. */
+  /** The raw TCP sockets, by client port. A TLS socket cannot send a reset. */
   readonly #sockets = new Map<number, Socket>()
 
   constructor(upstream: Upstream, options: FaultProxyOptions) {
@@ -183,7 +182,7 @@ class Proxy {
     return { seen, fault }
   }
 
-  /** True when the request does not reach the server. */
+  /** Returns true if the fault handles the request, so that it never reaches the server. */
   #answersInstead(fault: Fault, request: IncomingMessage, response: ServerResponse): boolean {
     switch (fault.kind) {
       case 'reset':
@@ -215,7 +214,8 @@ class Proxy {
       const url = new URL(this.#options.rewrite?.(path) ?? path, server)
       const outgoing = https.request(url, { method, headers, agent }, resolve)
       outgoing.on('error', reject)
-      // The client went away: a watch on the server's side must end, too. Anything else may be committed, and its answer says so.
+      // Cancel an upstream watch when the client disconnects. Other requests may still commit, so wait for their
+      // response.
       if (isWatch(path)) response.once('close', () => outgoing.destroy())
       outgoing.end(body)
     })
@@ -285,7 +285,7 @@ function sendStatus(response: ServerResponse, fault: Fault & { kind: 'status' })
     kind: 'Status',
     apiVersion: 'v1',
     status: 'Failure',
-    message: 'by the proxy',
+    message: 'injected by the proxy',
     reason,
     code: status,
   }

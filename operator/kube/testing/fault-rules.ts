@@ -1,29 +1,29 @@
-// Which requests go wrong, and how. Rules are asked in the order in which they were added; the first that matches
-// and is not used up applies.
+// Rules that select requests and inject faults. They are checked in insertion order; the first match that is not used
+// up applies.
 
 export type Fault =
   /** The connection is reset before the request reaches the server. */
   | { kind: 'reset' }
-  /** The proxy answers instead of the server. */
+  /** The proxy responds with this status without contacting the server. */
   | { kind: 'status'; status: number; reason?: string; retryAfterSeconds?: number }
-  /** The request is swallowed; the connection stays open and silent. */
+  /** The request is dropped; the connection stays open with no response. */
   | { kind: 'hang' }
   | { kind: 'delay'; ms: number }
-  /** The server does its work; then the connection is reset instead of answering. */
+  /** The server handles the request, then the connection is reset before the response. */
   | { kind: 'dropResponse' }
-  /** The answer is cut after this many bytes. */
+  /** The response is truncated after this many bytes. */
   | { kind: 'truncate'; bytes: number }
-  /** A watch goes well for some events, and then this happens. */
+  /** A watch delivers `afterEvents` events, then ends as `then` specifies. */
   | { kind: 'stream'; afterEvents: number; then: StreamEnd }
-  /** Each event of a watch comes twice. */
+  /** Every watch event is delivered twice. */
   | { kind: 'duplicateEvents' }
-  /** Events of these types never arrive. */
+  /** Watch events of these types are dropped. */
   | { kind: 'suppressEvents'; types: string[] }
-  /** Of each event of a watch is decided alone what becomes of it. */
+  /** A callback decides how to deliver each watch event. */
   | { kind: 'events'; fate: (event: WatchedEvent) => EventFate }
-  /** The client dies: before the server sees the request, or when it has done its work. */
+  /** The client crashes before the server sees the request or, if `committed`, after the server has handled it. */
   | { kind: 'crash'; committed: boolean; crash: () => void }
-  /** The proxy answers 200 with this body instead of the server, as one that has not caught up would. */
+  /** The proxy responds 200 with this body, simulating a stale read from a lagging server. */
   | { kind: 'answer'; body: Buffer }
 
 export interface WatchedEvent {
@@ -34,25 +34,25 @@ export interface WatchedEvent {
 export type EventFate =
   | 'pass'
   | 'twice'
-  /** It and what follows come this much later. */
+  /** Delays this event and those after it. */
   | { delayMs: number }
-  /** It and what follows in this time never arrive; then the version that the client has seen is too old. */
+  /** Drops this event and all others for this long, then ends the watch with 410 Expired. */
   | { lostForMs: number }
 
 export type StreamEnd =
-  /** The regular end of the stream. */
+  /** A normal end of stream. */
   | 'end'
   /** The connection is closed in mid-stream. */
   | 'close'
   | 'reset'
-  /** Half-open: nothing comes any more. */
+  /** Half-open connection: no more data arrives. */
   | 'hang'
-  /** An ERROR event, then the regular end. */
+  /** An ERROR event, then a normal end of stream. */
   | { errorEvent: number }
-  /** These bytes, and nothing more. */
+  /** Sends these bytes, then nothing more. */
   | { raw: string }
 
-/** What a rule can look at. */
+/** The request data that a rule can match on. */
 export interface ProxiedRequest {
   method: string
   /** Path and query, as the client sent them. */
@@ -71,14 +71,14 @@ export interface Match {
 export interface Rule {
   match: Match
   fault: Fault
-  /** Matching requests that are let through first. */
+  /** Number of matching requests to let through first. */
   skip?: number
-  /** Requests that the rule applies to; all unless told. */
+  /** Maximum number of requests that the rule applies to. Unlimited by default. */
   times?: number
 }
 
 export interface ActiveRule {
-  /** Requests that it was applied to. */
+  /** Number of requests that the rule was applied to. */
   readonly hits: number
   remove(): void
 }

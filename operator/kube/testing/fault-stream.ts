@@ -1,4 +1,4 @@
-// Passes the events of a watch on, line by line, with the fault that was asked for.
+// Forwards watch events line by line, injecting the requested fault.
 
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { LineSplitter } from '../lines.ts'
@@ -10,7 +10,7 @@ export interface StreamFault {
   isFrozen: () => boolean
   /** Resets the client's connection. */
   reset: () => void
-  /** Told of each event that the server sent, whatever becomes of it. */
+  /** Called with every event from the server, before faults are applied. */
   seen?: ((event: WatchedEvent) => void) | undefined
 }
 
@@ -78,7 +78,7 @@ async function* linesOf(answer: IncomingMessage): AsyncGenerator<Buffer> {
   }
 }
 
-/** Returns how many events were passed on. */
+/** Returns the number of forwarded events, not counting bookmarks or duplicates. */
 function passLine(line: Buffer, response: ServerResponse, fault: Fault | undefined): number {
   const { type } = eventOf(line)
   if (fault?.kind === 'suppressEvents' && fault.types.includes(type)) return 0
@@ -102,7 +102,7 @@ function errorEvent(code: number): string {
     kind: 'Status',
     apiVersion: 'v1',
     status: 'Failure',
-    message: 'by the proxy',
+    message: 'injected by the proxy',
     reason,
     code,
   }

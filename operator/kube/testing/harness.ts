@@ -1,5 +1,5 @@
-// What tests of this layer need around the thing under test: a silent log that remembers, metrics of their own, and
-// waiting for a condition with an end.
+// Test helpers for this layer: a logger that records its lines, an isolated metrics registry, and polling with a
+// timeout.
 
 import { Registry } from 'prom-client'
 import { createClock } from '../clock.ts'
@@ -37,7 +37,7 @@ function realClock(): Clock {
   return createClock({ now: Date.now, monotonic: () => performance.now() })
 }
 
-/** Looks every 20 ms; what it waited for is in the error. */
+/** Polls the condition every 20 ms. `what` describes it in the timeout error. */
 export async function until(
   what: string,
   condition: () => boolean | Promise<boolean>,
@@ -45,7 +45,8 @@ export async function until(
 ): Promise<void> {
   const end = performance.now() + timeoutMs
   while (!(await condition())) {
-    if (performance.now() > end) throw new Error(`waited ${String(timeoutMs)} ms in vain: ${what}`)
+    if (performance.now() > end)
+      throw new Error(`timed out after ${String(timeoutMs)} ms waiting for: ${what}`)
     await new Promise((resolve) => setTimeout(resolve, 20))
   }
 }

@@ -1,4 +1,4 @@
-// A clock that tests move by hand. Both clocks move together unless told otherwise.
+// A clock that tests advance manually. Wall and monotonic time move together, except in `setWall`.
 
 import type { Clock } from '../clock.ts'
 
@@ -36,7 +36,7 @@ export class ManualClock implements Clock {
     return this.#timers.size
   }
 
-  /** Moves on, calling what falls due in order, and lets what was woken run before going further. */
+  /** Advances time, firing due timers in order and letting pending promises settle after each one. */
   async advance(ms: number): Promise<void> {
     const target = this.#monotonic + ms
     await settle()
@@ -50,12 +50,12 @@ export class ManualClock implements Clock {
     await settle()
   }
 
-  /** Time passes without a timer being served, as in a process that was suspended. */
+  /** Advances time without firing timers, as if the process were suspended. */
   suspend(ms: number): void {
     this.#moveTo(this.#monotonic + ms)
   }
 
-  /** Somebody sets the wall clock. */
+  /** Changes only the wall clock. */
   setWall(ms: number): void {
     this.#wall = ms
   }
@@ -74,7 +74,7 @@ export class ManualClock implements Clock {
   }
 }
 
-/** Lets promises that can go on without input or output do so. */
+/** Yields to the event loop so that promises that need no I/O can settle. */
 export async function settle(): Promise<void> {
   for (let turn = 0; turn < 5; turn += 1) await new Promise((resolve) => setImmediate(resolve))
 }

@@ -1,4 +1,4 @@
-// A certificate for loopback that is its own authority, for servers that live as long as a test.
+// Generates a short-lived self-signed certificate for test servers on 127.0.0.1.
 
 import 'reflect-metadata'
 import { webcrypto } from 'node:crypto'
