@@ -1,5 +1,5 @@
-// A lint rule: how many branches a function may have. As ESLint's `complexity`, but what only reads a value that may be
-// absent (`?.`, `??`, a default) does not count, and a switch counts once: neither is a path that a reader must follow.
+// ESLint rule that limits the branches per function. Unlike ESLint's `complexity`, it ignores `?.`, `??` and default
+// values and counts a switch once, because they add no path that a reader must follow.
 
 const BRANCHES = [
   'IfStatement',
@@ -20,7 +20,7 @@ export const branchesRule = {
     docs: { description: 'limit the branches of a function' },
     schema: [{ type: 'integer', minimum: 1 }],
     messages: {
-      tooMany: 'This function has {{count}} branches, {{max}} are allowed: give a part of it a name.',
+      tooMany: 'This function has {{count}} branches; the maximum is {{max}}. Extract a function.',
     },
   },
   create(context) {

@@ -1,4 +1,4 @@
-// The mistakes that lint must catch, planted in a throw-away checkout, and the neighbours that it must leave alone.
+// Lints sample files in a temporary checkout: mistakes that must be reported, and similar code that must pass.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { Sandbox, type Verdicts } from './sandbox.ts'
 
@@ -16,13 +16,13 @@ const branches = lines(11, (n) => `  if (x === ${n}) return ${n + 1}`)
 
 const REFUSED: readonly (Case & { rule: string })[] = [
   {
-    name: 'a promise that nobody awaits',
+    name: 'a floating promise',
     file: 'operator/floating.ts',
     source: 'export function a(work: () => Promise<void>): void {\n  work()\n}\n',
     rule: '@typescript-eslint/no-floating-promises',
   },
   {
-    name: 'a promise thrown away by void',
+    name: 'a promise discarded with void',
     file: 'operator/voided.ts',
     source: 'export function a(work: () => Promise<void>): void {\n  void work()\n}\n',
     rule: '@typescript-eslint/no-floating-promises',
@@ -34,28 +34,28 @@ const REFUSED: readonly (Case & { rule: string })[] = [
     rule: '@typescript-eslint/no-floating-promises',
   },
   {
-    name: 'a promise taken for its outcome',
+    name: 'a promise used as a condition',
     file: 'operator/condition.ts',
     source:
       'export function a(ready: () => Promise<boolean>): number {\n  if (ready()) return 1\n  return 0\n}\n',
     rule: '@typescript-eslint/no-misused-promises',
   },
   {
-    name: 'an async function as a callback that nobody awaits',
+    name: 'an async callback that is never awaited',
     file: 'operator/callback.ts',
     source:
       'export const a = (names: string[], work: (name: string) => Promise<void>): void => names.forEach(async (n) => work(n))\n',
     rule: '@typescript-eslint/no-misused-promises',
   },
   {
-    name: 'a forgotten case of a union',
+    name: 'a switch that misses a union member',
     file: 'operator/union.ts',
     source:
       "export function a(kind: 'x' | 'y'): number {\n  switch (kind) {\n    case 'x':\n      return 1\n  }\n  return 2\n}\n",
     rule: '@typescript-eslint/switch-exhaustiveness-check',
   },
   {
-    name: 'an action hidden behind a default',
+    name: 'a default case that hides a missing union member',
     file: 'operator/act.ts',
     source:
       "export function a(kind: 'x' | 'y'): number {\n  switch (kind) {\n    case 'x':\n      return 1\n    default:\n      return 2\n  }\n}\n",
@@ -80,7 +80,7 @@ const REFUSED: readonly (Case & { rule: string })[] = [
     rule: 'tributary/branches',
   },
   {
-    name: 'a condition with too many parts',
+    name: 'a condition with too many operands',
     file: 'operator/parts.ts',
     source: `export const a = (x: number): boolean => ${Array.from({ length: 12 }, (_, n) => `x === ${n}`).join(' || ')}\n`,
     rule: 'tributary/branches',
@@ -104,70 +104,70 @@ const REFUSED: readonly (Case & { rule: string })[] = [
     rule: 'max-lines',
   },
   {
-    name: 'five parameters',
+    name: 'a function with five parameters',
     file: 'operator/parameters.ts',
     source:
       'export const a = (p: number, q: number, r: number, s: number, t: number): number => p + q + r + s + t\n',
     rule: 'max-params',
   },
   {
-    name: 'four levels of blocks',
+    name: 'blocks nested four levels deep',
     file: 'operator/depth.ts',
     source:
       'export function a(x: number): number {\n  if (x > 1) {\n    if (x > 2) {\n      if (x > 3) {\n        if (x > 4) return 1\n      }\n    }\n  }\n  return 0\n}\n',
     rule: 'max-depth',
   },
   {
-    name: 'a rule switched off without a reason',
+    name: 'a rule disabled without a reason',
     file: 'operator/disable.ts',
     source:
       '// eslint-disable-next-line @typescript-eslint/no-explicit-any\nexport const a = (x: any): unknown => x\n',
     rule: '@eslint-community/eslint-comments/require-description',
   },
   {
-    name: 'the environment read outside main.ts',
+    name: 'process.env outside main.ts',
     file: 'edge-agent/environment.ts',
     source: "export const a = process.env['HOME']\n",
     rule: 'no-restricted-syntax',
   },
   {
-    name: 'a module that a test replaces for all others',
+    name: 'vi.mock, which would leak into other test files',
     file: 'operator/mocked.test.ts',
     source: "import { vi } from 'vitest'\n\nvi.mock('./clock.ts', () => ({}))\n",
     rule: 'no-restricted-syntax',
   },
   {
-    name: 'the clock read outside main.ts',
+    name: 'Date.now() outside main.ts',
     file: 'operator/clock.ts',
     source: 'export const a = (): number => Date.now()\n',
     rule: 'no-restricted-syntax',
   },
   {
-    name: 'the current date made outside main.ts',
+    name: 'new Date() outside main.ts',
     file: 'federation/date.ts',
     source: 'export const a = (): Date => new Date()\n',
     rule: 'no-restricted-syntax',
   },
   {
-    name: 'a random number made outside main.ts',
+    name: 'Math.random() outside main.ts',
     file: 'federation/random.ts',
     source: 'export const a = (): number => Math.random()\n',
     rule: 'no-restricted-syntax',
   },
   {
-    name: 'a decision that reads the clock',
+    name: 'a decide function that reads the clock',
     file: 'operator/federated-round/decide.ts',
     source: 'export const decide = (): number => Date.now()\n',
     rule: 'no-restricted-syntax',
   },
   {
-    name: 'a decision that waits',
+    name: 'an async decide function',
     file: 'operator/edge-model/decide.ts',
     source: 'export const decide = async (x: Promise<number>): Promise<number> => await x\n',
     rule: 'no-restricted-syntax',
   },
   {
-    name: 'a decision that reads a timer',
+    name: 'a decide function that calls performance.now()',
     file: 'federation/coordinator/campaign/decide.ts',
     source: 'export const decide = (): number => performance.now()\n',
     rule: 'no-restricted-globals',
@@ -186,28 +186,28 @@ const ALLOWED: readonly Case[] = [
     source: "export const a = [process.env['HOME'], Date.now(), new Date(), Math.random()]\n",
   },
   {
-    name: 'a date made from a number',
+    name: 'a Date constructed from a timestamp',
     file: 'operator/timestamp.ts',
     source: 'export const a = (milliseconds: number): string => new Date(milliseconds).toISOString()\n',
   },
   {
-    name: 'a rule switched off with a reason',
+    name: 'a rule disabled with a reason',
     file: 'operator/reason.ts',
     source:
       '// eslint-disable-next-line @typescript-eslint/no-explicit-any -- this format has no types\nexport const a: any = 1\n',
   },
   {
-    name: 'a long test',
+    name: 'a long function in a test',
     file: 'operator/long.test.ts',
     source: `declare const use: (n: number) => void\n${longFunction}`,
   },
   {
-    name: 'many reads of what may be absent',
+    name: 'many uses of ?. and ?? in one function',
     file: 'operator/absent.ts',
     source: `export const a = (x?: { y?: { z?: string } }): string => ${Array.from({ length: 12 }, (_, n) => `(x?.y?.z ?? '${n}')`).join(' + ')}\n`,
   },
   {
-    name: 'many cases of a switch',
+    name: 'a switch with many cases',
     file: 'operator/cases.ts',
     source: `export function a(x: number): number {\n  switch (x) {\n${lines(12, (n) => `    case ${n}:\n      return ${n * 2}`)}\n  }\n  return 0\n}\n`,
   },
@@ -227,7 +227,7 @@ beforeAll(async () => {
 }, 120_000)
 afterAll(() => sandbox.remove())
 
-describe('lint refuses', () => {
+describe('lint rejects', () => {
   it.each(REFUSED)('$name', ({ file, rule }) => {
     expect(verdicts.get(file) ?? []).toContain(rule)
   })

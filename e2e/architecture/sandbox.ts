@@ -1,5 +1,5 @@
-// A throw-away checkout for the tests of the lint rules: files written into it are judged by this repository's own
-// configuration, as if they stood at the same paths here.
+// Temporary checkout for testing lint rules. Files written to it are checked with this repository's configuration, as
+// if they had the same paths in the repository.
 import { execFile } from 'node:child_process'
 import { copyFileSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
@@ -24,7 +24,7 @@ const ImportReport = z.object({
   }),
 })
 
-/** The names of the rules that a file breaks, by the file's path. */
+/** Names of the violated rules, keyed by file path. */
 export type Verdicts = ReadonlyMap<string, readonly string[]>
 
 export class Sandbox {
@@ -82,11 +82,11 @@ export class Sandbox {
     return new Promise((resolve, reject) => {
       const commandLine = [join(CHECKOUT, 'node_modules', script), ...options]
       execFile(process.execPath, commandLine, { ...LIMITS, cwd: this.#folder }, (error, stdout, stderr) => {
-        // A linter that found something exits with an error too: what counts is whether it reported.
+        // Linters also exit non-zero when they find violations, so only a missing report is an error.
         try {
           resolve(JSON.parse(stdout))
         } catch {
-          reject(new Error(`${script} reported nothing: ${stderr}`, { cause: error }))
+          reject(new Error(`${script} produced no JSON report: ${stderr}`, { cause: error }))
         }
       })
     })

@@ -1,4 +1,4 @@
-// A real MQTT broker on 127.0.0.1, which goes away and comes back under the same port.
+// Runs a real MQTT broker on 127.0.0.1 that tests can kill and restart on the same port.
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtemp, readdir, rm, writeFile } from 'node:fs/promises'
@@ -10,13 +10,13 @@ import { lastingPort } from '#federation/wire/testing/lasting-port.ts'
 import { unpackedProgram } from './package.ts'
 
 export interface BrokerOptions {
-  /** Whoever does not know them is turned away. */
+  /** If set, clients must log in with these credentials. */
   readonly user?: { readonly name: string; readonly password: string }
-  /** PEM. With clientAuthority, clients need a certificate. */
+  /** PEM-encoded. If clientAuthority is set, clients must present a certificate. */
   readonly tls?: { readonly certificate: string; readonly key: string; readonly clientAuthority?: string }
-  /** Of a second listener, for WebSockets. The options tls and settings then apply to that one. */
+  /** Port of a second listener, for WebSockets. If set, `tls` and `settings` apply to that listener. */
   readonly webSocketPort?: number
-  /** More lines of mosquitto.conf. */
+  /** Extra lines for mosquitto.conf. */
   readonly settings?: readonly string[]
 }
 
@@ -57,11 +57,11 @@ export class Mosquitto {
       said.push(line)
       if (line.endsWith(' running')) break
     }
-    if (child.exitCode !== null) throw new Error(`mosquitto ended: ${said.join('; ')}`)
+    if (child.exitCode !== null) throw new Error(`mosquitto exited: ${said.join('; ')}`)
     child.stderr.resume()
   }
 
-  /** Without a word to its clients. */
+  /** Kills the broker without disconnecting its clients cleanly. */
   async goAway(): Promise<void> {
     const child = this.#process
     if (child?.exitCode !== null || child.signalCode !== null) return
@@ -82,7 +82,7 @@ export class Mosquitto {
     if (webSocketPort !== undefined)
       lines.push(`listener ${webSocketPort} 127.0.0.1`, 'protocol websockets', 'socket_domain ipv4')
     lines.push(...settings)
-    // Root becomes a user that the package would have made.
+    // As root, mosquitto would switch to the `mosquitto` user, which exists only if the package is installed.
     if (process.getuid?.() === 0) lines.push('user root')
     const write = async (key: string, text: string) => {
       const file = path.join(this.#folder, key)

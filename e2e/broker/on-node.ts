@@ -1,4 +1,4 @@
-// A real MQTT broker on a node of a cluster, open to whoever reaches the node: its program is copied there.
+// Copies a real MQTT broker to a cluster node and runs it there without authentication.
 import { mkdtemp, readdir, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
@@ -10,7 +10,7 @@ const FOLDER = '/srv/tributary/broker'
 const PORT = 1883
 
 export interface NodeBroker {
-  /** As the node's collectors and this machine reach it. */
+  /** Broker URL, reachable from the node's collectors and from the host. */
   readonly address: string
   stop(): Promise<void>
 }
@@ -32,7 +32,7 @@ export async function startBroker(cluster: Cluster, node: string): Promise<NodeB
   const stop = `if [ -f pid ]; then kill "$(cat pid)" || true; rm -f pid; fi`
   const start = `LD_LIBRARY_PATH=usr/lib/${architecture} usr/sbin/mosquitto --daemon --config-file conf`
   const script = (...steps: string[]) => ['sh', '-ec', [`cd ${FOLDER}`, ...steps].join('; ')]
-  // One of a run that was killed goes first.
+  // First stop any broker left over from a killed test run.
   await cluster.execOnNode(node, script(stop, 'tar xf broker.tar', `printf '${settings}' > conf`, start))
   return {
     address: `mqtt://${cluster.nodeAddress(node)}:${PORT}`,

@@ -1,5 +1,5 @@
-// The programs of a Debian package with the libraries that this machine lacks, unpacked into a folder of ours: nothing is installed, so
-// that no service starts.
+// Unpacks a Debian package, and the dependencies that the host lacks, into the state directory. Nothing is installed,
+// so no service starts.
 import { mkdir, readFile, readdir, rm, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { withLockInTurn } from '#e2e/cluster/lock.ts'
@@ -15,7 +15,7 @@ export async function unpackedProgram(name: string): Promise<string> {
     const stamp = path.join(folder, 'complete')
     if ((await readFile(stamp, 'utf8').catch(() => undefined)) !== undefined) return
     if ((await tryRun('apt-get', ['--version'])) === undefined)
-      throw new Error(`tests need the program ${name} of a Debian package, and this machine is no Debian`)
+      throw new Error(`tests need the Debian package ${name}, but apt-get is not available on this machine`)
     await rm(folder, { recursive: true, force: true })
     await unpack(name, folder)
     await writeFile(stamp, '')

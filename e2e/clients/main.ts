@@ -1,4 +1,4 @@
-// Installs the Python packages that tests ask for, and does nothing when they are there.
+// Installs the Python packages used by tests, unless they are already installed.
 import { clientsPython } from './python.ts'
 
 await clientsPython()

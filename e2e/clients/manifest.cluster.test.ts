@@ -1,4 +1,4 @@
-// A signed manifest before the library with which cosign and in-toto verify. Its suite has Go.
+// Verifies a version manifest with the DSSE library of cosign and in-toto. In the cluster suite because it needs Go.
 import { generateKeyPairSync } from 'node:crypto'
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -10,7 +10,7 @@ import { goEnvironment } from '#e2e/cluster/go-build.ts'
 import { run } from '#e2e/cluster/run.ts'
 import { publish } from '#edge-agent/testing/published.ts'
 
-it('verifies with go-securesystemslib', async () => {
+it('verifies a signed version manifest with go-securesystemslib', async () => {
   const folder = await mkdtemp(path.join(tmpdir(), 'dsse-'))
   try {
     const keys = generateKeyPairSync('ed25519')

@@ -1,4 +1,4 @@
-// Every ONNX file that Tributary writes, for all models that it is tested with, before ONNX's own checker.
+// Runs the official ONNX checker on every ONNX file that Tributary writes for the test models.
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
@@ -59,7 +59,7 @@ async function writeAll(name: string, { model, configuration }: Job): Promise<vo
   await write(`${name}-published`, await publishModel(model, manifest, initialParameters))
 }
 
-/** By name of the model, of which one training is enough. */
+/** Returns jobs keyed by model name; one training configuration per model is enough. */
 async function jobsOf(file: string): Promise<[string, Job][]> {
   const lines = (await readFile(new URL(file, TRAINING), 'utf8')).trim().split('\n')
   const jobs = lines.flatMap((line) => {
@@ -82,7 +82,7 @@ async function pack(name: string): Promise<void> {
   await run(process.execPath, [TOOL, 'model', 'pack', file, '--out', out])
 }
 
-it('are valid', async () => {
+it('writes only ONNX files that pass the ONNX checker', async () => {
   const jobs = new Map((await Promise.all(RUNS.map(jobsOf))).flat())
   for (const name of ['torch/tokens-script.onnx', 'torch/resnet-script.onnx']) {
     const { model, configuration } = jobs.get(name)!
@@ -99,7 +99,7 @@ it('are valid', async () => {
     batchSize: 4,
   } as const
   await writeAll('old', { model: await withDescribedOutputs(oldFile()), configuration })
-  // A list of maps, which becomes a tensor, and an output without a type.
+  // These cover a sequence-of-maps output, which is converted to a tensor, and an untyped output.
   await Promise.all(['logistic-default', 'binary'].map(pack))
   const script = new URL('onnx_files.py', import.meta.url).pathname
   expect(JSON.parse(await run(python, [script, folder]))).toEqual({ checked: written, complaints: {} })

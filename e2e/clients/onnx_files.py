@@ -1,4 +1,4 @@
-"""Checks ONNX files as `onnx.checker` does at its strictest, and prints how many there are and what it says against them.
+"""Runs the full `onnx.checker` check on ONNX files, and prints the file count and any errors.
 
 usage: onnx_files.py <folder>
 """

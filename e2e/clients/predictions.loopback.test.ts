@@ -1,4 +1,4 @@
-// The clients that people have already, with their default settings, and an agent as it runs on a node.
+// Tests standard inference clients, with their default settings, against a real agent process.
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
@@ -59,7 +59,7 @@ afterAll(async () => {
   await rm(folder, { recursive: true })
 })
 
-it('get predictions, and errors that they can read', async () => {
+it('serves predictions and readable errors to the Triton and KServe clients', async () => {
   const ready = async (name: string) =>
     (await fetch(`http://${address}/v2/models/${name}/ready`).catch(() => undefined))?.status
   for (const name of ['double', 'weather']) await expect.poll(async () => await ready(name)).toBe(200)

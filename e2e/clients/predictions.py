@@ -1,4 +1,4 @@
-"""Asks an agent for predictions as NVIDIA's and KServe's clients do by default, and prints what they made of the answers.
+"""Queries an agent with the Triton and KServe clients, using their defaults, and prints the decoded responses.
 
 usage: predictions.py <host:port> <model that doubles x of shape [n, 3]> <model of the columns wind and speed, and of classes>
 """
@@ -56,7 +56,7 @@ def ask_with_columns():
 
 
 def import_kserve():
-    """KServe's package imports its server, which needs 300 MB more; its client alone does not."""
+    """Stubs the dependencies of KServe's server (300 MB), which the package imports but the client does not need."""
     for unused in ["pandas", "psutil", "cloudevents", "cloudevents.conversion", "cloudevents.http", "fastapi"]:
         sys.modules[unused] = MagicMock()
     sys.modules["fastapi.responses"] = MagicMock()

@@ -1,5 +1,5 @@
-// The Python that runs other people's programs against ours in tests: clients of the agent, ONNX's checker and an OPC UA server. It is
-// installed once, by `node e2e/clients/main.ts`, which `make test` runs before the tests that need it.
+// Python environment for the third-party tools used in tests: inference clients, the ONNX checker and an OPC UA server.
+// `make test` installs it once, with `node e2e/clients/main.ts`, before the tests that need it.
 import { pythonWith, readRequirements } from '#bench/peers.ts'
 import { ensurePackages } from '#e2e/cluster/packages.ts'
 import { silentProgress } from '#e2e/cluster/progress.ts'
@@ -7,7 +7,7 @@ import { tryRun } from '#e2e/cluster/run.ts'
 
 const REQUIREMENTS = new URL('requirements.txt', import.meta.url)
 const PIP_OPTIONS = ['--no-deps', '--no-compile', '--only-binary=:all:']
-/** Debian has what makes virtual environments in a package of its own. */
+/** Debian ships Python's venv module as a separate package. */
 const DEBIAN = [{ file: '/var/lib/dpkg/info/python3-venv.list', package: 'python3-venv' }]
 
 export async function clientsPython(): Promise<string> {

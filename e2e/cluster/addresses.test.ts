@@ -5,8 +5,8 @@ import { mostNodes } from './topology.ts'
 const blocks = Array.from({ length: blockCount }, (_, index) => addressBlock(index))
 const first = blocks[0]!
 
-describe('address blocks', () => {
-  it('give every node of every cluster an address and a pod range of its own, inside the block', () => {
+describe('addressBlock', () => {
+  it('gives every node of every cluster a unique address and pod range inside its block', () => {
     const addresses = blocks.flatMap((block) =>
       Array.from({ length: mostNodes }, (_, node) => [nodeAddress(block, node), podRange(block, node)]),
     )
@@ -18,27 +18,27 @@ describe('address blocks', () => {
     }
   })
 
-  it('keep the services apart from nodes and pods', () => {
+  it('does not overlap the Service range with any pod range', () => {
     const ranges = Array.from({ length: mostNodes }, (_, node) => podRange(first, node))
     const overlapping = ranges.filter((range) => leadsInto(range, { ...first, range: first.services }))
     expect(overlapping).toEqual([])
     expect(leadsInto(first.kubernetesService, { ...first, range: first.services })).toBe(true)
   })
 
-  it.each([-1, blockCount, 0.5])('do not exist with number %d', (index) => {
+  it.each([-1, blockCount, 0.5])('rejects the block index %d', (index) => {
     expect(() => addressBlock(index)).toThrow(/blocks 0 to 15/)
   })
 })
 
-describe('leadsInto', () => {
+describe('overlapsBlock', () => {
   it.each([
     { name: 'the block itself', route: '10.89.0.0/20', want: true },
-    { name: 'one address of it', route: '10.89.15.255', want: true },
-    { name: 'a range around it that someone uses', route: '10.89.0.0/16', want: true },
-    { name: 'the block after it', route: '10.89.16.0/20', want: false },
+    { name: 'an address inside the block', route: '10.89.15.255', want: true },
+    { name: 'the enclosing /16 range', route: '10.89.0.0/16', want: true },
+    { name: 'the next block', route: '10.89.16.0/20', want: false },
     { name: 'another network', route: '192.168.0.0/16', want: false },
-    { name: 'a wide route to some gateway', route: '10.0.0.0/8', want: false },
-  ])('is $want for $name', ({ route, want }) => {
+    { name: 'a catch-all /8 route', route: '10.0.0.0/8', want: false },
+  ])('returns $want for $name', ({ route, want }) => {
     expect(leadsInto(route, first)).toBe(want)
   })
 })

@@ -1,5 +1,5 @@
-// A cluster's addresses: one of sixteen blocks of 4,096 in 10.89.0.0/16, cut into the nodes' network, the services'
-// range and a range of pods for each node. Pure arithmetic; who holds which block is decided elsewhere.
+// Address arithmetic. Each cluster gets one of sixteen /20 blocks in 10.89.0.0/16, split into the node network, the
+// Service range and one pod range per node. netns/network.ts allocates the blocks.
 
 export const blockCount = 16
 const podRangeSize = 128
@@ -7,18 +7,20 @@ const podRangeSize = 128
 export interface AddressBlock {
   readonly index: number
   readonly range: string
-  /** This machine on the nodes' network, where the API server listens. */
+  /** The host's address on the node network, where the API server listens. */
   readonly gateway: string
   readonly services: string
-  /** The `kubernetes` Service: the first address of the services' range. */
+  /** Address of the `kubernetes` Service: the first in the Service range. */
   readonly kubernetesService: string
-  /** A loopback address of the cluster's own, for what only this machine may reach. */
+  /** Per-cluster loopback address, for components that only the host may reach. */
   readonly loopback: string
 }
 
 export function addressBlock(index: number): AddressBlock {
   if (!Number.isInteger(index) || index < 0 || index >= blockCount) {
-    throw new Error(`address block ${String(index)}: there are blocks 0 to ${String(blockCount - 1)}`)
+    throw new Error(
+      `invalid address block ${String(index)}: expected one of blocks 0 to ${String(blockCount - 1)}`,
+    )
   }
   const third = index * 16
   return {
@@ -41,8 +43,8 @@ export function podRange(block: AddressBlock, nodeIndex: number): string {
 }
 
 /**
- * Whether a route of the machine leads into the block. Routes wider than the block's /16 do not count: they only say
- * that some gateway takes the traffic that nothing nearer takes.
+ * Whether a host route overlaps the block. Routes wider than /16 are ignored, because they are catch-all routes that a
+ * more specific route overrides.
  */
 export function leadsInto(route: string, block: AddressBlock): boolean {
   const [routeStart, routeLength] = parseRange(route)

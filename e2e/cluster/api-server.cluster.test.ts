@@ -5,7 +5,7 @@ import { run, tryRun } from './run.ts'
 import { toolPath } from './tools.ts'
 import { waitFor } from './wait.ts'
 
-describe('the API server that stands alone', () => {
+describe('standalone API server', () => {
   let server: ApiServer
 
   beforeAll(async () => {
@@ -19,12 +19,12 @@ describe('the API server that stands alone', () => {
   const kubectl = async (...args: string[]): Promise<string> =>
     run(toolPath('kubectl'), [`--kubeconfig=${server.kubeconfig}`, ...args])
 
-  it('answers as a Kubernetes API server', async () => {
+  it('serves the Kubernetes API', async () => {
     const namespaces = await kubectl('get', 'namespaces', '-o=name')
     expect(namespaces).toContain('namespace/default')
   })
 
-  it('refuses a user whom no role grants anything, and lets in one whom a role does', async () => {
+  it('rejects a user until a role grants access', async () => {
     const stranger = await server.kubeconfigFor('stranger')
     const ask = run(toolPath('kubectl'), [`--kubeconfig=${stranger}`, 'get', 'configmaps'])
     await expect(ask).rejects.toThrow(/forbidden/i)
@@ -35,7 +35,7 @@ describe('the API server that stands alone', () => {
     )
   })
 
-  it('issues and reviews tokens with an audience of their own', async () => {
+  it('issues and reviews tokens with a custom audience', async () => {
     await kubectl('create', 'serviceaccount', 'trainer')
     const token = (await kubectl('create', 'token', 'trainer', '--audience=tributary-hub')).trim()
     const review = JSON.stringify({
@@ -54,7 +54,7 @@ describe('the API server that stands alone', () => {
     expect(answer).toContain('system:serviceaccount:default:trainer')
   })
 
-  it('keeps its objects when the API server and etcd are killed and started again', async () => {
+  it('persists objects across crashes of the API server and etcd', async () => {
     await kubectl('create', 'configmap', 'durable')
     await server.apiServer.kill()
     expect(server.apiServer.running()).toBe(false)
@@ -72,7 +72,7 @@ describe('the API server that stands alone', () => {
     expect(created).toContain('"userAgent":"kubectl')
   })
 
-  it('leaves nothing when it is stopped', async () => {
+  it('removes its processes and files when stopped', async () => {
     const another = await startApiServer()
     await another.stop()
     await expect(stat(another.folder)).rejects.toThrow(/ENOENT/)

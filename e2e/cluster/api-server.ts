@@ -1,7 +1,6 @@
-// A real Kubernetes API server with its etcd and nothing else, on loopback: up in seconds, for reconciler tests.
-// No controllers run: nothing collects garbage, finishes the deletion of a namespace, fills the aggregated roles
-// (view, edit, admin) or schedules a pod, and the ServiceAccount admission that would wait for a controller's
-// account is off. Everything ends with this process.
+// Runs a standalone kube-apiserver and etcd on loopback for reconciler tests; starts in seconds. There are no
+// controllers, so no garbage collection, namespace finalization, role aggregation (view, edit, admin) or scheduling.
+// ServiceAccount admission is disabled because it depends on a controller. Both servers exit with this process.
 import { mkdir, mkdtemp, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises'
 import { request } from 'node:https'
 import path from 'node:path'
@@ -12,12 +11,12 @@ import { kubeconfig } from './kubeconfig.ts'
 import { stateFolder } from './paths.ts'
 import { Program } from './program.ts'
 
-/** One of the two programs, for tests of what happens when it dies. */
+/** Handle to etcd or kube-apiserver, for crash tests. */
 export interface ServerProcess {
   readonly running: () => boolean
-  /** Ends it at once, as a crash would. */
+  /** Kills the process with SIGKILL. */
   kill(): Promise<void>
-  /** Starts it again on the same port with the same data, and waits until the API server answers. */
+  /** Restarts the process with the same port and data, and waits until the API server is ready. */
   restart(): Promise<void>
 }
 
@@ -27,22 +26,22 @@ export interface ApiServer {
   readonly url: string
   readonly host: string
   readonly port: number
-  /** PEM of the certificate authority. */
+  /** PEM-encoded CA certificate. */
   readonly ca: string
   /** The administrator's client certificate and key, PEM. */
   readonly admin: PemPair
-  /** One JSON object a line, written for every request at level Metadata. */
+  /** Returns the audit log: one JSON line per request, at level Metadata. */
   readAuditLog(): Promise<string>
   readonly folder: string
   readonly apiServer: ServerProcess
   readonly etcd: ServerProcess
-  /** Path of a kubeconfig for another user, who may do what RBAC grants and nothing else. */
+  /** Writes a kubeconfig for a user who has only the permissions granted by RBAC, and returns its path. */
   kubeconfigFor(user: string, groups?: readonly string[]): Promise<string>
   stop(): Promise<void>
 }
 
 export interface ApiServerOptions {
-  /** Further kube-apiserver flags. */
+  /** Extra kube-apiserver flags. */
   readonly extra?: readonly string[]
 }
 
@@ -53,7 +52,7 @@ export async function startApiServer(options: ApiServerOptions = {}): Promise<Ap
     try {
       return await start(options)
     } catch (error) {
-      // The likeliest reason is that another process took a port between asking for it and using it.
+      // The most likely cause is that another process took one of the free ports before we bound it.
       if (attempt === attempts) throw error
     }
   }
@@ -134,7 +133,7 @@ function thePrograms(
   }
 }
 
-/** Removes the folders of servers whose owner was killed before it could. */
+/** Removes server directories left behind by killed test processes. */
 async function removeAbandoned(parent: string): Promise<void> {
   for (const folder of await readdir(parent)) {
     const owner = Number.parseInt(folder, 10)

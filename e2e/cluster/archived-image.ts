@@ -1,13 +1,13 @@
-// What an OCI archive holds, read from its index alone.
+// Reads an image's reference and digest from the index of an OCI archive.
 import path from 'node:path'
 import { z } from 'zod'
 import { run } from './run.ts'
 
 export interface ArchivedImage {
-  /** Absolute. */
+  /** Absolute path. */
   readonly archive: string
   readonly reference: string
-  /** Of the image's manifest, as container runtimes list it. */
+  /** Digest of the image manifest, as listed by container runtimes. */
   readonly digest: string
 }
 
@@ -22,7 +22,9 @@ export async function archivedImage(archive: string): Promise<ArchivedImage> {
   const text = await run('tar', ['--extract', '--to-stdout', `--file=${archive}`, 'index.json'])
   const parsed = index.safeParse(JSON.parse(text))
   if (!parsed.success)
-    throw new Error(`${archive}: an OCI archive of one named image is right; ${parsed.error.message}`)
+    throw new Error(
+      `${archive}: expected an OCI archive with exactly one named image; ${parsed.error.message}`,
+    )
   const [manifest] = parsed.data.manifests
   return {
     archive: path.resolve(archive),

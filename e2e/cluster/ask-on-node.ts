@@ -1,4 +1,4 @@
-// What a URL answers when it is asked on a node: whatever this machine can reach, and while the node is cut off.
+// Sends an HTTP GET from a node. Works even if the host cannot reach the URL or the node is disconnected.
 import type { Cluster } from './cluster.ts'
 
 export interface NodeAnswer {
@@ -6,7 +6,7 @@ export interface NodeAnswer {
   readonly body: string
 }
 
-/** Throws CommandFailed when nobody answers. */
+/** Throws CommandError if the server does not respond. */
 export async function askOnNode(
   cluster: Pick<Cluster, 'execOnNode'>,
   node: string,

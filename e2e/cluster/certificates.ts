@@ -1,5 +1,5 @@
-// The certificates of a test cluster: one authority of its own, and leaf certificates for servers and users.
-// In Kubernetes a client certificate's common name is the user and its organisations are the groups.
+// Creates a test cluster's CA and issues server and user certificates.
+// Kubernetes reads a client certificate's common name as the user and its organizations as the groups.
 import 'reflect-metadata'
 import { generateKeyPairSync, webcrypto } from 'node:crypto'
 import * as x509 from '@peculiar/x509'
@@ -82,7 +82,7 @@ export class CertificateAuthority {
   }
 }
 
-/** The key that signs service-account tokens; Kubernetes takes the public half from the same file. */
+/** Generates the service account token signing key. Kubernetes reads the public key from the same file. */
 export function serviceAccountKey(): string {
   return generateKeyPairSync('ec', { namedCurve: 'P-256' })
     .privateKey.export({ type: 'sec1', format: 'pem' })

@@ -1,10 +1,10 @@
-// What a story may do with a real cluster, whichever provider made it. Nodes are named as in the topology.
+// Provider-independent interface that e2e tests use to control a cluster. Node names come from the topology.
 import type { Progress } from './progress.ts'
 import type { NodeTopology, Topology } from './topology.ts'
 
 export type ProviderName = 'netns' | 'kind'
 
-/** Port of the agents on their nodes: the chart's default. */
+/** Host port of the agent on each node (the chart's default). */
 export const AGENT_PORT = 8000
 
 export interface Cluster {
@@ -13,27 +13,27 @@ export interface Cluster {
   /** Path of the administrator's kubeconfig. */
   readonly kubeconfig: string
   readonly nodes: readonly NodeTopology[]
-  /** Whether a PersistentVolumeClaim gets its volume by itself. */
+  /** Whether the cluster provisions volumes dynamically. */
   readonly provisionsVolumes: boolean
 
-  /** The API server's audit log: one JSON object a line, level Metadata. */
+  /** Returns the API server's audit log: JSON lines, at level Metadata. */
   readAuditLog(): Promise<string>
-  /** The node's address among nodes and pods: NodePorts of cloud nodes and hostPorts of every node answer there. */
+  /** The node's internal IP, which serves its hostPorts and, on cloud nodes, NodePorts. */
   nodeAddress(node: string): string
-  /** Where the node's agent answers on this machine: host:port. */
+  /** The host:port at which the host can reach the node's agent. */
   agentAddress(node: string): Promise<string>
-  /** Copies a file of this machine onto the node; folders on the way are made. */
+  /** Copies a file from the host to the node, creating parent directories. */
   copyToNode(node: string, file: string, target: string): Promise<void>
-  /** Runs a command in the node's mount and network namespaces; its standard output. */
+  /** Runs a command in the node's mount and network namespaces and returns its stdout. */
   execOnNode(node: string, command: readonly string[]): Promise<string>
 
-  /** Takes the node off the network; what runs on it goes on running. Cutting twice is cutting once. */
+  /** Disconnects the node from the network; its processes keep running. Idempotent. */
   cutNode(node: string): Promise<void>
   joinNode(node: string): Promise<void>
   stopKubelet(node: string): Promise<void>
   startKubelet(node: string): Promise<void>
 
-  /** Imports an OCI archive into the container runtime of the nodes (all of them unless named), where it is not yet. */
+  /** Imports an OCI archive on the given nodes (default: all), skipping nodes that already have the image. */
   loadImage(archive: string, nodes?: readonly string[]): Promise<void>
   kubectl(
     args: readonly string[],
@@ -45,18 +45,18 @@ export interface ClusterSettings {
   readonly name: string
   readonly topology: Topology
   readonly progress: Progress
-  /** Machine-wide folder of built programs. */
+  /** Machine-wide cache directory for built tools. */
   readonly toolCacheFolder: string
 }
 
 export interface ClusterProvider {
   readonly name: ProviderName
-  /** Why this machine cannot run it; undefined when it can. */
+  /** Returns the reason why the provider cannot run on this machine, or undefined if it can. */
   unavailable(): Promise<string | undefined>
-  /** Idempotent: a running cluster is verified and used again, what is missing is started. */
+  /** Idempotent: reuses a running cluster and starts any missing components. */
   up(settings: ClusterSettings): Promise<Cluster>
-  /** The cluster when it is up already, without starting anything. */
+  /** Returns the cluster if it is already up. Starts nothing. */
   attach(name: string): Promise<Cluster | undefined>
-  /** Leaves nothing behind, also after an `up` that failed half-way. */
+  /** Removes all of the cluster's resources, even after a partially failed `up`. */
   down(settings: Omit<ClusterSettings, 'topology'>): Promise<void>
 }

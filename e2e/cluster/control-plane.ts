@@ -1,5 +1,5 @@
-// The command lines of etcd and the Kubernetes control plane, shared by the full cluster and by the API server
-// that stands alone. Only arguments and the files they name: starting and stopping is the callers' business.
+// Command lines and credential files for etcd and kube-apiserver, shared by the full cluster and the standalone API
+// server. The callers start and stop the processes.
 import { mkdir, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { stringify } from 'yaml'
@@ -19,7 +19,7 @@ export interface ApiServerSettings {
   readonly serviceRange: string
   readonly credentialsFolder: string
   readonly auditLog: string
-  /** Further flags, which win over the ones here. */
+  /** Extra flags, which override the defaults. */
   readonly extra: readonly string[]
 }
 
@@ -33,7 +33,7 @@ export function etcdCommand(addresses: EtcdAddresses): string[] {
     `--listen-peer-urls=${addresses.peerUrl}`,
     `--initial-advertise-peer-urls=${addresses.peerUrl}`,
     `--initial-cluster=default=${addresses.peerUrl}`,
-    // A test cluster outlives killed processes but not a power cut.
+    // A test cluster must survive killed processes, but not power loss.
     '--unsafe-no-fsync',
     '--log-level=warn',
   ]
@@ -67,7 +67,7 @@ export interface Credentials {
   readonly admin: PemPair
 }
 
-/** Makes the authority and everything the API server needs; the files stay where they are across restarts. */
+/** Creates the CA and writes the API server's credentials and audit policy. Restarts reuse these files. */
 export async function writeCredentials(folder: string, addresses: readonly string[]): Promise<Credentials> {
   await mkdir(folder, { recursive: true, mode: 0o700 })
   const authority = await CertificateAuthority.create('tributary-test-cluster')
@@ -91,7 +91,7 @@ export async function writePair(folder: string, name: string, pair: PemPair): Pr
   await writeFile(path.join(folder, `${name}.key`), pair.key, { mode: 0o600 })
 }
 
-// Who did what, without bodies: enough to count requests by user agent, verb and resource.
+// Logs metadata without bodies, which is enough to count requests by user agent, verb and resource.
 export const auditPolicy = stringify({
   apiVersion: 'audit.k8s.io/v1',
   kind: 'Policy',

@@ -1,4 +1,4 @@
-// Builds one tool from its Go module with everything pinned by go.sum, and says how many packages are done.
+// Builds a tool from its Go module, with dependencies pinned by go.sum, and reports progress per package.
 import { rename, rm } from 'node:fs/promises'
 import path from 'node:path'
 import { toolModulesFolder } from './paths.ts'
@@ -6,7 +6,7 @@ import type { Step } from './progress.ts'
 import { CommandFailed, run } from './run.ts'
 import type { Tool } from './tool-list.ts'
 
-// Static programs of the machine's own kind; the go command fetches the toolchain that a go.mod asks for.
+// Builds static binaries for the host. The go command downloads the toolchain version that go.mod requires.
 export const goEnvironment = { CGO_ENABLED: '0', GOFLAGS: '-trimpath -buildvcs=false -mod=readonly' } as const
 
 const buildTimeoutMs = 60 * 60_000
@@ -22,7 +22,7 @@ export async function buildTool(tool: Tool, output: string, step: Step): Promise
     built += text.split('\n').length - 1
     step.update(built < stale ? `${String(built)} of ${String(stale)} packages` : 'linking')
   }
-  // -v names each package when it is compiled; niced because a person is likely to go on working meanwhile.
+  // -v prints each package as it is compiled. `nice` keeps the machine usable during the build.
   const build = [
     'go',
     'build',
@@ -45,7 +45,7 @@ export async function buildTool(tool: Tool, output: string, step: Step): Promise
   }
 }
 
-/** How many packages are not in Go's build cache yet. */
+/** Counts the packages that are not yet in Go's build cache. */
 async function stalePackages(tool: Tool, cwd: string): Promise<number> {
   const args = ['list', '-deps', '-f', '{{if .Stale}}{{.ImportPath}}{{end}}', tool.package]
   const listed = await run('go', args, { cwd, environment: goEnvironment, timeoutMs: buildTimeoutMs })
@@ -70,8 +70,8 @@ async function requireGo(cwd: string): Promise<void> {
   } catch (error) {
     const said = error instanceof CommandFailed ? error.message : String(error)
     throw new Error(
-      'Go 1.21 or newer is needed to build the cluster programs (it then fetches the release that each go.mod ' +
-        `names by itself); Debian 12 has 1.19, which is too old. Asking for it said:\n${said}`,
+      'Go 1.21 or newer is required to build the cluster tools (it downloads the version that each go.mod requires); ' +
+        `Debian 12's 1.19 is too old. "go version" failed:\n${said}`,
       { cause: error },
     )
   }

@@ -1,4 +1,4 @@
-// A kubeconfig for one user of one cluster, self-contained so that it can be copied anywhere.
+// Renders a single-user kubeconfig with embedded credentials, so that it can be copied anywhere.
 import { stringify } from 'yaml'
 import type { PemPair } from './certificates.ts'
 

@@ -17,14 +17,14 @@ describe('withLock', () => {
     await rm(folder, { recursive: true })
   })
 
-  it('turns away whoever comes second, naming the process that holds it', async () => {
+  it('rejects a second caller and names the process that holds the lock', async () => {
     const second = withLock(file, 'cluster "a"', () =>
       withLock(file, 'cluster "a"', () => Promise.resolve('in')),
     )
-    await expect(second).rejects.toThrow(`cluster "a": process ${String(process.pid)} is working on it`)
+    await expect(second).rejects.toThrow(`cluster "a": process ${String(process.pid)} holds the lock`)
   })
 
-  it('lets whoever comes second wait for the first, where that is wanted', async () => {
+  it('makes a second caller of withLockWaiting wait for the first', async () => {
     const log: string[] = []
     const work = async (): Promise<void> => {
       log.push('begins')
@@ -36,13 +36,13 @@ describe('withLock', () => {
     expect(log).toEqual(['begins', 'ends', 'begins', 'ends'])
   })
 
-  it('turns away whoever has waited long enough', async () => {
+  it('rejects a waiting caller after the timeout', async () => {
     const lock = { file, what: 'kubectl', limitMs: 0 }
     const second = withLock(file, 'kubectl', () => withLockInTurn(lock, () => Promise.resolve('in')))
     await expect(second).rejects.toThrow('kubectl: process')
   })
 
-  it('takes over what a process that is gone, or half a write, left behind', async () => {
+  it('replaces a stale or partially written lock file', async () => {
     const reusedPid = JSON.stringify({ pid: process.pid, started: 'Thu Jan  1 00:00:00 1970' })
     for (const left of ['', reusedPid]) {
       await writeFile(file, left)
@@ -50,7 +50,7 @@ describe('withLock', () => {
     }
   })
 
-  it('is gone afterwards, also after a failure', async () => {
+  it('removes the lock file when the work fails', async () => {
     await expect(withLock(file, 'x', () => Promise.reject(new Error('no')))).rejects.toThrow('no')
     expect(await readdir(folder)).toEqual([])
   })

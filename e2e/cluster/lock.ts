@@ -1,5 +1,5 @@
-// One command at a time works on a cluster, or builds one of its programs. The lock names the process that holds it, and a lock whose
-// process has ended is taken over: a pid that was given to another process since then is known by its start time.
+// File lock that serializes cluster commands and builds across processes. The lock file records the holder's pid and
+// start time, so a stale lock is detected and replaced even if the pid has been reused.
 import { randomUUID } from 'node:crypto'
 import { link, mkdir, readFile, rm, writeFile } from 'node:fs/promises'
 import path from 'node:path'
@@ -15,7 +15,7 @@ const BETWEEN_TRIES_MS = 500
 
 class LockHeld extends Error {}
 
-/** Turns away whoever comes second. */
+/** Runs `work` under the lock. Throws immediately if the lock is held. */
 export async function withLock<T>(file: string, what: string, work: () => Promise<T>): Promise<T> {
   await mkdir(path.dirname(file), { recursive: true })
   await take(file, what)
@@ -26,7 +26,7 @@ export async function withLock<T>(file: string, what: string, work: () => Promis
   }
 }
 
-/** Whoever comes second waits for the first, up to a limit. */
+/** Like withLock, but waits up to `limitMs` for the lock. */
 export async function withLockInTurn<T>(
   { file, what, limitMs }: { file: string; what: string; limitMs: number },
   work: () => Promise<T>,
@@ -48,17 +48,17 @@ async function take(file: string, what: string): Promise<void> {
   await writeFile(mine, JSON.stringify(holder))
   try {
     for (let attempt = 0; attempt < 3; attempt++) {
-      // A link is made whole or not at all, and never over another.
+      // link() is atomic and fails if the target exists.
       if (await tryLink(mine, file)) return
       const other = parseHolder(await readFile(file, 'utf8').catch(() => ''))
       if (other !== undefined && (await startOf(other.pid)) === other.started) {
         throw new LockHeld(
-          `${what}: process ${String(other.pid)} is working on it (lock ${file}); try again when it is done`,
+          `${what}: process ${String(other.pid)} holds the lock ${file}; retry when it has finished`,
         )
       }
       await rm(file, { force: true })
     }
-    throw new Error(`${what}: the lock ${file} is being fought over; try again`)
+    throw new Error(`${what}: failed to acquire the contended lock ${file}; retry`)
   } finally {
     await rm(mine, { force: true })
   }
@@ -79,7 +79,7 @@ function parseHolder(text: string): Holder | undefined {
   return match?.[1] && match[2] ? { pid: Number(match[1]), started: match[2] } : undefined
 }
 
-/** Undefined when no such process runs. `ps` has it on every system that runs these clusters. */
+/** Returns undefined if the process does not exist. Uses `ps`, which every supported system has. */
 async function startOf(pid: number): Promise<string | undefined> {
   const text = await tryRun('ps', ['-o', 'lstart=', '-p', String(pid)], { environment: { LC_ALL: 'C' } })
   return text?.trim()

@@ -1,4 +1,4 @@
-// The clusters' command line, which the Makefile calls: up, down, status, tools, apiserver.
+// Cluster CLI used by the Makefile: up, down, status, tools, apiserver.
 import os from 'node:os'
 import path from 'node:path'
 import { Command, Option } from 'commander'
@@ -25,32 +25,36 @@ interface ClusterFlags {
 
 const program = new Command('cluster').description('Real Kubernetes clusters for development and tests')
 
-clusterCommand('up', 'bring the cluster up, or verify that it is').action(async (flags: ClusterFlags) => {
-  const provider = await chooseProvider(flags.provider)
-  progress.note(`cluster "${flags.name}" by ${provider.name}`)
-  const cluster = await provider.up({
-    name: flags.name,
-    topology: defaultTopology,
-    progress,
-    toolCacheFolder,
-  })
-  process.stdout.write(await cluster.kubectl(['get', 'nodes', '--label-columns=topology.kubernetes.io/zone']))
-  progress.note(`export KUBECONFIG=${cluster.kubeconfig}`)
-})
+clusterCommand('up', 'start the cluster, or verify that it is running').action(
+  async (flags: ClusterFlags) => {
+    const provider = await chooseProvider(flags.provider)
+    progress.note(`cluster "${flags.name}" (provider: ${provider.name})`)
+    const cluster = await provider.up({
+      name: flags.name,
+      topology: defaultTopology,
+      progress,
+      toolCacheFolder,
+    })
+    process.stdout.write(
+      await cluster.kubectl(['get', 'nodes', '--label-columns=topology.kubernetes.io/zone']),
+    )
+    progress.note(`export KUBECONFIG=${cluster.kubeconfig}`)
+  },
+)
 
-clusterCommand('down', 'take the cluster down and leave nothing behind').action(
+clusterCommand('down', 'stop the cluster and remove all its resources').action(
   async (flags: ClusterFlags) => {
     const provider = await chooseProvider(flags.provider)
     await provider.down({ name: flags.name, progress, toolCacheFolder })
   },
 )
 
-clusterCommand('status', 'say whether the cluster is up; exit code 1 when it is not').action(
+clusterCommand('status', 'show the cluster status; exits with 1 if the cluster is not running').action(
   async (flags: ClusterFlags) => {
     const cluster = await attachCluster(flags.name)
     if (cluster === undefined) {
       process.stdout.write(
-        `cluster "${flags.name}" is not up, or parts of it have died; up starts what is missing\n`,
+        `cluster "${flags.name}" is not fully running; run "up" to start the missing components\n`,
       )
       process.exitCode = 1
       return
@@ -62,9 +66,9 @@ clusterCommand('status', 'say whether the cluster is up; exit code 1 when it is 
 
 program
   .command('tools')
-  .description('build the programs that clusters are made of')
+  .description('build the Kubernetes binaries and other cluster tools')
   .addOption(
-    new Option('--for <use>', "which ones; by default those of this machine's clusters").choices([
+    new Option('--for <use>', "tool set to build; defaults to the set for this machine's provider").choices([
       'apiserver',
       'netns',
       'kind',
@@ -78,7 +82,7 @@ program
 
 program
   .command('apiserver')
-  .description('run etcd and kube-apiserver alone until interrupted')
+  .description('run only etcd and kube-apiserver, until interrupted')
   .action(async () => {
     await ensureTools(apiServerTools, { cacheFolder: toolCacheFolder, progress })
     const server = await startApiServer()

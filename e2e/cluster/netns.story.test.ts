@@ -1,4 +1,4 @@
-// A cluster of network namespaces, from up to down, under a name of its own beside whatever else is running.
+// Tests the lifecycle of a netns cluster. Uses a separate cluster name, so other clusters are unaffected.
 import { spawn } from 'node:child_process'
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import os from 'node:os'
@@ -38,201 +38,195 @@ const settings = {
 const nothing = { processes: [], links: [], namespaces: [], controlGroups: [], mounts: [], files: [] }
 const unavailable = await netnsProvider.unavailable()
 
-describe.skipIf(unavailable !== undefined)(
-  `a cluster of network namespaces (${unavailable ?? 'here'})`,
-  () => {
-    let cluster: Cluster
+describe.skipIf(unavailable !== undefined)(`netns cluster (${unavailable ?? 'available'})`, () => {
+  let cluster: Cluster
 
-    beforeAll(async () => {
-      await netnsProvider.down(settings)
-      cluster = await netnsProvider.up(settings)
-      await cluster.loadImage(await busyboxArchive())
-      const pages = await mkdtemp(path.join(os.tmpdir(), 'tributary-pages-'))
-      for (const node of edges) {
-        const page = path.join(pages, node)
-        await writeFile(page, `data of ${node}\n`)
-        await cluster.copyToNode(node, page, '/srv/tributary/data/index.html')
-      }
-      await rm(pages, { recursive: true })
-      await cluster.kubectl(['apply', '--filename=-'], { input: workloads() })
-      await cluster.kubectl(['rollout', 'status', 'deployment/cloud', '--timeout=120s'])
-      await cluster.kubectl(['rollout', 'status', 'daemonset/edge', '--timeout=120s'])
-    })
-
-    afterAll(async () => {
-      await netnsProvider.down(settings)
-    })
-
-    it('labels and taints edge nodes, and knows their zones', async () => {
-      const selector = `--selector=${edgeRoleLabel},topology.kubernetes.io/zone=zone-b`
-      const found = await cluster.kubectl([
-        'get',
-        'nodes',
-        selector,
-        '--output=jsonpath={.items[*].metadata.name}',
-      ])
-      const taints = await cluster.kubectl([
-        'get',
-        'node',
-        'edge-b1',
-        '--output=jsonpath={.spec.taints[*].key}',
-      ])
-      expect([found, taints]).toEqual(['edge-b1', edgeRoleLabel])
-    })
-
-    it("keeps each node's files on that node, and answers on its hostPort", async () => {
-      for (const node of edges) {
-        expect(await get(`http://${cluster.nodeAddress(node)}:8088/`)).toBe(`data of ${node}\n`)
-      }
-      expect(await cluster.execOnNode('edge-a1', ['cat', '/srv/tributary/data/index.html'])).toBe(
-        'data of edge-a1\n',
-      )
-    })
-
-    it("lets edge pods reach the cloud by a NodePort of the cloud node's address and by nothing else", async () => {
-      const nodePort = `http://${cluster.nodeAddress('cloud-1')}:30844/`
-      expect(await fetchedInPod('edge-a1', nodePort)).toBe('cloud\n')
-      const clusterAddress = `http://${await serviceAddress()}/`
-      await expect(fetchInPod('edge-a1', clusterAddress)).rejects.toThrow(CommandFailed)
-    })
-
-    it('gives cloud pods Services and the API server', async () => {
-      expect(await fetchedInPod('cloud-1', `http://${await serviceAddress()}/`)).toBe('cloud\n')
-      const connect = '/bin/busybox nc -w 5 "$KUBERNETES_SERVICE_HOST" "$KUBERNETES_SERVICE_PORT" < /dev/null'
-      await inPod('cloud-1', ['sh', '-c', connect])
-    })
-
-    it('mounts tokens of our audience whose review names the node and the pod', async () => {
-      const token = await inPod('edge-a1', ['cat', '/var/run/secrets/tributary/token'])
-      const review = {
-        apiVersion: 'authentication.k8s.io/v1',
-        kind: 'TokenReview',
-        spec: { token, audiences: ['tributary-hub'] },
-      }
-      const answer = await cluster.kubectl(['create', '--filename=-', '--output=json'], {
-        input: JSON.stringify(review),
-      })
-      const { status } = JSON.parse(answer) as { status: { user: { extra: Record<string, string[]> } } }
-      expect(status).toMatchObject({ authenticated: true, audiences: ['tributary-hub'] })
-      expect(status.user.extra['authentication.kubernetes.io/node-name']).toEqual(['edge-a1'])
-      expect(status.user.extra['authentication.kubernetes.io/pod-name']).toEqual([await podOn('edge-a1')])
-    })
-
-    it('grants a workload nothing that RBAC does not', async () => {
-      const asWorkload = ['auth', 'can-i', 'list', 'pods', '--as=system:serviceaccount:default:default']
-      await expect(cluster.kubectl(asWorkload)).rejects.toThrow(CommandFailed)
-    })
-
-    it('shows the logs of a pod', async () => {
-      expect(await cluster.kubectl(['logs', await podOn('edge-b1')])).toContain('serving edge-b1')
-    })
-
-    it('notices a node that is cut off, whose pods go on running, and takes it back', async () => {
-      const running = await tasks('edge-a1')
-      await cluster.cutNode('edge-a1')
-      await readiness('edge-a1', 'Unknown')
-      expect(await tasks('edge-a1')).toEqual(running)
-      await expect(
-        fetch(`http://${cluster.nodeAddress('edge-a1')}:8088/`, { signal: AbortSignal.timeout(2000) }),
-      ).rejects.toThrow()
-      await cluster.joinNode('edge-a1')
-      await readiness('edge-a1', 'True')
-      expect(await tasks('edge-a1')).toEqual(running)
-      expect(await get(`http://${cluster.nodeAddress('edge-a1')}:8088/`)).toBe('data of edge-a1\n')
-    })
-
-    it('stops and starts a kubelet while the pods of the node go on serving', async () => {
-      await cluster.stopKubelet('edge-b1')
-      await readiness('edge-b1', 'Unknown')
-      expect(await get(`http://${cluster.nodeAddress('edge-b1')}:8088/`)).toBe('data of edge-b1\n')
-      await cluster.startKubelet('edge-b1')
-      await readiness('edge-b1', 'True')
-    })
-
-    it('repairs on the next up what has died, and leaves alone what has not', async () => {
-      const before = await cluster.kubectl(['get', 'pods', '--output=jsonpath={.items[*].metadata.uid}'])
-      for (const process of ['kube-apiserver', 'edge-a1.containerd', 'edge-b1.kubelet']) {
-        await killProcess(layout.recordsFolder, process)
-      }
-      expect(await netnsProvider.attach(name)).toBeUndefined()
-      cluster = await netnsProvider.up(settings)
-      expect(await cluster.kubectl(['get', 'pods', '--output=jsonpath={.items[*].metadata.uid}'])).toBe(
-        before,
-      )
-      expect(await get(`http://${cluster.nodeAddress('edge-a1')}:8088/`)).toBe('data of edge-a1\n')
-      expect(await netnsProvider.attach(name)).toBeDefined()
-    })
-
-    it('refuses an up with another topology', async () => {
-      const other = { ...topology, nodes: topology.nodes.slice(0, 2) }
-      await expect(netnsProvider.up({ ...settings, topology: other })).rejects.toThrow(
-        /another topology; take it down/,
-      )
-    })
-
-    it('leaves no process, link, namespace, control group, mount or file when it is taken down', async () => {
-      const standing = await remains(layout)
-      for (const [kind, found] of Object.entries(standing)) expect([kind, found]).not.toEqual([kind, []])
-      await netnsProvider.down(settings)
-      expect(await remains(layout)).toEqual(nothing)
-    })
-
-    it('leaves nothing after an up that was killed half-way', async () => {
-      const main = path.join(import.meta.dirname, 'main.ts')
-      const up = spawn(process.execPath, [main, 'up', '--provider=netns', `--name=${name}`], {
-        stdio: 'ignore',
-      })
-      const ended = new Promise((resolve) => up.once('exit', resolve))
-      await sleep(6000)
-      up.kill('SIGKILL')
-      await ended
-      await netnsProvider.down(settings)
-      expect(await remains(layout)).toEqual(nothing)
-    })
-
-    async function podOn(node: string): Promise<string> {
-      const selector = ['--selector=app', `--field-selector=spec.nodeName=${node}`]
-      return cluster.kubectl(['get', 'pods', ...selector, '--output=jsonpath={.items[0].metadata.name}'])
+  beforeAll(async () => {
+    await netnsProvider.down(settings)
+    cluster = await netnsProvider.up(settings)
+    await cluster.loadImage(await busyboxArchive())
+    const pages = await mkdtemp(path.join(os.tmpdir(), 'tributary-pages-'))
+    for (const node of edges) {
+      const page = path.join(pages, node)
+      await writeFile(page, `data of ${node}\n`)
+      await cluster.copyToNode(node, page, '/srv/tributary/data/index.html')
     }
+    await rm(pages, { recursive: true })
+    await cluster.kubectl(['apply', '--filename=-'], { input: workloads() })
+    await cluster.kubectl(['rollout', 'status', 'deployment/cloud', '--timeout=120s'])
+    await cluster.kubectl(['rollout', 'status', 'daemonset/edge', '--timeout=120s'])
+  })
 
-    async function inPod(node: string, command: string[]): Promise<string> {
-      return cluster.kubectl(['exec', await podOn(node), '--', '/bin/busybox', ...command])
-    }
+  afterAll(async () => {
+    await netnsProvider.down(settings)
+  })
 
-    async function fetchInPod(node: string, url: string): Promise<string> {
-      // BusyBox's own time limit, wget -T, ends the program with a fault.
-      return inPod(node, ['timeout', '5', '/bin/busybox', 'wget', '-q', '-O-', url])
-    }
+  it('gives edge nodes the role label, zone label and taint', async () => {
+    const selector = `--selector=${edgeRoleLabel},topology.kubernetes.io/zone=zone-b`
+    const found = await cluster.kubectl([
+      'get',
+      'nodes',
+      selector,
+      '--output=jsonpath={.items[*].metadata.name}',
+    ])
+    const taints = await cluster.kubectl([
+      'get',
+      'node',
+      'edge-b1',
+      '--output=jsonpath={.spec.taints[*].key}',
+    ])
+    expect([found, taints]).toEqual(['edge-b1', edgeRoleLabel])
+  })
 
-    /** The same once the nodes know the Service, which may be after its pods are ready. */
-    async function fetchedInPod(node: string, url: string): Promise<string> {
-      return waitFor({ what: `an answer of ${url}`, timeoutMs: 60_000 }, () => fetchInPod(node, url))
+  it("serves each node's own files on its hostPort", async () => {
+    for (const node of edges) {
+      expect(await get(`http://${cluster.nodeAddress(node)}:8088/`)).toBe(`data of ${node}\n`)
     }
+    expect(await cluster.execOnNode('edge-a1', ['cat', '/srv/tributary/data/index.html'])).toBe(
+      'data of edge-a1\n',
+    )
+  })
 
-    /** Containers of the node with the pids of their processes. */
-    async function tasks(node: string): Promise<string[]> {
-      const listed = await cluster.execOnNode(node, ['ctr', '--namespace', 'k8s.io', 'tasks', 'list'])
-      const running = listed.split('\n').filter((line) => line.includes('RUNNING'))
-      expect(running.length).toBeGreaterThan(0)
-      return running.sort()
-    }
+  it('lets edge pods reach a cloud Service by NodePort, but not by cluster IP', async () => {
+    const nodePort = `http://${cluster.nodeAddress('cloud-1')}:30844/`
+    expect(await fetchedInPod('edge-a1', nodePort)).toBe('cloud\n')
+    const clusterAddress = `http://${await serviceAddress()}/`
+    await expect(fetchInPod('edge-a1', clusterAddress)).rejects.toThrow(CommandFailed)
+  })
 
-    async function serviceAddress(): Promise<string> {
-      return cluster.kubectl(['get', 'service', 'cloud', '--output=jsonpath={.spec.clusterIP}'])
-    }
+  it('lets cloud pods reach Services and the API server', async () => {
+    expect(await fetchedInPod('cloud-1', `http://${await serviceAddress()}/`)).toBe('cloud\n')
+    const connect = '/bin/busybox nc -w 5 "$KUBERNETES_SERVICE_HOST" "$KUBERNETES_SERVICE_PORT" < /dev/null'
+    await inPod('cloud-1', ['sh', '-c', connect])
+  })
 
-    async function readiness(node: string, wanted: string): Promise<void> {
-      const query = `--output=jsonpath={.status.conditions[?(@.type=="Ready")].status}`
-      await waitFor(
-        { what: `${node} to be Ready=${wanted}`, timeoutMs: 120_000, intervalMs: 500 },
-        async () => ((await cluster.kubectl(['get', 'node', node, query])) === wanted ? true : undefined),
-      )
+  it('mounts hub-audience tokens whose TokenReview identifies the node and pod', async () => {
+    const token = await inPod('edge-a1', ['cat', '/var/run/secrets/tributary/token'])
+    const review = {
+      apiVersion: 'authentication.k8s.io/v1',
+      kind: 'TokenReview',
+      spec: { token, audiences: ['tributary-hub'] },
     }
-  },
-)
+    const answer = await cluster.kubectl(['create', '--filename=-', '--output=json'], {
+      input: JSON.stringify(review),
+    })
+    const { status } = JSON.parse(answer) as { status: { user: { extra: Record<string, string[]> } } }
+    expect(status).toMatchObject({ authenticated: true, audiences: ['tributary-hub'] })
+    expect(status.user.extra['authentication.kubernetes.io/node-name']).toEqual(['edge-a1'])
+    expect(status.user.extra['authentication.kubernetes.io/pod-name']).toEqual([await podOn('edge-a1')])
+  })
+
+  it('denies a workload access that RBAC does not grant', async () => {
+    const asWorkload = ['auth', 'can-i', 'list', 'pods', '--as=system:serviceaccount:default:default']
+    await expect(cluster.kubectl(asWorkload)).rejects.toThrow(CommandFailed)
+  })
+
+  it('shows the logs of a pod', async () => {
+    expect(await cluster.kubectl(['logs', await podOn('edge-b1')])).toContain('serving edge-b1')
+  })
+
+  it('marks a disconnected node Unknown, keeps its pods running, and recovers on reconnect', async () => {
+    const running = await tasks('edge-a1')
+    await cluster.cutNode('edge-a1')
+    await readiness('edge-a1', 'Unknown')
+    expect(await tasks('edge-a1')).toEqual(running)
+    await expect(
+      fetch(`http://${cluster.nodeAddress('edge-a1')}:8088/`, { signal: AbortSignal.timeout(2000) }),
+    ).rejects.toThrow()
+    await cluster.joinNode('edge-a1')
+    await readiness('edge-a1', 'True')
+    expect(await tasks('edge-a1')).toEqual(running)
+    expect(await get(`http://${cluster.nodeAddress('edge-a1')}:8088/`)).toBe('data of edge-a1\n')
+  })
+
+  it('keeps pods serving while their kubelet is stopped', async () => {
+    await cluster.stopKubelet('edge-b1')
+    await readiness('edge-b1', 'Unknown')
+    expect(await get(`http://${cluster.nodeAddress('edge-b1')}:8088/`)).toBe('data of edge-b1\n')
+    await cluster.startKubelet('edge-b1')
+    await readiness('edge-b1', 'True')
+  })
+
+  it('restarts crashed components on the next up without recreating pods', async () => {
+    const before = await cluster.kubectl(['get', 'pods', '--output=jsonpath={.items[*].metadata.uid}'])
+    for (const process of ['kube-apiserver', 'edge-a1.containerd', 'edge-b1.kubelet']) {
+      await killProcess(layout.recordsFolder, process)
+    }
+    expect(await netnsProvider.attach(name)).toBeUndefined()
+    cluster = await netnsProvider.up(settings)
+    expect(await cluster.kubectl(['get', 'pods', '--output=jsonpath={.items[*].metadata.uid}'])).toBe(before)
+    expect(await get(`http://${cluster.nodeAddress('edge-a1')}:8088/`)).toBe('data of edge-a1\n')
+    expect(await netnsProvider.attach(name)).toBeDefined()
+  })
+
+  it('rejects up with a different topology', async () => {
+    const other = { ...topology, nodes: topology.nodes.slice(0, 2) }
+    await expect(netnsProvider.up({ ...settings, topology: other })).rejects.toThrow(
+      /a different topology; take it down/,
+    )
+  })
+
+  it('leaves no process, link, namespace, control group, mount or file when it is taken down', async () => {
+    const standing = await remains(layout)
+    for (const [kind, found] of Object.entries(standing)) expect([kind, found]).not.toEqual([kind, []])
+    await netnsProvider.down(settings)
+    expect(await remains(layout)).toEqual(nothing)
+  })
+
+  it('cleans up completely after up was killed midway', async () => {
+    const main = path.join(import.meta.dirname, 'main.ts')
+    const up = spawn(process.execPath, [main, 'up', '--provider=netns', `--name=${name}`], {
+      stdio: 'ignore',
+    })
+    const ended = new Promise((resolve) => up.once('exit', resolve))
+    await sleep(6000)
+    up.kill('SIGKILL')
+    await ended
+    await netnsProvider.down(settings)
+    expect(await remains(layout)).toEqual(nothing)
+  })
+
+  async function podOn(node: string): Promise<string> {
+    const selector = ['--selector=app', `--field-selector=spec.nodeName=${node}`]
+    return cluster.kubectl(['get', 'pods', ...selector, '--output=jsonpath={.items[0].metadata.name}'])
+  }
+
+  async function inPod(node: string, command: string[]): Promise<string> {
+    return cluster.kubectl(['exec', await podOn(node), '--', '/bin/busybox', ...command])
+  }
+
+  async function fetchInPod(node: string, url: string): Promise<string> {
+    // BusyBox's `wget -T` crashes, so use `timeout` instead.
+    return inPod(node, ['timeout', '5', '/bin/busybox', 'wget', '-q', '-O-', url])
+  }
+
+  /** Retries fetchInPod, because Service rules may reach the nodes after the pods are ready. */
+  async function fetchedInPod(node: string, url: string): Promise<string> {
+    return waitFor({ what: `a response from ${url}`, timeoutMs: 60_000 }, () => fetchInPod(node, url))
+  }
+
+  /** Lists the node's running containers and their pids. */
+  async function tasks(node: string): Promise<string[]> {
+    const listed = await cluster.execOnNode(node, ['ctr', '--namespace', 'k8s.io', 'tasks', 'list'])
+    const running = listed.split('\n').filter((line) => line.includes('RUNNING'))
+    expect(running.length).toBeGreaterThan(0)
+    return running.sort()
+  }
+
+  async function serviceAddress(): Promise<string> {
+    return cluster.kubectl(['get', 'service', 'cloud', '--output=jsonpath={.spec.clusterIP}'])
+  }
+
+  async function readiness(node: string, wanted: string): Promise<void> {
+    const query = `--output=jsonpath={.status.conditions[?(@.type=="Ready")].status}`
+    await waitFor({ what: `${node} to be Ready=${wanted}`, timeoutMs: 120_000, intervalMs: 500 }, async () =>
+      (await cluster.kubectl(['get', 'node', node, query])) === wanted ? true : undefined,
+    )
+  }
+})
 
 async function get(url: string): Promise<string> {
-  return waitFor({ what: `answer of ${url}`, timeoutMs: 30_000 }, async () => {
+  return waitFor({ what: `a response from ${url}`, timeoutMs: 30_000 }, async () => {
     const response = await fetch(url, { signal: AbortSignal.timeout(5000) })
     return response.text()
   })

@@ -1,5 +1,5 @@
-// The programs that come from the Linux distribution. On Debian and its relatives missing ones are installed; anywhere
-// else the error says what is missing.
+// Ensures that required system packages are present. Installs missing ones with apt-get if possible; otherwise throws
+// an error that lists them.
 import { access } from 'node:fs/promises'
 import path from 'node:path'
 import { withLockInTurn } from './lock.ts'
@@ -10,7 +10,7 @@ import { run, tryRun } from './run.ts'
 const INSTALL_TIMEOUT_MS = 15 * 60_000
 
 interface Requirement {
-  /** A file that is there when the package is. */
+  /** A file whose presence shows that the package is installed. */
   readonly file: string
   readonly package: string
 }
@@ -48,7 +48,7 @@ export async function ensurePackages(
     throw new Error(`missing packages: ${list}; run \`apt-get install ${list}\` as root`)
   const what = `installing ${list}`
   const step = progress.begin(what)
-  // Suites that run side by side need packages at the same time, and apt turns away whoever comes second.
+  // Parallel suites may install packages at the same time, and apt fails instead of waiting for its lock.
   const lock = { file: path.join(stateFolder, 'packages.lock'), what, limitMs: INSTALL_TIMEOUT_MS }
   try {
     await withLockInTurn(lock, async () => {

@@ -1,5 +1,5 @@
-// Where local state lives: everything a cluster or a build leaves behind is under one git-ignored folder
-// of the checkout, so that removing the checkout removes it too.
+// Paths of local state. Clusters and builds write to one git-ignored directory in the checkout, so deleting the
+// checkout deletes their state too.
 import { createHash } from 'node:crypto'
 import path from 'node:path'
 
@@ -13,7 +13,7 @@ export function clusterFolder(clusterName: string): string {
   return path.join(stateFolder, 'clusters', clusterName)
 }
 
-/** Eight hexadecimal digits that tell this checkout's cluster from every other on the machine. */
+/** Eight hex digits that distinguish this checkout's cluster from all others on the machine. */
 export function checkoutDigest(clusterName: string, checkout = checkoutFolder): string {
   return createHash('sha256').update(`${checkout}\0${clusterName}`).digest('hex').slice(0, 8)
 }

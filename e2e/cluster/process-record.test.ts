@@ -20,16 +20,16 @@ describe('parseStat', () => {
   it.each([
     { name: 'a plain name', stat: `4711 (etcd) ${tail}` },
     { name: 'a name with spaces and parentheses', stat: `4711 (a) S 9 (b) ${tail}` },
-  ])('finds pid, state and start time after $name', ({ stat }) => {
+  ])('parses pid, state and start time after $name', ({ stat }) => {
     expect(parseStat(stat)).toEqual({ pid: 4711, state: 'S', startTime: '123456' })
   })
 
-  it.each(['', '4711', 'x (y) S', '4711 (etcd'])('finds nothing in %j', (stat) => {
+  it.each(['', '4711', 'x (y) S', '4711 (etcd'])('returns undefined for %j', (stat) => {
     expect(parseStat(stat)).toBeUndefined()
   })
 })
 
-describe('a recorded process', () => {
+describe('process records', () => {
   let folder: string
 
   beforeEach(async () => {
@@ -44,7 +44,7 @@ describe('a recorded process', () => {
   const start = (command: string[]) =>
     startProcess({ name: 'sleeper', recordsFolder: folder, logFile: path.join(folder, 'log'), command })
 
-  it('is found again by its record, and ended', async () => {
+  it('finds a process by its record and stops it', async () => {
     const identity = await start(['sleep', '600'])
     expect(await readRecord(folder, 'sleeper')).toEqual(identity)
     expect(await isRunning(folder, 'sleeper')).toBe(true)
@@ -53,20 +53,20 @@ describe('a recorded process', () => {
     expect(await recordNames(folder)).toEqual([])
   })
 
-  it('is ended even when it does not listen', async () => {
+  it('kills a process that ignores SIGTERM', async () => {
     const identity = await start(['sh', '-c', 'trap "" TERM; while :; do sleep 1; done'])
     await stopProcess(folder, 'sleeper', 100)
     expect(await isAlive(identity)).toBe(false)
   })
 
-  it('is no other process that got the same pid, nor one of another boot', async () => {
+  it('does not match a process with a reused pid or a different boot ID', async () => {
     const identity = await start(['sleep', '600'])
     expect(await isAlive({ ...identity, startTime: '1' })).toBe(false)
     expect(await isAlive({ ...identity, bootId: 'another' })).toBe(false)
     await killProcess(folder, 'sleeper')
   })
 
-  it('has no record when the record is not whole', () => {
+  it('ignores a truncated record', () => {
     expect(parseRecord('boot')).toBeUndefined()
     expect(parseRecord('boot\n12 (half')).toBeUndefined()
   })

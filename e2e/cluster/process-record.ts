@@ -1,6 +1,6 @@
-// Processes that outlive the command that started them. Each one writes its own record (boot, pid, start time)
-// before it becomes the program, so no crash leaves a process without a record; a pid that the system has
-// since given to another process is recognised by its start time and never touched.
+// Manages daemons that outlive the command that started them. Each process writes its own record (boot ID, pid, start
+// time) before it execs the program, so a crash cannot leave an untracked process. A reused pid is detected by its
+// start time and never signaled.
 import { spawn } from 'node:child_process'
 import { mkdir, open, readFile, readdir, rm } from 'node:fs/promises'
 import path from 'node:path'
@@ -14,7 +14,7 @@ export interface ProcessIdentity {
 }
 
 export interface ProcessStart {
-  /** The record's name, unique within the folder. */
+  /** Name of the record, unique within the directory. */
   readonly name: string
   readonly recordsFolder: string
   readonly logFile: string
@@ -25,7 +25,7 @@ export interface ProcessStart {
 const recordThenBecome =
   '{ cat /proc/sys/kernel/random/boot_id; cat /proc/$$/stat; } > "$0.new" && mv "$0.new" "$0" && exec "$@"'
 
-/** Starts a process that goes on after this one ends, and returns when its record is on disk. */
+/** Starts a detached process and returns once its record is on disk. */
 export async function startProcess(start: ProcessStart): Promise<ProcessIdentity> {
   await mkdir(start.recordsFolder, { recursive: true })
   await mkdir(path.dirname(start.logFile), { recursive: true })
@@ -42,7 +42,7 @@ export async function startProcess(start: ProcessStart): Promise<ProcessIdentity
   } finally {
     await log.close()
   }
-  return waitFor({ what: `start of ${start.name}`, timeoutMs: 60_000, intervalMs: 5 }, () =>
+  return waitFor({ what: `${start.name} to start`, timeoutMs: 60_000, intervalMs: 5 }, () =>
     readRecord(start.recordsFolder, start.name),
   )
 }
@@ -66,7 +66,7 @@ export function parseRecord(text: string): ProcessIdentity | undefined {
 }
 
 export function parseStat(stat: string): { pid: number; state: string; startTime: string } | undefined {
-  // The program's name stands in parentheses and may itself hold spaces and parentheses.
+  // The command name is in parentheses and may itself contain spaces and parentheses.
   const afterName = stat.lastIndexOf(')')
   if (afterName < 0) return undefined
   const fields = stat.slice(afterName + 2).split(' ')
@@ -91,7 +91,7 @@ export async function isRunning(recordsFolder: string, name: string): Promise<bo
   return identity !== undefined && (await isAlive(identity))
 }
 
-/** Ends the recorded process (politely, then not) and removes its record. */
+/** Stops the process with SIGTERM, then SIGKILL after `graceMs`, and removes its record. */
 export async function stopProcess(recordsFolder: string, name: string, graceMs = 10_000): Promise<void> {
   const identity = await readRecord(recordsFolder, name)
   if (identity !== undefined) {
@@ -100,7 +100,7 @@ export async function stopProcess(recordsFolder: string, name: string, graceMs =
   await rm(recordPath(recordsFolder, name), { force: true })
 }
 
-/** Ends the recorded process at once, as a crash would. */
+/** Kills the process with SIGKILL, to simulate a crash, and removes its record. */
 export async function killProcess(recordsFolder: string, name: string): Promise<void> {
   const identity = await readRecord(recordsFolder, name)
   if (identity !== undefined) await end(identity, 'SIGKILL', 10_000)
@@ -114,7 +114,7 @@ async function end(identity: ProcessIdentity, signal: NodeJS.Signals, timeoutMs:
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'ESRCH') throw error
   }
-  await waitFor({ what: `end of process ${String(identity.pid)}`, timeoutMs, intervalMs: 20 }, async () =>
+  await waitFor({ what: `process ${String(identity.pid)} to exit`, timeoutMs, intervalMs: 20 }, async () =>
     (await isAlive(identity)) ? undefined : true,
   )
 }

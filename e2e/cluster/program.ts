@@ -1,4 +1,4 @@
-// A program that lives no longer than this process: the kernel ends it when this process dies, however it dies.
+// A child process that the kernel kills when this process exits for any reason (parent-death signal).
 import { spawn, type ChildProcess } from 'node:child_process'
 import { closeSync, openSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
@@ -19,7 +19,7 @@ export class Program {
   }
 
   start(): void {
-    if (this.running) throw new Error(`${this.#command[0] ?? ''} runs already`)
+    if (this.running) throw new Error(`${this.#command[0] ?? ''} is already running`)
     const log = openSync(this.#logFile, 'a')
     try {
       this.#child = spawn('setpriv', ['--pdeathsig', 'KILL', ...this.#command], {
@@ -45,13 +45,13 @@ export class Program {
 
   async waitUntil(condition: () => Promise<boolean>): Promise<void> {
     await waitFor(
-      { what: `readiness of kube-apiserver (log ${this.#logFile})`, timeoutMs: 90_000 },
+      { what: `kube-apiserver to become ready (log ${this.#logFile})`, timeoutMs: 90_000 },
       async () => {
         if (this.running) return (await condition()) ? true : undefined
         return 'ended' as const
       },
     ).then(async (outcome) => {
-      if (outcome === 'ended') throw new Error(`kube-apiserver ended: ${await this.#lastWords()}`)
+      if (outcome === 'ended') throw new Error(`kube-apiserver exited: ${await this.#lastWords()}`)
     })
   }
 

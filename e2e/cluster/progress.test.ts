@@ -18,7 +18,7 @@ function recording(isTTY: boolean): {
 }
 
 describe('progress', () => {
-  it('gives a sign of life every ten seconds where lines stay', () => {
+  it('prints at most one update every ten seconds when the output is not a terminal', () => {
     const { written, advance, target } = recording(false)
     const step = progressTo(target).begin('building etcd')
     step.update('1 of 9 packages')
@@ -46,7 +46,7 @@ describe('progress', () => {
     [59_999, '59 s'],
     [60_000, '1 min 0 s'],
     [754_000, '12 min 34 s'],
-  ])('writes %d ms as %s', (ms, want) => {
+  ])('formats %d ms as %s', (ms, want) => {
     expect(elapsed(ms)).toBe(want)
   })
 })

@@ -1,5 +1,5 @@
-// Tells a person what is being done, how far it is and how long it took: one line that is rewritten on a
-// terminal, plain lines with a sign of life every ten seconds elsewhere.
+// Reports the progress and elapsed time of long steps. Rewrites one line on a terminal; otherwise prints a line every
+// ten seconds.
 
 export interface Step {
   update(detail: string): void

@@ -2,35 +2,35 @@ import { describe, expect, it } from 'vitest'
 import type { ClusterProvider, ProviderName } from './cluster.ts'
 import { chooseProvider, wantedProvider } from './providers.ts'
 
-/** A provider that can or cannot run here, and does nothing else. */
+/** A stub provider that only reports its availability. */
 function provider(name: ProviderName, reason?: string): ClusterProvider {
-  const never = () => Promise.reject(new Error(`${name} was asked for a cluster`))
+  const never = () => Promise.reject(new Error(`unexpected call to provider ${name}`))
   return { name, unavailable: () => Promise.resolve(reason), up: never, attach: never, down: never }
 }
 
-describe('the provider of clusters', () => {
+describe('chooseProvider', () => {
   it.each([
-    { case: 'network namespaces where both can run', netns: undefined, kind: undefined, chosen: 'netns' },
-    { case: 'kind where namespaces need root', netns: 'needs root', kind: undefined, chosen: 'kind' },
-  ])('is $case', async ({ netns, kind, chosen }) => {
+    { case: 'netns when both providers are available', netns: undefined, kind: undefined, chosen: 'netns' },
+    { case: 'kind when netns needs root', netns: 'needs root', kind: undefined, chosen: 'kind' },
+  ])('chooses $case', async ({ netns, kind, chosen }) => {
     const all = [provider('netns', netns), provider('kind', kind)]
     expect((await chooseProvider(undefined, all)).name).toBe(chosen)
   })
 
-  it('is the one that CLUSTER names', async () => {
+  it('chooses the provider named by CLUSTER', async () => {
     const wanted = wantedProvider({ CLUSTER: 'kind' })
     expect((await chooseProvider(wanted, [provider('netns'), provider('kind')])).name).toBe('kind')
   })
 
-  it('says of each why it cannot run', async () => {
-    const all = [provider('netns', 'needs root'), provider('kind', 'no Docker engine answers')]
+  it('reports why each provider is unavailable', async () => {
+    const all = [provider('netns', 'needs root'), provider('kind', 'Docker is not running')]
     await expect(chooseProvider(undefined, all)).rejects.toThrow(
-      'no cluster can be made on this machine; netns: needs root; kind: no Docker engine answers',
+      'no cluster provider is available on this machine; netns: needs root; kind: Docker is not running',
     )
   })
 
-  it('refuses another name', () => {
-    expect(() => wantedProvider({ CLUSTER: 'minikube' })).toThrow('CLUSTER=minikube: netns or kind is right')
+  it('rejects an unknown provider name', () => {
+    expect(() => wantedProvider({ CLUSTER: 'minikube' })).toThrow('CLUSTER=minikube: expected netns or kind')
     expect(wantedProvider({ CLUSTER: '' })).toBeUndefined()
   })
 })

@@ -1,12 +1,12 @@
-// Which provider makes clusters on this machine: network namespaces where a user may make them (Linux, as root), kind where
-// a Docker engine answers. The environment variable CLUSTER chooses one: `CLUSTER=kind make demo-cluster`.
+// Selects the cluster provider: netns on Linux as root, otherwise kind if Docker is running. The CLUSTER environment
+// variable overrides the choice: `CLUSTER=kind make demo-cluster`.
 import type { Cluster, ClusterProvider, ProviderName } from './cluster.ts'
 import { kindProvider } from './kind/provider.ts'
 import { netnsProvider } from './netns/provider.ts'
 
 export const providers: readonly ClusterProvider[] = [netnsProvider, kindProvider]
 
-/** The provider that CLUSTER names; undefined when it names none. */
+/** Returns the provider named by CLUSTER, or undefined if it is unset or empty. */
 export function wantedProvider(
   environment: Readonly<Record<string, string | undefined>>,
 ): ProviderName | undefined {
@@ -14,10 +14,10 @@ export function wantedProvider(
   if (wanted === undefined || wanted === '') return undefined
   const found = providers.find(({ name }) => name === wanted)
   if (found !== undefined) return found.name
-  throw new Error(`CLUSTER=${wanted}: ${providers.map(({ name }) => name).join(' or ')} is right`)
+  throw new Error(`CLUSTER=${wanted}: expected ${providers.map(({ name }) => name).join(' or ')}`)
 }
 
-/** The named provider, or the first that this machine can run; the error says why none can. */
+/** Returns the requested provider, or else the first available one. Throws with each provider's reason if none is. */
 export async function chooseProvider(
   wanted = wantedProvider(process.env),
   from = providers,
@@ -29,10 +29,10 @@ export async function chooseProvider(
     if (reason === undefined) return provider
     reasons.push(`${provider.name}: ${reason}`)
   }
-  throw new Error(`no cluster can be made on this machine; ${reasons.join('; ')}`)
+  throw new Error(`no cluster provider is available on this machine; ${reasons.join('; ')}`)
 }
 
-/** The cluster of that name when one is up, whichever provider made it. */
+/** Returns the running cluster with this name from any provider. */
 export async function attachCluster(name: string): Promise<Cluster | undefined> {
   for (const provider of providers) {
     if ((await provider.unavailable()) !== undefined) continue

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { run, tryRun } from './run.ts'
 
 describe('run', () => {
-  it('passes arguments as they are, input, and added environment', async () => {
+  it('passes arguments verbatim, along with stdin and extra environment variables', async () => {
     const script = 'printf "%s|%s|%s" "$0" "$ADDED" "$(cat)"'
     const answer = await run('sh', ['-c', script, '$(false) ; *'], {
       input: 'in',
@@ -11,18 +11,18 @@ describe('run', () => {
     expect(answer).toBe('$(false) ; *|here|in')
   })
 
-  it('says which command failed, how, and what it said', async () => {
+  it('reports the command line, exit code and stderr of a failed command', async () => {
     const failing = run('sh', ['-c', 'echo no such thing >&2; exit 3'])
     await expect(failing).rejects.toThrow(/^sh -c .*: exit code 3\nno such thing$/)
   })
 
-  it('ends a command that takes too long', async () => {
+  it('kills a command that exceeds its timeout', async () => {
     await expect(run('sleep', ['600'], { timeoutMs: 50 })).rejects.toThrow(
-      /killed by SIGKILL \(time limit 50 ms\)/,
+      /killed by SIGKILL \(timeout 50 ms\)/,
     )
   })
 
-  it('says that a program is not there', async () => {
+  it('reports a missing executable', async () => {
     await expect(run('no-such-program', [])).rejects.toThrow(/no-such-program: cannot start/)
     expect(await tryRun('no-such-program', [])).toBeUndefined()
   })

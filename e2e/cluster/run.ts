@@ -1,14 +1,14 @@
-// Runs a command to its end: arguments never pass through a shell, the time is limited, what is kept of the
-// output is bounded, and a failure carries the command and the end of what it said.
+// Runs a command to completion without a shell, with a timeout and bounded output. Errors include the command line and
+// the tail of stderr.
 import { spawn } from 'node:child_process'
 
 export interface RunOptions {
   readonly input?: string
   readonly timeoutMs?: number
   readonly cwd?: string
-  /** Added to the environment that the command inherits. */
+  /** Added to the inherited environment. */
   readonly environment?: Readonly<Record<string, string>>
-  /** Called with each piece of standard error as it arrives. */
+  /** Called with each chunk of stderr as it arrives. */
   readonly onStderr?: (text: string) => void
 }
 
@@ -28,7 +28,7 @@ export class CommandFailed extends Error {
 const outputLimit = 64 * 1024 * 1024
 const defaultTimeoutMs = 120_000
 
-/** Standard output of the command; throws CommandFailed when it exits with anything but 0. */
+/** Returns the command's stdout. Throws CommandError on a non-zero exit. */
 export async function run(
   command: string,
   args: readonly string[],
@@ -44,7 +44,7 @@ export async function run(
   })
   const stdout = collect(child.stdout, () => child.kill('SIGKILL'))
   const stderr = collect(child.stderr, () => child.kill('SIGKILL'), options.onStderr)
-  // A command that ends without reading its input breaks the pipe; its exit code tells the story.
+  // Ignore EPIPE from a command that exits without reading its input; the exit code reports any failure.
   child.stdin.on('error', () => undefined)
   child.stdin.end(options.input ?? '')
   const commandLine = [command, ...args].join(' ').slice(0, 400)
@@ -66,13 +66,13 @@ export async function run(
     const reason =
       signal === null
         ? `exit code ${String(exitCode)}`
-        : `killed by ${signal} (time limit ${String(timeoutMs)} ms)`
+        : `killed by ${signal} (timeout ${String(timeoutMs)} ms)`
     throw new CommandFailed(commandLine, { exitCode, reason, stderr: stderr() })
   }
   return stdout()
 }
 
-/** Like run, but a failure is an answer: undefined. For clean-up and for asking whether something exists. */
+/** Like run, but returns undefined on failure. For cleanup and existence checks. */
 export async function tryRun(
   command: string,
   args: readonly string[],

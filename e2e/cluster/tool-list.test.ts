@@ -7,9 +7,9 @@ import { tools, type Tool } from './tool-list.ts'
 const goMod = (module: string): Promise<string> =>
   readFile(path.join(toolModulesFolder, module, 'go.mod'), 'utf8')
 
-describe('the tools', () => {
+describe('cluster tools', () => {
   it.each(Object.values<Tool>(tools).filter((tool) => tool.name !== 'pause'))(
-    '$name is a tool of the go.mod that pins it',
+    'declares $name as a tool in its go.mod',
     async (tool) => {
       const directives = (await goMod(tool.module))
         .split('\n')
@@ -18,7 +18,7 @@ describe('the tools', () => {
     },
   )
 
-  it("take all of Kubernetes' modules from one release", async () => {
+  it('pins all Kubernetes modules to the same release', async () => {
     const file = await goMod('kubernetes')
     const release = /k8s\.io\/kubernetes v1\.(\S+)/.exec(file)?.[1]
     const replaced = [...file.matchAll(/^\t(k8s\.io\/\S+) => (\S+) v0\.(\S+)$/gm)]

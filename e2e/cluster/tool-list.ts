@@ -1,12 +1,12 @@
-// The programs a cluster is made of, in the order in which they are wanted: a cluster test needs
-// apiServerTools only. Versions live in the go.mod beside each module, and nowhere else.
+// The cluster tools, in build order. Cluster tests need only apiServerTools. Versions are pinned only in each module's
+// go.mod. Changing an entry changes its cache key and forces a rebuild.
 
 export interface Tool {
   readonly name: string
-  /** Folder under e2e/tools whose go.mod pins the tool. */
+  /** Directory under e2e/tools whose go.mod pins the tool. */
   readonly module: string
   readonly package: string
-  /** Go variables that tell the program its own version: `%v` is the version in go.mod, e.g. v1.34.4. */
+  /** Linker variables that embed the version: `%v` is the version in go.mod, e.g. v1.34.4. */
   readonly versionOf?: { readonly module: string; readonly variables: readonly string[] }
 }
 
@@ -41,7 +41,7 @@ export const tools = {
     package: 'helm.sh/helm/v3/cmd/helm',
     versionOf: {
       module: 'helm.sh/helm/v3',
-      // Helm's releases are told which Kubernetes they render for when there is no cluster; else charts meet v1.20.
+      // Like Helm's release builds, set the Kubernetes version for offline rendering. The default is v1.20.
       variables: [
         'helm.sh/helm/v3/internal/version.version=%v',
         'helm.sh/helm/v3/pkg/chartutil.k8sVersionMajor=1',
@@ -57,7 +57,7 @@ export const tools = {
 
 export type ToolName = keyof typeof tools
 
-/** What cluster tests need: an API server, and Helm for the chart's. */
+/** Tools for cluster tests: an API server, and Helm for the chart tests. */
 export const apiServerTools: readonly ToolName[] = ['etcd', 'kube-apiserver', 'kubectl', 'helm']
 export const netnsTools: readonly ToolName[] = [
   ...apiServerTools,

@@ -1,5 +1,5 @@
-// Finds the cluster's programs, and builds those that are missing or whose pinned version changed. Programs are
-// kept machine-wide under the digest of what they are built from, so a second checkout links instead of building.
+// Locates the cluster tools and builds any that are missing or outdated. Binaries are cached machine-wide by the digest
+// of their inputs, so a second checkout links them instead of rebuilding.
 import { createHash } from 'node:crypto'
 import { copyFile, link, mkdir, readFile, readdir, rename, rm, stat, writeFile } from 'node:fs/promises'
 import path from 'node:path'
@@ -9,7 +9,7 @@ import { binFolder, toolModulesFolder } from './paths.ts'
 import type { Progress, Step } from './progress.ts'
 import { tools, type Tool, type ToolName } from './tool-list.ts'
 
-/** Kubernetes, on a machine that does something else besides. */
+/** Long enough to build Kubernetes on a busy machine. */
 const LONGEST_BUILD_MS = 60 * 60_000
 
 export interface ToolSettings {
@@ -22,7 +22,7 @@ export function toolPath(name: ToolName): string {
   return path.join(binFolder, name)
 }
 
-/** Brings every named tool into the checkout's bin folder, in the order given. */
+/** Installs the named tools into the checkout's bin directory, in order. */
 export async function ensureTools(names: readonly ToolName[], settings: ToolSettings): Promise<void> {
   for (const [index, name] of names.entries()) {
     await ensureTool(tools[name], settings, `[${String(index + 1)}/${String(names.length)}]`)
@@ -38,7 +38,7 @@ async function ensureTool(tool: Tool, settings: ToolSettings, position: string):
   if (!(await exists(cached))) {
     const lock = { file: `${cached}.lock`, what: `building ${tool.name}`, limitMs: LONGEST_BUILD_MS }
     await withLockInTurn(lock, async () => {
-      // Whoever had the lock before has built it.
+      // The previous lock holder may have built it.
       if (await exists(cached)) return
       await build(tool, cached, settings.progress.begin(`${position} building ${tool.name}`))
     })
@@ -58,7 +58,7 @@ async function build(tool: Tool, output: string, step: Step): Promise<void> {
   }
 }
 
-/** Changes with the pinned versions, our own sources, the build's flags and the kind of machine. */
+/** Cache key: covers the pinned versions, the module's sources, the build flags and the platform. */
 async function toolDigest(tool: Tool): Promise<string> {
   const folder = path.join(toolModulesFolder, tool.module)
   const hash = createHash('sha256')

@@ -4,12 +4,12 @@ import { defaultTopology, nodeLabels, nodeTaints, topologyFault, type Topology }
 const cloud = { name: 'cloud-1', role: 'cloud' } as const
 const edge = { name: 'edge-a1', role: 'edge', zone: 'zone-a' } as const
 
-describe('the default topology', () => {
-  it('is sound', () => {
+describe('defaultTopology', () => {
+  it('is valid', () => {
     expect(topologyFault(defaultTopology)).toBeUndefined()
   })
 
-  it('has two zones with two edge nodes each, beside the cloud', () => {
+  it('has one cloud node and two zones with two edge nodes each', () => {
     const zones = Object.groupBy(defaultTopology.nodes, (node) => node.zone ?? 'cloud')
     expect(Object.entries(zones).map(([zone, nodes]) => [zone, nodes?.length])).toEqual([
       ['cloud', 1],
@@ -19,8 +19,8 @@ describe('the default topology', () => {
   })
 })
 
-describe('a node', () => {
-  it('of the edge carries the role, its zone and the taint that keeps other pods away', () => {
+describe('node labels and taints', () => {
+  it('gives an edge node the role label, zone label and NoSchedule taint', () => {
     expect(nodeLabels(edge)).toMatchObject({
       'node-role.kubernetes.io/edge': '',
       'topology.kubernetes.io/zone': 'zone-a',
@@ -28,13 +28,13 @@ describe('a node', () => {
     expect(nodeTaints(edge)).toEqual([{ key: 'node-role.kubernetes.io/edge', effect: 'NoSchedule' }])
   })
 
-  it('of the cloud takes any pod and is in no zone', () => {
+  it('gives a cloud node no taint and no zone', () => {
     expect(nodeTaints(cloud)).toEqual([])
     expect(nodeLabels(cloud)).not.toHaveProperty(['topology.kubernetes.io/zone'])
   })
 })
 
-describe('topologyFault', () => {
+describe('validateTopology', () => {
   const nodes = (...list: Topology['nodes']): Topology => ({ nodes: list, nodeMonitorGraceSeconds: 20 })
   const many = Array.from({ length: 29 }, (_, index) => ({
     name: `node-${String(index)}`,
@@ -43,25 +43,33 @@ describe('topologyFault', () => {
 
   it.each([
     {
-      name: 'a name that is there twice',
+      name: 'a duplicate node name',
       topology: nodes(cloud, edge, edge),
-      want: '"edge-a1" is there twice',
+      want: 'duplicate name "edge-a1"',
     },
     {
-      name: 'a name in capitals',
+      name: 'an upper-case name',
       topology: nodes(cloud, { ...edge, name: 'Edge' }),
-      want: '"Edge" is no node name',
+      want: 'invalid name "Edge"',
     },
     {
       name: 'a name with a slash',
       topology: nodes(cloud, { ...edge, name: 'a/b' }),
-      want: '"a/b" is no node name',
+      want: 'invalid name "a/b"',
     },
     { name: 'more nodes than addresses', topology: nodes(...many), want: '29 are too many' },
-    { name: 'no cloud node in front', topology: nodes(edge, cloud), want: 'first one must be a cloud node' },
-    { name: 'no node at all', topology: nodes(), want: 'first one must be a cloud node' },
-    { name: 'no patience', topology: { ...nodes(cloud), nodeMonitorGraceSeconds: 1 }, want: 'at least 10' },
-  ])('names what is wrong with $name', ({ topology, want }) => {
+    {
+      name: 'an edge node in first position',
+      topology: nodes(edge, cloud),
+      want: 'first node must be a cloud node',
+    },
+    { name: 'an empty node list', topology: nodes(), want: 'first node must be a cloud node' },
+    {
+      name: 'a grace period below 10 seconds',
+      topology: { ...nodes(cloud), nodeMonitorGraceSeconds: 1 },
+      want: 'at least 10',
+    },
+  ])('rejects $name', ({ topology, want }) => {
     expect(topologyFault(topology)).toContain(want)
   })
 })

@@ -1,5 +1,5 @@
-// Which nodes a test cluster has: cloud nodes, and edge nodes that stand in zones. Edge nodes carry the role label
-// and the taint that edge platforms give them, and neither kube-proxy nor cluster DNS runs there.
+// Describes a test cluster's cloud nodes and zoned edge nodes. As on real edge platforms, edge nodes have a role label
+// and a taint, and no kube-proxy or cluster DNS.
 
 export interface NodeTopology {
   readonly name: string
@@ -10,7 +10,7 @@ export interface NodeTopology {
 
 export interface Topology {
   readonly nodes: readonly NodeTopology[]
-  /** How long a silent node counts as alive (kube-controller-manager's node-monitor-grace-period). */
+  /** How long an unresponsive node stays Ready (kube-controller-manager's node-monitor-grace-period). */
   readonly nodeMonitorGraceSeconds: number
 }
 
@@ -47,22 +47,22 @@ export function nodeTaints(node: NodeTopology): Taint[] {
   return node.role === 'edge' ? [{ key: edgeRoleLabel, effect: 'NoSchedule' }] : []
 }
 
-/** The first thing that is wrong with a topology, in words; undefined when nothing is. */
+/** Returns a message for the first validation error, or undefined if the topology is valid. */
 export function topologyFault(topology: Topology): string | undefined {
   const names = topology.nodes.map((node) => node.name)
   const twice = names.find((name, index) => names.indexOf(name) !== index)
   const malformed = names.find((name) => !/^[a-z0-9]([a-z0-9-]{0,38}[a-z0-9])?$/.test(name))
-  if (twice !== undefined) return `nodes: "${twice}" is there twice; each node needs a name of its own`
+  if (twice !== undefined) return `nodes: duplicate name "${twice}"; node names must be unique`
   if (malformed !== undefined) {
-    return `nodes: "${malformed}" is no node name; use 1 to 40 lower-case letters, digits and inner hyphens`
+    return `nodes: invalid name "${malformed}"; use 1 to 40 lower-case letters, digits and inner hyphens`
   }
   if (topology.nodes.length > mostNodes) {
-    return `nodes: ${String(topology.nodes.length)} are too many; the address block has room for ${String(mostNodes)}`
+    return `nodes: ${String(topology.nodes.length)} are too many; an address block holds at most ${String(mostNodes)}`
   }
   if (topology.nodes[0]?.role !== 'cloud')
-    return 'nodes: the first one must be a cloud node; pods of the cloud side run there'
+    return 'nodes: the first node must be a cloud node, because the cloud-side pods run there'
   if (!Number.isInteger(topology.nodeMonitorGraceSeconds) || topology.nodeMonitorGraceSeconds < 10) {
-    return `nodeMonitorGraceSeconds: ${String(topology.nodeMonitorGraceSeconds)} is no whole number of at least 10`
+    return `nodeMonitorGraceSeconds: must be an integer of at least 10, got ${String(topology.nodeMonitorGraceSeconds)}`
   }
   return undefined
 }

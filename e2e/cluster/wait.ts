@@ -1,4 +1,4 @@
-// Waiting with an end: every wait is bounded and its failure names what was awaited and what was last seen.
+// Polling with a timeout. The timeout error names the awaited condition and the last error.
 import { setTimeout as sleep } from 'node:timers/promises'
 
 export interface WaitOptions {
@@ -7,7 +7,9 @@ export interface WaitOptions {
   readonly intervalMs?: number
 }
 
-/** Asks until the answer is not undefined; an attempt that throws counts as "not yet" and is quoted at the end. */
+/**
+ * Polls until `attempt` returns a value other than undefined. Errors are retried; the last one is reported on timeout.
+ */
 export async function waitFor<T>(options: WaitOptions, attempt: () => Promise<T | undefined>): Promise<T> {
   const deadline = AbortSignal.timeout(options.timeoutMs)
   let lastTrouble = ''
@@ -21,7 +23,7 @@ export async function waitFor<T>(options: WaitOptions, attempt: () => Promise<T 
     if (deadline.aborted) {
       const seconds = String(Math.round(options.timeoutMs / 1000))
       throw new Error(
-        `${options.what}: not after ${seconds} s${lastTrouble === '' ? '' : `; last: ${lastTrouble}`}`,
+        `timed out after ${seconds} s waiting for ${options.what}${lastTrouble === '' ? '' : `; last error: ${lastTrouble}`}`,
       )
     }
     await sleep(options.intervalMs ?? 200)

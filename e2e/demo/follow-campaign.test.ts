@@ -4,7 +4,7 @@ import { followCampaign } from './follow-campaign.ts'
 
 const inPhase = (phase: string, metadata = {}): string => JSON.stringify({ metadata, status: { phase } })
 
-/** @param outputs of successive calls of kubectl */
+/** @param outputs the stdout of successive kubectl calls */
 async function follow(...outputs: string[]): Promise<unknown[]> {
   const kubectl: Cluster['kubectl'] = () => Promise.resolve(outputs.shift() ?? '')
   const phases: unknown[] = []
@@ -18,13 +18,13 @@ it('reports each status until the campaign completes', async () => {
 })
 
 it.each([
-  { state: 'is gone', output: '', want: 'was deleted' },
+  { state: 'no longer exists', output: '', want: 'was deleted' },
   {
     state: 'is being deleted',
     output: inPhase('Training', { deletionTimestamp: 'now' }),
     want: 'was deleted',
   },
   { state: 'has failed', output: inPhase('Failed'), want: 'failed: phase Failed' },
-])('fails at once if the campaign $state', async ({ output, want }) => {
+])('fails immediately if the campaign $state', async ({ output, want }) => {
   await expect(follow(output, inPhase('Completed'))).rejects.toThrow(`FederatedRound traffic ${want}`)
 })

@@ -1,4 +1,4 @@
-// Follows the demo's campaign until it completes. A person may delete it meanwhile, which ends the wait as a failure does.
+// Polls the demo's campaign until it completes. Throws if the campaign fails or is deleted.
 import type { FederatedRoundStatus } from '#crds/federated-round.ts'
 import type { Cluster } from '#e2e/cluster/cluster.ts'
 import { waitFor } from '#e2e/cluster/wait.ts'
@@ -12,22 +12,22 @@ interface Campaign {
   status?: FederatedRoundStatus
 }
 
-/** @param ref of a FederatedRound that has been created */
+/** @param ref an existing FederatedRound */
 export async function followCampaign(
   cluster: Cluster,
   ref: Ref,
   onStatus: (status: FederatedRoundStatus) => void,
 ): Promise<void> {
   const what = `FederatedRound ${ref.name}`
-  // waitFor retries whatever is thrown, so a final failure is returned.
+  // waitFor retries on exceptions, so terminal failures are returned instead of thrown.
   const { failure } = await waitFor<{ failure?: string }>(
-    { what: `${what}: Completed`, timeoutMs: TIMEOUT_MS, intervalMs: 500 },
+    { what: `${what} to complete`, timeoutMs: TIMEOUT_MS, intervalMs: 500 },
     async () => {
       const campaign = await getObject<Campaign>(cluster, 'federatedrounds.tributary.dev', ref)
       if (!campaign || campaign.metadata.deletionTimestamp)
         return { failure: 'was deleted while the demo waited for it; run the demo again' }
       const { status } = campaign
-      if (!status) throw new Error('it has no status yet')
+      if (!status) throw new Error('no status yet')
       onStatus(status)
       if (status.phase === 'Completed') return {}
       if (status.phase === 'Failed') return { failure: `failed: ${describe(status)}` }

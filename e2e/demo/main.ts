@@ -1,6 +1,6 @@
-// `make demo-cluster`: from nothing to a prediction. A real cluster with edge nodes comes up, Tributary is installed by Helm,
-// three kinds of manifest are applied, nodes train on their own data, the merged model is served by every node.
-// Exit code 1 when any step falls short. The cluster stays up to look at; `make down` takes it away.
+// `make demo-cluster`: starts a real cluster with edge nodes, installs Tributary with Helm, applies the three kinds,
+// trains on each node's data and queries the merged model on every node.
+// Exits with 1 if a step fails. The cluster keeps running until `make down`.
 import { dirname } from 'node:path'
 import { Command, Option } from 'commander'
 import { qualifiedName } from '#federation/model-name.ts'
@@ -20,14 +20,14 @@ import { openExample } from '../../examples/campaign.ts'
 import { plot, table } from '../../examples/plot.ts'
 import { followCampaign } from './follow-campaign.ts'
 
-/** Test samples that each agent is asked for. */
+/** Number of test samples sent to each agent. */
 const QUESTIONS = 200
 
 const program = new Command('demo')
   .addOption(
-    new Option('--example <name>', 'which example').choices(['traffic', 'digits']).default('traffic'),
+    new Option('--example <name>', 'example to run').choices(['traffic', 'digits']).default('traffic'),
   )
-  .option('--seed <number>', 'seed of the split of the data', '1')
+  .option('--seed <number>', 'random seed for splitting the data', '1')
   .action(async (flags: { example: ExampleName; seed: string }) => {
     const started = performance.now()
     const progress = progressTo({
@@ -61,11 +61,9 @@ async function bringExample(
   progress: Progress,
 ): Promise<LabelledSample[]> {
   const namespace = example
-  const test = await step(progress, "each node's own data onto that node", () =>
-    placeData(cluster, example, seed),
-  )
+  const test = await step(progress, 'copying data to each node', () => placeData(cluster, example, seed))
   await cluster.kubectl(['apply', '--filename=-'], { input: JSON.stringify(namespaceManifest(namespace)) })
-  await step(progress, 'what an earlier demo left goes away', () =>
+  await step(progress, 'deleting resources from earlier demo runs', () =>
     cluster.kubectl(
       ['delete', 'federatedrounds,edgemodels', '--all', `--namespace=${namespace}`, '--timeout=120s'],
       { timeoutMs: 150_000 },
@@ -79,8 +77,8 @@ async function bringExample(
 }
 
 /**
- * Prints a line as `kubectl get fr -w` would, whenever one of its columns changes. Returns the accuracy of each round:
- * collected on the way, because a status keeps the last rounds only.
+ * Prints a line whenever a column changes, like `kubectl get fr -w`. Returns the accuracy of every round, collected
+ * while watching because the status keeps only the latest rounds.
  */
 async function watchCampaign(cluster: Cluster, example: ExampleName): Promise<number[]> {
   say(`\n$ kubectl get federatedrounds --namespace=${example} --watch`)
@@ -113,7 +111,7 @@ function columns(cells: string[]): string {
 
 function showRounds(values: number[]): void {
   const series = [{ name: 'accuracy', values }]
-  say('\nFederated evaluation, on what each node held out, after each round:\n')
+  say("\nFederated evaluation on the nodes' held-out samples, after each round:\n")
   say(`${table(series)}\n\n${plot(series)}`)
 }
 
@@ -123,7 +121,7 @@ async function showServing(cluster: Cluster, example: ExampleName, test: Labelle
   say((await cluster.kubectl(['get', 'edgemodels', `--namespace=${example}`])).trimEnd())
   const name = qualifiedName({ namespace: example, name: example })
   const questions = test.slice(0, QUESTIONS)
-  say(`\nEvery agent answers ${questions.length} samples that no node has trained on:`)
+  say(`\nAccuracy of each agent on ${questions.length} samples that no node has trained on:`)
   for (const node of edgeNodes(cluster)) {
     const { classes, modelVersion } = await predictClasses(
       cluster,
@@ -132,19 +130,15 @@ async function showServing(cluster: Cluster, example: ExampleName, test: Labelle
       questions.map((sample) => sample.features),
     )
     const right = classes.filter((answer, index) => answer === questions[index]?.label).length
-    say(`  ${node}: version ${modelVersion}, ${((100 * right) / questions.length).toFixed(1)} % right`)
+    say(`  ${node}: version ${modelVersion}, ${((100 * right) / questions.length).toFixed(1)} % correct`)
     say(`    http://${await cluster.agentAddress(node)}/v2/models/${name}`)
     if (`v${modelVersion}` !== model.status?.latestVersion)
-      throw new Error(
-        `${node} answers with version ${modelVersion}, expected ${model.status?.latestVersion ?? ''}`,
-      )
+      throw new Error(`${node} serves version ${modelVersion}, expected ${model.status?.latestVersion ?? ''}`)
   }
 }
 
 async function showWhatItIsWorth(example: ExampleName, seed: number): Promise<void> {
-  say(
-    '\nThe same training elsewhere, by the same engine: every node alone, all data in one place, federated.',
-  )
+  say('\nComparison, using the same training engine: each node alone, all data in one place, and federated.')
   showComparison(await compare(example, seed, await openExample(example)))
 }
 
@@ -155,6 +149,6 @@ function say(text: string): void {
 try {
   await program.parseAsync()
 } catch (error) {
-  process.stderr.write(`\nThe demo fell short: ${error instanceof Error ? error.message : String(error)}\n`)
+  process.stderr.write(`\nThe demo failed: ${error instanceof Error ? error.message : String(error)}\n`)
   process.exitCode = 1
 }

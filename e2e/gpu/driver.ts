@@ -1,4 +1,4 @@
-// Takes SwiftShader and Vulkan's loader out of Debian's Chromium. Nothing is installed.
+// Extracts SwiftShader and the Vulkan loader from Debian's Chromium package without installing it.
 import { existsSync } from 'node:fs'
 import { copyFile, mkdir, rename } from 'node:fs/promises'
 import path from 'node:path'

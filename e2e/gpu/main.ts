@@ -1,4 +1,4 @@
-// Fetches the GPU driver that tests compute on, and does nothing when it is there.
+// Downloads the software GPU driver used by tests, unless it is already cached.
 import { ensureSoftwareGpu } from './driver.ts'
 
 await ensureSoftwareGpu()

@@ -1,5 +1,5 @@
-// The kernels compiled for an image's architecture, on whatever machine the image is built. They are a few dozen kilobytes,
-// and both images have them: the hub merges, and training pods take the optimiser's steps.
+// Compiles the native kernels for an image's architecture, cross-compiling if necessary. Both images include them (a
+// few dozen kB): the hub for merging, training pods for optimizer steps.
 import { mkdir } from 'node:fs/promises'
 import path from 'node:path'
 import { ensurePackages } from '#e2e/cluster/packages.ts'
@@ -12,7 +12,7 @@ const crossCompilers: Readonly<Record<Architecture, { prefix: string; packages: 
   arm64: { prefix: 'aarch64-linux-gnu', packages: ['gcc-aarch64-linux-gnu', 'libc6-dev-arm64-cross'] },
 }
 
-/** Puts the add-on where native-kernels.ts looks for it from the bundle in `app`. */
+/** Builds the add-on into `app`/native, where the bundle loads it from. */
 export async function addKernels(app: string, architecture: Architecture, progress: Progress): Promise<void> {
   const wanted = nodeArchitectureOf(architecture)
   const folder = path.join(app, 'native')

@@ -1,5 +1,5 @@
-// What both images stand on, without a distribution: Node.js, the C and C++ libraries it needs, the certificates of the
-// public authorities, a user without rights and a folder for temporary files.
+// Builds the distroless base layer of both images: Node.js, its C and C++ libraries, public CA certificates, an
+// unprivileged user and /tmp.
 import { chmod, copyFile, mkdir, readFile, readdir, rm, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { checkoutFolder, stateFolder } from '#e2e/cluster/paths.ts'
@@ -10,7 +10,7 @@ import { nodeArchitectureOf, type Architecture } from './platform.ts'
 
 const modulesFolder = path.join(checkoutFolder, 'node_modules')
 
-/** Debian's packages that give an image its libraries and certificates. */
+/** Unpacks the Debian packages that provide the images' libraries and certificates. */
 export async function basePackages(architecture: Architecture): Promise<Unpacked> {
   return unpackedPackages(['libc6', 'libgcc-s1', 'libstdc++6', 'libvulkan1', 'ca-certificates'], architecture)
 }
@@ -26,7 +26,7 @@ export async function makeBase(root: string, architecture: Architecture): Promis
   await copyLibraries(
     {
       programs: [node, ...native.map((file) => path.join(runtime, file))],
-      // ONNX Runtime opens Vulkan's loader when it looks for a GPU. Container runtimes bring drivers, but no loader.
+      // ONNX Runtime dlopens the Vulkan loader to find a GPU. Container runtimes inject drivers, but not the loader.
       opened: ['libvulkan.so.1'],
       provided: native,
       packages: unpacked,
@@ -39,7 +39,7 @@ export async function makeBase(root: string, architecture: Architecture): Promis
   await chmod(path.join(root, 'tmp'), 0o1777)
 }
 
-/** onnxruntime-node holds every system's libraries; an image gets those of its own. */
+/** Copies onnxruntime-node with only the native libraries for the target platform. */
 export async function copyOnnxRuntime(modules: string, architecture: Architecture): Promise<void> {
   for (const name of ['onnxruntime-node', 'onnxruntime-common']) {
     const from = path.join(modulesFolder, name)
@@ -54,7 +54,7 @@ function onnxruntimeFolder(architecture: Architecture): string {
   return `bin/napi-v6/linux/${nodeArchitectureOf(architecture)}`
 }
 
-/** The binary that runs this script where it fits, the same release's package for another architecture otherwise. */
+/** Returns the checkout's Node.js binary, or downloads the same release for another architecture. */
 async function nodeBinary(architecture: Architecture): Promise<string> {
   const own = path.join(modulesFolder, 'node', 'bin', 'node')
   const wanted = nodeArchitectureOf(architecture)
@@ -77,7 +77,7 @@ async function nodeBinary(architecture: Architecture): Promise<string> {
   return binary
 }
 
-/** Symbols are a seventh of the binary. A strip that does not know the architecture leaves it whole. */
+/** Stripping saves a seventh of the size. Falls back to a copy if `strip` does not support the architecture. */
 async function stripInto(from: string, to: string): Promise<void> {
   const stripped = await tryRun('strip', ['-o', to, from])
   if (stripped === undefined) await copyFile(from, to)

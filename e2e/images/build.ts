@@ -1,5 +1,5 @@
-// Builds both container images as OCI archives, without a registry, and says how large they are: `node
-// e2e/images/build.ts [amd64|arm64]`. An image above the limit fails the build; one whose inputs have not changed stays.
+// Builds both container images as OCI archives and prints their sizes: `node build/images/build.ts [amd64|arm64]`.
+// Needs no registry. Fails if an image exceeds the size limit; skips images whose inputs are unchanged.
 import { cp, mkdir, rm, stat } from 'node:fs/promises'
 import path from 'node:path'
 import { ensurePackages, imagePackages } from '#e2e/cluster/packages.ts'
@@ -18,7 +18,7 @@ export function imageReference(image: ImageName): string {
   return `docker.io/tributary/${image}:${packageDescription.version}`
 }
 
-/** The archive that Cluster.loadImage takes. */
+/** Path of the archive to pass to Cluster.loadImage. */
 export function imageArchive(image: ImageName, architecture: Architecture): string {
   const machine = architectureOf(process.arch)
   return path.join(imagesFolder, architecture === machine ? `${image}.tar` : `${image}-${architecture}.tar`)
@@ -73,7 +73,7 @@ async function buildOne(
   const { size } = await stat(imageArchive(image, architecture))
   if (size > largestImage) {
     throw new Error(
-      `image ${image} is ${megabytes(size)} compressed; at most ${megabytes(largestImage)} is right`,
+      `image ${image} is ${megabytes(size)} compressed; the limit is ${megabytes(largestImage)}`,
     )
   }
 }
@@ -102,5 +102,5 @@ if (import.meta.main) {
 function architectureNamed(name: string | undefined): Architecture {
   if (name === undefined) return architectureOf(process.arch)
   if (name === 'amd64' || name === 'arm64') return name
-  throw new Error(`architecture "${name}": amd64 or arm64 is right`)
+  throw new Error(`unknown architecture "${name}": expected amd64 or arm64`)
 }

@@ -1,5 +1,5 @@
-// Builds an image from a Containerfile without a registry or a daemon, into an OCI archive whose name every container
-// runtime understands. The same inputs give the same bytes; an archive whose inputs have not changed is left alone.
+// Builds a Containerfile into an OCI archive with a fully qualified image name, without a registry or daemon. Builds
+// are reproducible, and skipped if the inputs are unchanged.
 import { createHash } from 'node:crypto'
 import { createReadStream } from 'node:fs'
 import {
@@ -23,7 +23,7 @@ export interface ImageBuild {
   /** Fully qualified, e.g. docker.io/tributary/operator:dev. */
   readonly reference: string
   readonly containerfile: string
-  /** Folder that COPY takes from. */
+  /** Build context directory. */
   readonly context: string
   readonly archive: string
   /** E.g. linux/amd64. */
@@ -31,19 +31,19 @@ export interface ImageBuild {
 }
 
 const timeoutMs = 10 * 60_000
-/** All images of another process. */
+/** Long enough for another process to build all images. */
 const LONGEST_WAIT_MS = 30 * 60_000
 
-/** What the folder of an OCI image layout holds. */
+/** Top-level entries of an OCI image layout. */
 const LAYOUT = ['blobs', 'index.json', 'oci-layout']
 
-/** Flags of tar: neither who made an archive nor when. */
+/** tar flags that remove owners and timestamps, for reproducible archives. */
 export const WITHOUT_TRACES = [
   ...['--sort=name', '--format=ustar', '--mtime=@0'],
   ...['--owner=0', '--group=0', '--numeric-owner', '--mode=u+rw,go=u-w'],
 ]
 
-/** True when the image was built, false when the archive was current. */
+/** Returns true if the image was built, false if the archive was up to date. */
 export async function buildImage(build: ImageBuild): Promise<boolean> {
   const digest = await inputsDigest(build)
   const stamp = `${build.archive}.inputs`
@@ -87,8 +87,8 @@ export async function buildImage(build: ImageBuild): Promise<boolean> {
 const storeFolder = path.join(stateFolder, 'buildah')
 
 /**
- * Whoever builds images has their folders for itself; others wait. Only archives are kept, since the store would hold every old image
- * uncompressed.
+ * Runs `work` with exclusive access to the image build directories. Deletes the buildah store afterwards, because it
+ * would accumulate every old image uncompressed.
  */
 export async function withImageStore<T>(work: () => Promise<T>): Promise<T> {
   const lock = { file: `${storeFolder}.lock`, what: 'building images', limitMs: LONGEST_WAIT_MS }
@@ -101,7 +101,7 @@ export async function withImageStore<T>(work: () => Promise<T>): Promise<T> {
   })
 }
 
-/** The same files then make the same layer, which images share and nodes unpack once. */
+/** Zeroes timestamps so that identical files yield an identical layer, which both images share. */
 async function forgetTimes(folder: string): Promise<void> {
   const files = await readdir(folder, { recursive: true })
   for (const file of files) await lutimes(path.join(folder, file), 0, 0)
@@ -112,7 +112,7 @@ async function buildah(args: readonly string[]): Promise<void> {
   await run('buildah', [...store, '--storage-driver', 'vfs', ...args], { timeoutMs })
 }
 
-/** Changes with the Containerfile, the platform and every file's name, kind, mode and content. */
+/** Hashes the Containerfile, the platform, and each file's name, type, mode and content. */
 async function inputsDigest(build: ImageBuild): Promise<string> {
   const hash = createHash('sha256')
   hash.update(JSON.stringify([build.reference, build.platform, await readFile(build.containerfile, 'utf8')]))

@@ -11,14 +11,14 @@ beforeEach(async () => {
 })
 afterEach(async () => rm(folder, { recursive: true, force: true }))
 
-it('a bundle loads ONNX Runtime only when a part that needs it runs', async () => {
+it('loads ONNX Runtime only when a bundled module that needs it runs', async () => {
   const entry = path.join(folder, 'main.ts')
   await writeFile(entry, "if (process.argv[2] === 'train') await import('./part.ts')\n")
   const part = "import { Tensor } from 'onnxruntime-node'\nprocess.stdout.write(Tensor.name)\n"
   await writeFile(path.join(folder, 'part.ts'), part)
   const output = path.join(folder, 'main.mjs')
   await bundle(entry, output)
-  // In place of the package: one that says when it is loaded.
+  // Replace the package with a stub that prints when it is loaded.
   const runtime = path.join(folder, 'node_modules', 'onnxruntime-node')
   await mkdir(runtime, { recursive: true })
   await writeFile(

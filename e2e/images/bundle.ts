@@ -1,6 +1,5 @@
-// Each side of Tributary, and its command-line tool, as files that Node.js runs: everything but the native ONNX Runtime is inside. What is
-// imported only when it is needed lies in files of its own, since Node.js keeps all that it has read. Run by itself it writes all bundles into
-// dist/.
+// Bundles the operator, edge agent and CLI with all dependencies except the native ONNX Runtime. Dynamic imports become
+// separate chunks, because Node.js keeps all loaded source in memory. Run directly, writes all bundles to dist/.
 import { chmod, cp, glob, rm } from 'node:fs/promises'
 import path from 'node:path'
 import { build, type Plugin } from 'esbuild'
@@ -9,14 +8,14 @@ import { checkoutFolder } from '#e2e/cluster/paths.ts'
 export const images = ['operator', 'edge-agent'] as const
 export type ImageName = (typeof images)[number]
 
-// CommonJS packages inside the bundle ask for Node's own modules by require, which ES modules lack.
+// Bundled CommonJS packages load Node.js built-ins with `require`, which ES modules lack.
 const requireBanner =
   "import { createRequire as __createRequire } from 'node:module';" +
   'const require = __createRequire(import.meta.url);'
 
 /**
- * ES modules load what they import before any of them runs. A bundle's parts that are imported when they are needed would so
- * load ONNX Runtime, 20 MB of it, in every process; behind a require it is loaded by the first part that runs and needs it.
+ * Loads ONNX Runtime (20 MB) through `require`, so that it is loaded on first use. A static import would be hoisted and
+ * loaded in every process, even if only a dynamically imported module needs it.
  */
 const lazyOnnxRuntime: Plugin = {
   name: 'lazy-onnxruntime',
@@ -34,12 +33,12 @@ export function bundlePath(image: ImageName): string {
   return path.join(checkoutFolder, 'dist', image, 'main.mjs')
 }
 
-/** @param output a file whose name ends with .mjs; other files come beside it */
+/** @param output path of the .mjs entry file; chunks are written to the same directory */
 export async function bundle(entry: string, output: string): Promise<void> {
   await bundleTogether({ [path.basename(output, '.mjs')]: entry }, path.dirname(output))
 }
 
-/** Programs that share the files beside them. @param entries by the name of their file, without .mjs */
+/** Bundles several programs with shared chunks. @param entries entry points, keyed by output name without .mjs */
 export async function bundleTogether(
   entries: Readonly<Record<string, string>>,
   folder: string,
@@ -56,10 +55,10 @@ export async function bundleTogether(
     target: 'node24',
     banner: { js: requireBanner },
     plugins: [lazyOnnxRuntime],
-    // One of two ways to lock files that a package of node-opcua knows. It takes the other.
+    // An optional file-locking backend of a node-opcua dependency, which uses its other backend.
     external: ['proper-lockfile'],
     legalComments: 'none',
-    // Node.js keeps the text of a program in memory. Names stay: stack traces are read.
+    // Node.js keeps the source in memory, so strip whitespace. Keep identifiers for readable stack traces.
     minifyWhitespace: true,
     sourcemap: false,
     logLevel: 'warning',
@@ -69,14 +68,14 @@ export async function bundleTogether(
 export async function bundleImages(): Promise<void> {
   await Promise.all(
     images.map(async (image) => {
-      // Files of another build would get into the image.
+      // Remove stale chunks, which would otherwise end up in the image.
       await rm(path.dirname(bundlePath(image)), { recursive: true, force: true })
       await bundle(path.join(checkoutFolder, image, 'main.ts'), bundlePath(image))
     }),
   )
 }
 
-/** With the examples that it writes, which it looks for beside itself. */
+/** Bundles the CLI and copies the examples next to it, where `tributary new` looks for them. */
 export async function bundleTool(folder: string): Promise<void> {
   const output = path.join(folder, 'main.mjs')
   await bundle(path.join(checkoutFolder, 'cli', 'main.ts'), output)

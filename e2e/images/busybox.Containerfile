@@ -1,4 +1,4 @@
-# A shell, a web server and a web client for stories about the cluster itself.
+# A shell, a web server and a web client for e2e tests of the cluster itself.
 FROM scratch
 COPY files/ /
 ENTRYPOINT ["/bin/busybox"]

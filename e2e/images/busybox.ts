@@ -1,4 +1,4 @@
-// An image with BusyBox alone, as an OCI archive, for stories about the cluster itself.
+// Builds a BusyBox-only OCI archive for e2e tests of the cluster itself.
 import { copyFile, mkdir, rm } from 'node:fs/promises'
 import path from 'node:path'
 import { imagesFolder } from '#e2e/cluster/paths.ts'
@@ -8,7 +8,7 @@ import { architectureOf } from './platform.ts'
 
 export const busyboxReference = 'docker.io/tributary/busybox:dev'
 
-/** Path of the archive, built when it is missing or old. */
+/** Builds the archive if it is missing or outdated, and returns its path. */
 export async function busyboxArchive(): Promise<string> {
   return await withImageStore(build)
 }

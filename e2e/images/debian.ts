@@ -1,5 +1,5 @@
-// Files of Debian packages for any architecture, fetched with the machine's own package sources into a folder of ours:
-// nothing is installed, and the machine's package state is not touched.
+// Downloads Debian packages for any architecture from the host's apt sources and unpacks them into the state directory.
+// Nothing is installed, and the host's package state is unchanged.
 import { mkdir, readFile, readdir, rm, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { stateFolder } from '#e2e/cluster/paths.ts'
@@ -9,12 +9,12 @@ import type { Architecture } from './platform.ts'
 const timeoutMs = 5 * 60_000
 
 export interface Unpacked {
-  /** The folder that holds the files of all packages. */
+  /** Directory that contains the files of all packages. */
   readonly files: string
   readonly packages: readonly { readonly name: string; readonly version: string }[]
 }
 
-/** Unpacked once for each list of packages. */
+/** The result is cached per package list. */
 export async function unpackedPackages(
   names: readonly string[],
   architecture: Architecture,
@@ -24,7 +24,9 @@ export async function unpackedPackages(
   const stamp = path.join(folder, 'unpacked.json')
   const release = await readFile('/etc/debian_version', 'utf8').catch(() => undefined)
   if (release === undefined)
-    throw new Error('images take their C library from Debian packages; this machine is no Debian')
+    throw new Error(
+      'building images requires a Debian host, because their C library comes from Debian packages',
+    )
   const known = JSON.parse(await readFile(stamp, 'utf8').catch(() => '{}')) as Partial<Stamp>
   if (known.release === release && known.packages) return { files, packages: known.packages }
   await rm(folder, { recursive: true, force: true })
@@ -46,11 +48,11 @@ export async function unpackedPackages(
 }
 
 interface Stamp extends Pick<Unpacked, 'packages'> {
-  /** Of Debian. */
+  /** The Debian release. */
   readonly release: string
 }
 
-/** Options that give apt lists, a cache and a package state of its own. */
+/** Returns apt options for private package lists, cache and state. */
 async function privateApt(folder: string, architecture: Architecture): Promise<string[]> {
   await mkdir(path.join(folder, 'lists', 'partial'), { recursive: true })
   await mkdir(path.join(folder, 'cache', 'archives', 'partial'), { recursive: true })

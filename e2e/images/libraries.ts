@@ -1,19 +1,19 @@
-// The shared libraries that programs need, found by reading the programs: whatever the architecture, nothing is run.
+// Finds the shared libraries that binaries need by reading their ELF headers, so it works for any architecture.
 import { cp, mkdir, readdir, realpath } from 'node:fs/promises'
 import path from 'node:path'
 import { run } from '#e2e/cluster/run.ts'
 
 export interface LibrarySearch {
   readonly programs: readonly string[]
-  /** Libraries that the programs open while they run. */
+  /** Libraries loaded at run time with dlopen. */
   readonly opened?: readonly string[]
-  /** Libraries that the programs bring along. */
+  /** Libraries that ship with the programs. */
   readonly provided: readonly string[]
   /** Root of the unpacked packages. */
   readonly packages: string
 }
 
-/** Copies what is needed, directly or by another library, to the places where the loader looks. */
+/** Copies all direct and transitive dependencies to the dynamic loader's search paths under `root`. */
 export async function copyLibraries(search: LibrarySearch, root: string): Promise<void> {
   const available = await sharedObjects(search.packages)
   const done = new Set(search.provided)
@@ -38,7 +38,7 @@ async function neededBy(file: string): Promise<string[]> {
   return [...dynamic.matchAll(/\(NEEDED\)\s+Shared library: \[([^\]]+)\]/g)].map((match) => match[1] ?? '')
 }
 
-/** Every shared object by its file name; the loader stands in two places where two names lead to it. */
+/** Maps each shared object's file name to its paths. The dynamic loader can have two paths. */
 async function sharedObjects(root: string): Promise<Map<string, string[]>> {
   const found = new Map<string, string[]>()
   for (const entry of await readdir(root, { recursive: true, withFileTypes: true })) {
@@ -49,7 +49,7 @@ async function sharedObjects(root: string): Promise<Map<string, string[]>> {
   return found
 }
 
-/** Copies the content under the name that programs ask for, whatever the links between them are. */
+/** Copies the file under the requested name, resolving symlinks. */
 async function copyAs(from: string, to: string): Promise<void> {
   await mkdir(path.dirname(to), { recursive: true })
   await cp(await realpath(from), to)

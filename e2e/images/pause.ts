@@ -1,11 +1,11 @@
-// The sandbox image of a netns cluster, as an OCI archive.
+// Builds the pod sandbox image for netns clusters as an OCI archive.
 import { copyFile, mkdir, rm } from 'node:fs/promises'
 import path from 'node:path'
 import { imagesFolder } from '#e2e/cluster/paths.ts'
 import { toolPath } from '#e2e/cluster/tools.ts'
 import { buildImage, withImageStore } from './buildah.ts'
 
-/** Path of the archive, built when it is missing or old. */
+/** Builds the archive if it is missing or outdated, and returns its path. */
 export async function pauseArchive(reference: string, platform: string): Promise<string> {
   return await withImageStore(() => build(reference, platform))
 }

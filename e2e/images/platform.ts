@@ -1,4 +1,4 @@
-// The platform of images and packages, in each party's own words.
+// Converts between the architecture names of Node.js and those of OCI and Debian.
 
 export type Architecture = 'amd64' | 'arm64'
 

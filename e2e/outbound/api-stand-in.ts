@@ -1,5 +1,5 @@
-// What operator and hub need of an API server, on loopback: token reviews, token keys, ConfigMaps that hold models, and for
-// the operator a store that keeps what it writes. Nothing changes by itself.
+// Minimal fake API server on loopback for the operator and hub: token reviews, token keys, model ConfigMaps, and a
+// store for the objects that the operator writes. Watches never emit events.
 import { once } from 'node:events'
 import { type IncomingMessage, type ServerResponse, createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
@@ -14,7 +14,7 @@ interface Stored {
 
 export interface ApiStandIn {
   readonly port: number
-  /** What was given or written at a path. */
+  /** Returns the object seeded or written at an API path. */
   read(path: string): object | undefined
   close(): void
 }
@@ -22,7 +22,7 @@ export interface ApiStandIn {
 export async function startApiStandIn(given: {
   readonly review: TokenReviewer
   readonly keys: TokenKeys
-  /** By their paths. */
+  /** Initial objects, keyed by API path. */
   readonly objects: Readonly<Record<string, object>>
 }): Promise<ApiStandIn> {
   const { issuer, keySet } = given.keys
@@ -61,7 +61,7 @@ export async function startApiStandIn(given: {
   }
 }
 
-/** An empty list for a collection; an object's path has a name more. */
+/** Returns an empty list for a collection path, or undefined for an object path (one more segment). */
 function listAt(path: string): unknown {
   const parts = path.replace(/^\/(api|apis\/[^/]+)\/[^/]+\//, '').split('/')
   return parts.length % 2 === 1 ? { metadata: { resourceVersion: '1' }, items: [] } : undefined

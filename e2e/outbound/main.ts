@@ -1,5 +1,5 @@
-// A whole campaign in one network namespace without a way out: operator, hub, edge controller, training pod, agent and tool, each
-// as a program of its own under strace. Writes what each of them did, by name, as JSON.
+// Runs a full campaign in an isolated network namespace, with the operator, hub, edge controller, training pod, agent
+// and CLI each under strace. Prints each program's traces as JSON.
 import { once } from 'node:events'
 import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { createServer } from 'node:http'
@@ -32,7 +32,7 @@ const SYSTEM = 'tributary-system'
 const NODE = 'a'
 const TIER = 'north'
 
-// In the checkout, so that the bundles find the library that they leave outside.
+// Work inside the checkout, so that the bundles can resolve the unbundled ONNX Runtime.
 await mkdir(stateFolder, { recursive: true })
 const folder = await mkdtemp(join(stateFolder, 'outbound-'))
 const issuer = await testIssuer()
@@ -48,7 +48,7 @@ const api = await startApiStandIn({
     },
   },
 })
-/** Says of everything that it is not there. */
+/** Fake registry that responds 404 to every request. */
 const registry = createServer((_request, response) => response.writeHead(404).end()).listen(0, '127.0.0.1')
 await once(registry, 'listening')
 const registryAddress = `127.0.0.1:${(registry.address() as AddressInfo).port}`
@@ -60,7 +60,7 @@ const servers = new Map([
   [`127.0.0.1:${ports.controller}`, 'edge controller'],
 ])
 const programs = new Map<string, TracedProgram>()
-/** Rejects when a program ends with an error. */
+/** Rejects when a program exits with an error. */
 const crash = Promise.withResolvers<never>()
 
 async function write(name: string, content: string): Promise<string> {
@@ -69,7 +69,7 @@ async function write(name: string, content: string): Promise<string> {
   return path
 }
 
-/** As the images run it: one file. */
+/** Bundles a program as the image build does. */
 async function bundled(entry: string): Promise<string> {
   const output = join(folder, 'bundles', entry, 'main.mjs')
   await bundle(join(checkoutFolder, entry, 'main.ts'), output)
@@ -81,12 +81,12 @@ async function start(name: string, args: readonly string[], environment = {}): P
   const program = await TracedProgram.start(join(folder, name), args, environment)
   programs.set(name, program)
   program.exited.then((code) => {
-    if (code && !program.told) crash.reject(new Error(`${name} ended with status ${code}`))
+    if (code && !program.told) crash.reject(new Error(`${name} exited with code ${code}`))
   }, crash.reject)
   return program
 }
 
-/** An entry of a Secret that the operator has made. */
+/** Waits for the operator to create a Secret and returns one of its entries. */
 async function secret(name: string, entry: string): Promise<string> {
   const path = `/api/v1/namespaces/${SYSTEM}/secrets/${name}`
   return await waitFor({ what: `Secret ${name}`, timeoutMs: 90_000 }, async () => {
@@ -104,7 +104,7 @@ async function operatorToken(): Promise<string> {
   })
 }
 
-/** The cloud side, in the order of an installation. The operator's part ends with its first words to the hub. */
+/** Starts the cloud side in installation order. The operator is stopped once it has contacted the hub. */
 async function startCloud(): Promise<string> {
   const server = `http://127.0.0.1:${api.port}`
   const cluster = { cluster: { server, 'insecure-skip-tls-verify': true }, name: 'stand-in' }
@@ -139,7 +139,7 @@ async function startCloud(): Promise<string> {
   })
   const spoke = async (): Promise<true | undefined> =>
     (await operator.traces()).peers.includes(`127.0.0.1:${ports.hub}`) || undefined
-  await waitFor({ what: 'the operator at the hub', timeoutMs: 90_000 }, spoke)
+  await waitFor({ what: 'the operator to contact the hub', timeoutMs: 90_000 }, spoke)
   await operator.end('SIGTERM')
   return await secret('tributary-hub-tls', 'ca.crt')
 }
@@ -187,7 +187,7 @@ async function startPods(): Promise<void> {
   )
 }
 
-/** Its two pods: one serves, the other one fetches. */
+/** Starts the agent's two processes: the server and the fetcher. */
 async function startAgent(): Promise<void> {
   const state = ['--state-folder', join(folder, 'models')]
   const key = await secret('tributary-signing-key', 'signing.pub')
@@ -197,7 +197,7 @@ async function startAgent(): Promise<void> {
   await startEdge('fetcher', ['fetch', ...state], pod, {})
 }
 
-/** One round in one zone, and its model on the node that trained it. */
+/** Runs one round in one zone and rolls the model out to the node that trained it. */
 async function runCampaign(control: Control, token: string): Promise<void> {
   const plan = campaignPlan({
     participants: [{ node: NODE, pod: `pod-${NODE}` }],
@@ -216,7 +216,7 @@ async function runCampaign(control: Control, token: string): Promise<void> {
     storageUri: 'configmap://model/model.onnx',
     digest: '',
   }
-  // The hub speaks with the first alone: the installation does not name the other.
+  // The hub may contact only the first registry, because the installation does not list the second.
   const storageUris = [`oci://${registryAddress}/models`, `oci://127.0.0.1:${ports.agent}/models`]
   const publishing = { storageUris, rolledOut: 1 }
   const modelState = async (): Promise<ModelState> =>
@@ -227,11 +227,13 @@ async function runCampaign(control: Control, token: string): Promise<void> {
     )
   const wait = async (what: string, condition: () => Promise<boolean>): Promise<true> =>
     await waitFor({ what, timeoutMs: 90_000 }, async () => (await condition()) || undefined)
-  await wait('the model', async () => (await modelState()).phase === ModelState_Phase.READY)
-  await wait('both places', async () => (await modelState()).places.every(({ reason }) => reason !== ''))
+  await wait('the model to be ready', async () => (await modelState()).phase === ModelState_Phase.READY)
+  await wait('both export destinations to report a reason', async () =>
+    (await modelState()).places.every(({ reason }) => reason !== ''),
+  )
   await apply({})
   await startPods()
-  await wait('the round', async () => (await apply({})).current?.phase === RoundState_Phase.DONE)
+  await wait('the round to finish', async () => (await apply({})).current?.phase === RoundState_Phase.DONE)
   const publish = { modelUid: MODEL, campaign: CAMPAIGN, round: 1 }
   const { digest } = await call<PublishRequest, ModelVersion>(
     control.publishVersion.bind(control),
@@ -239,15 +241,17 @@ async function runCampaign(control: Control, token: string): Promise<void> {
     token,
   )
   await startAgent()
-  await wait('the agent', async () => (await modelState()).agents.some((agent) => agent.digest === digest))
+  await wait('the agent to load the new version', async () =>
+    (await modelState()).agents.some((agent) => agent.digest === digest),
+  )
   await apply({ finished: true, finishedReason: 'Completed' })
 }
 
-/** What each program did, with names in place of our own servers' addresses. */
+/** Stops all programs and returns their traces, with known server addresses replaced by names. */
 async function reports(): Promise<Record<string, Traces>> {
   const ended = [...programs].map(async ([name, program]) => {
     const { peers, made, loadedOnnxRuntime } = await program.end('SIGTERM')
-    // What lies below /proc is the kernel's, and no file.
+    // Paths under /proc are not real files.
     const outside = made.filter(
       (path) =>
         !path.startsWith('/proc/') &&

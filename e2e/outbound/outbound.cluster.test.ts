@@ -1,5 +1,5 @@
-// No program of ours reports home: each runs through a whole campaign in a network namespace without a way out, and is seen to speak
-// with our own servers alone and to write into its own folders alone.
+// Checks that no program phones home. Each runs a full campaign in an isolated network namespace, and must connect only
+// to the expected servers and write only to its own directories.
 import { beforeAll, describe, expect, it } from 'vitest'
 import { ensurePackages } from '#e2e/cluster/packages.ts'
 import { checkoutFolder } from '#e2e/cluster/paths.ts'
@@ -23,7 +23,7 @@ const packages = [
   { file: '/sbin/ip', package: 'iproute2' },
 ]
 
-describe('a whole campaign without a way out', () => {
+describe('a campaign in an isolated network namespace', () => {
   let reports: Record<string, Traces>
   beforeAll(async () => {
     const write = (text: string): boolean => process.stderr.write(text)
@@ -34,8 +34,11 @@ describe('a whole campaign without a way out', () => {
     reports = JSON.parse(await run('unshare', apart, { timeoutMs: 280_000 })) as typeof reports
   })
 
-  it.each(PROGRAMS)('$name speaks with $peers only, and leaves no file elsewhere', ({ name, peers }) => {
-    // Without ONNX Runtime in the program this would prove little; the fetcher alone has no use for it.
-    expect(reports[name]).toEqual({ peers, loadedOnnxRuntime: name !== 'fetcher', made: [] })
-  })
+  it.each(PROGRAMS)(
+    '$name connects only to $peers and creates no files outside its directories',
+    ({ name, peers }) => {
+      // The test is only meaningful if ONNX Runtime was loaded. The fetcher is the only program that never loads it.
+      expect(reports[name]).toEqual({ peers, loadedOnnxRuntime: name !== 'fetcher', made: [] })
+    },
+  )
 })

@@ -1,5 +1,5 @@
-// A program of ours under strace: which addresses it opens connections to, which files it makes, and whether it has loaded
-// ONNX Runtime. Its home folder is empty, and nothing says that it runs in continuous integration, where libraries keep quiet.
+// Runs a program under strace and records its connections, the files it creates and whether it loads ONNX Runtime. It
+// gets an empty home directory and no CI variables, because libraries often disable telemetry in CI.
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { openSync, closeSync } from 'node:fs'
@@ -9,10 +9,10 @@ import { checkoutFolder } from '#e2e/cluster/paths.ts'
 import { waitFor } from '#e2e/cluster/wait.ts'
 
 export interface Traces {
-  /** `address:port` of everything that it connected or sent to, each once. */
+  /** Unique `address:port` destinations that the program connected or sent to. */
   readonly peers: readonly string[]
   readonly loadedOnnxRuntime: boolean
-  /** Files that it made, or tried to. */
+  /** Files that the program created or tried to create. */
   readonly made: readonly string[]
 }
 
@@ -20,9 +20,9 @@ const CALLS = 'connect,sendto,sendmsg,sendmmsg,open,openat,creat'
 
 export class TracedProgram {
   readonly #child: ChildProcess
-  /** Whether it was sent a signal. */
+  /** Whether the program was sent a signal. */
   told = false
-  /** Its status; null after a signal that it does not take. */
+  /** Resolves to the exit code, or null if a signal killed the program. */
   readonly exited: Promise<number | null>
   readonly #file: string
   readonly #log: string
@@ -34,7 +34,7 @@ export class TracedProgram {
     this.#log = log
   }
 
-  /** @param folder for its home, its log and its trace */
+  /** @param folder directory for the program's home, log and trace */
   static async start(
     folder: string,
     args: readonly string[],
@@ -43,7 +43,7 @@ export class TracedProgram {
     const home = join(folder, 'home')
     await mkdir(home, { recursive: true })
     const [file, log] = [join(folder, 'trace'), join(folder, 'log')]
-    // Detached from the program, so that a signal reaches the program itself.
+    // -D runs strace detached, so signals sent to the child reach the program itself.
     const strace = ['-D', '--follow-forks', '--seccomp-bpf', `--output=${file}`, `--trace=${CALLS}`]
     const output = openSync(log, 'a')
     const child = spawn('strace', [...strace, '--string-limit=4096', process.execPath, ...args], {
@@ -63,12 +63,12 @@ export class TracedProgram {
     return await readFile(this.#log, 'utf8')
   }
 
-  /** So far. */
+  /** Returns the traces recorded so far. */
   async traces(): Promise<Traces> {
     return readTraces(await readFile(this.#file, 'utf8').catch(() => ''))
   }
 
-  /** Once it has ended by itself or, with a signal, by that. */
+  /** Sends `signal` if given, waits for the program to exit, and returns the complete traces. */
   async end(signal?: NodeJS.Signals): Promise<Traces> {
     if (signal) this.told = this.#child.kill(signal)
     await this.exited
@@ -76,12 +76,12 @@ export class TracedProgram {
     return await this.traces()
   }
 
-  /** strace writes the program's last line a moment after the program has ended. */
+  /** strace writes its last line shortly after the program exits. */
   async #traceIsWhole(): Promise<void> {
     const last = new RegExp(`^${this.#child.pid} +\\+\\+\\+ `, 'm')
     const whole = async (): Promise<true | undefined> =>
       last.test(await readFile(this.#file, 'utf8')) || undefined
-    await waitFor({ what: 'the end of a trace', timeoutMs: 60_000, intervalMs: 20 }, whole)
+    await waitFor({ what: 'strace to finish writing', timeoutMs: 60_000, intervalMs: 20 }, whole)
   }
 }
 

@@ -1,4 +1,4 @@
-// The command-line tool as people get it: from the npm package, without a network, as a user without rights, with no checkout around.
+// Tests the CLI as users install it: from the npm package, offline, unprivileged and without a checkout.
 import { chown, copyFile, mkdir, mkdtemp, rm, symlink, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
@@ -23,23 +23,23 @@ beforeAll(async () => {
 })
 afterAll(async () => rm(home, { recursive: true, force: true }))
 
-it('looks into an example that it has written', async () => {
+it('creates, checks and inspects an example', async () => {
   expect(await tributary('new', 'traffic', 'looked-into')).toContain('on 4 devices')
   expect(await tributary('check', 'looked-into/manifests/federated-round.yaml')).toContain('1 valid')
   expect(await tributary('model', 'inspect', 'looked-into/model.onnx')).toContain('learns')
 })
 
-it('runs a campaign, with processes of its own', async () => {
+it('runs a campaign in child processes', async () => {
   await tributary('new', 'traffic')
   expect(await tributary('run', 'traffic')).toMatch(/^traffic +Completed +10\/10 +4\/4/m)
 })
 
-it('simulates a campaign, with threads of its own', async () => {
+it('simulates a campaign in worker threads', async () => {
   const folder = await simulated()
   expect(await tributary('simulate', folder)).toContain('8 virtual devices')
 })
 
-it('does so from its sources, too, below node_modules: as npm installs it from git', async () => {
+it('simulates a campaign from sources under node_modules, as installed from git', async () => {
   const folder = await simulated()
   const place = path.join(home, 'node_modules', 'tributary')
   await mkdir(place, { recursive: true })
@@ -52,7 +52,7 @@ it('does so from its sources, too, below node_modules: as npm installs it from g
   expect(text).toContain('8 virtual devices')
 })
 
-/** @returns a folder that `simulate` takes */
+/** Creates a campaign directory for `tributary simulate` and returns its path. */
 async function simulated(): Promise<string> {
   const folder = await mkdtemp(path.join(home, 'simulated-'))
   await chown(folder, NOBODY, NOBODY)

@@ -1,4 +1,4 @@
-// `make package` writes the npm package into dist/, `make release` everything that an installation needs into dist/release.
+// Entry point of `make package` (npm package in dist/) and `make release` (all release artifacts in dist/release).
 import path from 'node:path'
 import { checkoutFolder } from '#e2e/cluster/paths.ts'
 import { progressTo } from '#e2e/cluster/progress.ts'

@@ -1,5 +1,5 @@
-// The bill of materials of a release, in CycloneDX's format: npm lists its packages; Node.js and Debian's packages in the images are
-// added. Number and time follow from the commit, so that two builds of it are alike.
+// Generates a release's CycloneDX SBOM: the npm packages, plus Node.js and the Debian packages in the images. The
+// serial number and timestamp are derived from the commit, so the output is reproducible.
 import { createHash } from 'node:crypto'
 import { checkoutFolder } from '#e2e/cluster/paths.ts'
 import { run } from '#e2e/cluster/run.ts'
@@ -8,7 +8,7 @@ import packageDescription from '../../package.json' with { type: 'json' }
 
 export interface Commit {
   readonly id: string
-  /** In ISO's format. */
+  /** ISO 8601 timestamp. */
   readonly time: string
 }
 
@@ -36,7 +36,7 @@ export async function billOfMaterials(commit: Commit): Promise<string> {
     metadata: {
       ...metadata,
       timestamp: commit.time,
-      // npm names it after the folder.
+      // npm would use the directory name.
       component: { ...metadata.component, name: packageDescription.name },
     },
     components: [...components, nodeJs(), ...(await debianPackages())],
@@ -44,7 +44,7 @@ export async function billOfMaterials(commit: Commit): Promise<string> {
   return `${JSON.stringify(whole, undefined, 2)}\n`
 }
 
-/** By RFC 9562 a UUID of version 8 has bits of anybody's choice. */
+/** Derives a version 8 UUID, whose bits RFC 9562 leaves to the application. */
 function uuidOf(text: string): string {
   const hex = createHash('sha256').update(text).digest('hex')
   return [
@@ -53,7 +53,7 @@ function uuidOf(text: string): string {
   ].join('-')
 }
 
-/** The images have the release that the checkout runs on. */
+/** The images contain the same Node.js release as the checkout. */
 function nodeJs(): Component {
   const version = packageDescription.devDependencies.node
   return {

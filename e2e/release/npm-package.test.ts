@@ -8,13 +8,13 @@ import packageDescription from '../../package.json' with { type: 'json' }
 
 const launcher = path.join(checkoutFolder, 'bin/tributary.mjs')
 
-it('an old Node.js is told that it is too old', () => {
+it('exits with a clear error on an unsupported Node.js version', () => {
   const older = "data:text/javascript,Object.defineProperty(process.versions,'node',{value:'22.22.0'})"
   const { status, stderr } = spawnSync(process.execPath, [`--import=${older}`, launcher, '--version'])
   expect([status, stderr.toString()]).toEqual([2, 'tributary: needs Node.js 24 or newer; this is 22.22.0\n'])
 })
 
-it('a package that is installed from git holds every file that the program imports', async () => {
+it('includes every file that the CLI imports when installed from git', async () => {
   const { metafile } = await build({
     absWorkingDir: checkoutFolder,
     entryPoints: ['cli/main.ts', 'bin/tributary.mjs', 'bin/sources.mjs'],
@@ -33,7 +33,7 @@ it('a package that is installed from git holds every file that the program impor
   expect(packed.filter((file) => /\.test\.ts$|^e2e\/|^bench\//.test(file))).toEqual([])
 })
 
-it('npm finds nothing to run when it installs from git', () => {
+it('defines no npm scripts, which would break installation from git', () => {
   // With a script such as `prepare`, `build` or `install`, npm breaks global installations from a git URL (npm/cli 8440).
   expect(packageDescription).not.toHaveProperty('scripts')
 })

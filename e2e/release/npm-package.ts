@@ -1,5 +1,5 @@
-// `tributary` as an npm package that needs no other: the program, ONNX Runtime and the kernels of merging for both
-// architectures, and the examples that `tributary new` writes.
+// Builds the self-contained `tributary` npm package: the CLI, ONNX Runtime and the native kernels for both
+// architectures, and the examples for `tributary new`.
 import { cp, rm, stat, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { checkoutFolder } from '#e2e/cluster/paths.ts'
@@ -24,7 +24,7 @@ export async function buildNpmPackage(folder: string, progress: Progress): Promi
     const tarball = path.join(folder, name.trim())
     const { size } = await stat(tarball)
     if (size > LARGEST) {
-      throw new Error(`${tarball} has ${megabytes(size)}; at most ${megabytes(LARGEST)} is right`)
+      throw new Error(`${tarball} is ${megabytes(size)}; the limit is ${megabytes(LARGEST)}`)
     }
     step.end()
     return tarball
@@ -37,7 +37,7 @@ export async function buildNpmPackage(folder: string, progress: Progress): Promi
 }
 
 async function layOut(staged: string, progress: Progress): Promise<void> {
-  // Where bin/tributary.mjs looks for it.
+  // bin/tributary.mjs loads the bundle from this directory.
   const program = path.join(staged, 'program')
   await bundleTool(program)
   for (const architecture of ['amd64', 'arm64'] as const) {

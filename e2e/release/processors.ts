@@ -1,19 +1,19 @@
-// Which processor the programs and libraries of a folder or an archive are for, read from their headers: nothing is run.
+// Reads the CPU architecture of each ELF binary in a directory or image archive, without running it.
 import { mkdir, mkdtemp, open, readdir, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { run } from '#e2e/cluster/run.ts'
 import type { Architecture } from '#e2e/images/platform.ts'
 
-/** Field e_machine of the ELF format. */
+/** Values of the ELF header's e_machine field. */
 const MACHINES: Readonly<Record<number, Architecture>> = { 62: 'amd64', 183: 'arm64' }
 const ELF = 0x7f454c46
 const GZIP = 0x1f8b
 
-/** By path; a program for another processor has `undefined`. */
+/** Architecture by path; `undefined` for an unsupported architecture. */
 export type Programs = ReadonlyMap<string, Architecture | undefined>
 
-/** Of all layers of an image's OCI archive. */
+/** Scans all layers of an OCI archive. */
 export async function programsOfImage(archive: string): Promise<Programs> {
   const folder = await mkdtemp(path.join(tmpdir(), 'tributary-image-'))
   try {
@@ -44,7 +44,7 @@ export async function programsIn(folder: string): Promise<Programs> {
   return found
 }
 
-/** The first 20 bytes; zeros where a file is shorter. */
+/** Reads the first 20 bytes, zero-padded if the file is shorter. */
 async function header(file: string): Promise<Buffer> {
   const opened = await open(file)
   try {

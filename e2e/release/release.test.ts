@@ -5,7 +5,7 @@ import { parse } from 'yaml'
 import { checkoutFolder } from '#e2e/cluster/paths.ts'
 import { imageReference } from '#e2e/images/build.ts'
 
-it('the chart names the images that the build makes', () => {
+it('uses the same image references in the chart and the build', () => {
   const read = (file: string): unknown =>
     parse(readFileSync(path.join(checkoutFolder, 'charts/tributary', file), 'utf8'))
   const { appVersion } = read('Chart.yaml') as { appVersion: string }

@@ -1,5 +1,5 @@
-// Everything that an installation needs, in one folder, without a registry. Two builds of one commit give the same bytes, as long as
-// the machine has the same compiler and Debian the same packages.
+// Builds all release artifacts into one directory, without a registry. Builds of the same commit are byte-identical,
+// given the same compiler and Debian packages.
 import { createHash } from 'node:crypto'
 import { createReadStream } from 'node:fs'
 import { copyFile, mkdir, readFile, readdir, rename, rm, writeFile } from 'node:fs/promises'
@@ -19,7 +19,7 @@ import { buildNpmPackage } from './npm-package.ts'
 const { version } = packageDescription
 const architectures = ['amd64', 'arm64'] as const
 
-/** Names of the files in the folder. */
+/** File names of the release artifacts. */
 export const released = {
   chart: `tributary-chart-${version}.tgz`,
   definitions: 'crds.yaml',
@@ -30,7 +30,7 @@ export const released = {
   sums: 'SHA256SUMS',
 } as const
 
-/** Replaces what is in `folder`. */
+/** Replaces the contents of `folder`. */
 export async function buildRelease(folder: string, progress: Progress): Promise<void> {
   const commit = await ownCommit()
   await rm(folder, { recursive: true, force: true })
@@ -54,12 +54,14 @@ async function ownCommit(): Promise<Commit> {
   const git = async (...args: string[]): Promise<string> => run('git', args, { cwd: checkoutFolder })
   const changed = await git('status', '--porcelain', '--untracked-files=no')
   if (changed !== '')
-    throw new Error(`a release is made of a commit; these files differ from it:\n${changed}`)
+    throw new Error(
+      `a release requires a clean working tree; these files have uncommitted changes:\n${changed}`,
+    )
   const [id = '', seconds] = (await git('show', '--no-patch', '--format=%H %ct', 'HEAD')).trim().split(' ')
   return { id, time: new Date(Number(seconds) * 1000).toISOString() }
 }
 
-/** As `helm package` does, which writes the time into the archive. */
+/** Equivalent to `helm package`, but reproducible: Helm writes timestamps into the archive. */
 export async function packChart(file: string): Promise<void> {
   const source = [`--directory=${path.join(checkoutFolder, 'charts')}`, 'tributary']
   const compressed = ['--use-compress-program=gzip --no-name', `--file=${file}`]
@@ -72,7 +74,7 @@ async function definitions(): Promise<string> {
   return (await Promise.all(texts)).join('---\n')
 }
 
-/** As `sha256sum --check` reads it. */
+/** Returns checksums in the format of `sha256sum --check`. */
 async function sums(folder: string): Promise<string> {
   const lines: string[] = []
   for (const name of (await readdir(folder)).sort()) {

@@ -1,4 +1,4 @@
-// Global set-up of the loopback suite: bundles the programs that its tests start, once for all of them.
+// Global setup of the loopback suite: bundles the programs that its tests start, once per run.
 import { execFile } from 'node:child_process'
 import { mkdir, readdir, rename, rm, symlink } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -16,7 +16,7 @@ export default async function setup(): Promise<void> {
   await mkdir(folder, { recursive: true })
   await ensureAddon()
   await linkAddon(folder)
-  // Whole at any time, also for a run that has begun before this one.
+  // Build elsewhere and move entry files in last, so that a concurrent run never sees an incomplete bundle.
   const making = `${folder}.${process.pid}`
   const entries = [...PROGRAMS, ...FOR_TESTS].map((entry) => [bundleName(entry).replace('.mjs', ''), entry])
   await bundleTogether(Object.fromEntries(entries) as Record<string, string>, making)
@@ -30,13 +30,13 @@ export default async function setup(): Promise<void> {
   process.env[BUNDLES] = folder
 }
 
-/** Only a process that ends by itself keeps what it compiled, and tests kill theirs. */
+/** Warms the compile cache. Node.js writes it only on a normal exit, and tests kill their processes. */
 async function compileOnce(program: string): Promise<void> {
   const env = { ...process.env, ...COMPILED_ONCE }
   await promisify(execFile)(process.execPath, [program, '--help'], { env, timeout: 120_000 })
 }
 
-/** A bundle looks for the add-on beside itself. */
+/** Bundles load the native add-on from their own directory. */
 async function linkAddon(folder: string): Promise<void> {
   const link = join(folder, 'native')
   await rm(link, { force: true })

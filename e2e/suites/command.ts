@@ -1,18 +1,18 @@
-// A command of a suite: with a limit, after which it is stopped, and by itself or beside others, for which it makes way.
+// Runs a suite's command with a timeout, optionally at a lower CPU priority.
 import { spawn } from 'node:child_process'
 
 export interface CommandOptions {
   readonly limitMinutes: number
-  /** Whether others go first when processors are short. */
+  /** Whether to run at a lower CPU priority. */
   readonly givesWay: boolean
-  /** Gets what the command says; without it that is shown at once. */
+  /** Receives stdout and stderr. If unset, the command inherits them. */
   readonly onOutput?: ((text: Buffer) => void) | undefined
 }
 
-/** Still a third of what others get: tests that wait for their own programs have limits. */
+/** Nice 5 still gets a third of a normal CPU share, which tests need to meet their timeouts. */
 const GIVING_WAY = ['nice', '-n', '5']
 
-/** Its exit status; 1 when it did not start or was stopped. */
+/** Returns the exit code, or 1 if the command failed to start or was killed. */
 export function runCommand(words: readonly string[], options: CommandOptions): Promise<number> {
   const { limitMinutes, givesWay, onOutput } = options
   const [command = '', ...commandLine] = givesWay ? [...GIVING_WAY, ...words] : words
@@ -21,7 +21,7 @@ export function runCommand(words: readonly string[], options: CommandOptions): P
     const child = spawn(command, commandLine, { stdio: ['ignore', output, output] })
     for (const stream of [child.stdout, child.stderr]) stream?.on('data', (text: Buffer) => onOutput?.(text))
     const limit = setTimeout(() => {
-      process.stderr.write(`${words.join(' ')}: not done after ${limitMinutes} minutes, stopping it\n`)
+      process.stderr.write(`${words.join(' ')}: timed out after ${limitMinutes} minutes; stopping it\n`)
       child.kill('SIGTERM')
     }, limitMinutes * 60_000)
     const end = (code: number): void => {

@@ -7,8 +7,8 @@ const test = (status: string, fullName: string, ...failureMessages: string[]): o
   failureMessages,
 })
 
-describe('what failed', () => {
-  it('names the test by its file in the checkout, and why without colours', () => {
+describe('failure summary', () => {
+  it('reports the relative path, test name and error without color codes', () => {
     const report = {
       testResults: [
         {
@@ -33,20 +33,20 @@ describe('what failed', () => {
     ])
   })
 
-  it('names a file that did not load, or whose hook failed', () => {
+  it('reports a file that failed to load or whose hook failed', () => {
     const file = { name: '/a/b.test.ts', status: 'failed', message: 'no such module', assertionResults: [] }
     expect(failuresOfReport({ testResults: [file] }, '/a')).toEqual([
       { test: 'b.test.ts', reason: 'no such module' },
     ])
   })
 
-  it('is empty without a report, and when all passed', () => {
+  it('is empty if the report is missing or all tests passed', () => {
     const file = { name: '/a/b.test.ts', status: 'passed', assertionResults: [test('passed', 'adds')] }
     expect(failuresOfReport(undefined, '/a')).toEqual([])
     expect(failuresOfReport({ testResults: [file] }, '/a')).toEqual([])
   })
 
-  it('is short also when everything failed', () => {
+  it('shows at most ten failures', () => {
     const failures = Array.from({ length: 12 }, (_, i) => ({ test: `test ${i}`, reason: 'no cluster' }))
     const text = describeFailures(failures)
     expect(text.split('\n').slice(0, 2)).toEqual(['test 0', '    no cluster'])

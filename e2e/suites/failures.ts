@@ -1,8 +1,8 @@
-// What went wrong, for the end of the output: people and machines keep the last lines of a log of thousands.
+// Summarizes failed tests at the end of the output, because often only the tail of a long log is read or kept.
 import { stripVTControlCharacters } from 'node:util'
 import { z } from 'zod'
 
-/** One failure: which test, and why in a few lines. */
+/** A failed test and the first lines of its error. */
 export interface Failure {
   readonly test: string
   readonly reason: string
@@ -10,10 +10,10 @@ export interface Failure {
 
 const REASON_LINES = 4
 const LINE_LENGTH = 200
-/** More failures than this have one cause, most often, and would push the counts out of sight. */
+/** Further failures usually share a cause, and would push the totals off the screen. */
 const SHOWN = 10
 
-/** The part of vitest's JSON report that tells failures. */
+/** The fields of vitest's JSON report that describe failures. */
 const Report = z.object({
   testResults: z.array(
     z.object({
@@ -31,7 +31,7 @@ const Report = z.object({
   ),
 })
 
-/** The failed tests of a report, and the files that failed outside any test. Empty when there is no report. */
+/** Returns the failed tests, and files that failed outside any test. Empty if the report is missing. */
 export function failuresOfReport(report: unknown, folder: string): Failure[] {
   const files = Report.safeParse(report)
   return files.success ? files.data.testResults.flatMap((file) => failuresOfFile(file, folder)) : []
@@ -58,7 +58,7 @@ function brief(message: string): string {
     .join('\n')
 }
 
-/** The failures as text, each with its reason indented below it. */
+/** Formats each failure with its error indented below it. */
 export function describeFailures(failures: readonly Failure[]): string {
   const lines = failures
     .slice(0, SHOWN)

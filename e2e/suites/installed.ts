@@ -1,6 +1,5 @@
-// Succeeds when node_modules holds what package-lock.json names, version for version, and runs the Node.js of ours.
-// Reads npm's own record of what it installed, so that an `npm install` by hand counts as well as an `npm ci`. With
-// --omit=dev, packages of development may be absent.
+// Exits with 0 if node_modules matches package-lock.json and provides the required Node.js version. Reads npm's hidden
+// lockfile, so both `npm install` and `npm ci` count. With --omit=dev, dev dependencies may be missing.
 import { readFileSync } from 'node:fs'
 import { z } from 'zod'
 
@@ -21,7 +20,7 @@ const found = read('node_modules/.package-lock.json')
 
 const withoutDevelopment = process.argv.includes('--omit=dev')
 
-// A package for another platform is optional and rightly absent.
+// Optional packages, such as those for other platforms, may be missing.
 const stale = Object.entries(wanted).filter(([path, { version, optional, dev }]) => {
   const there = found[path]
   if (path === '') return false
@@ -32,7 +31,7 @@ if (stale.length > 0) {
   process.stderr.write(`node_modules lacks ${stale.map(([path]) => path).join(', ')}\n`)
   process.exitCode = 1
 }
-// The demo also takes a newer Node.js of the machine.
+// The demo also accepts a newer system Node.js.
 const major = Number.parseInt(process.versions.node)
 if (withoutDevelopment ? major < 24 : major !== 24) {
   process.stderr.write(

@@ -1,5 +1,5 @@
-// Runs the suites, all of them even when one fails, and prints one line over them all at the end.
-// The exit code is 0 only when something ran and nothing failed.
+// Runs the selected suites, continuing after failures, and prints a one-line total at the end.
+// Exits with 0 only if at least one test passed and none failed.
 import { globSync, mkdirSync, readFileSync, rmSync } from 'node:fs'
 import { availableParallelism } from 'node:os'
 import { parseArgs } from 'node:util'
@@ -29,7 +29,7 @@ interface Outcome {
 
 type Findings = Omit<Outcome, 'suite' | 'seconds'>
 
-/** Where a suite's output goes, and whether the suite gives way to others. */
+/** A suite's output destination and CPU priority. */
 interface Place {
   readonly givesWay: boolean
   readonly onOutput: ((text: Buffer) => void) | undefined
@@ -41,13 +41,14 @@ const { values, positionals } = parseArgs({
 })
 const known: readonly string[] = [CHECKS, ...SUITES.map(({ name }) => name)]
 const unknown = positionals.filter((name) => !known.includes(name))
-if (unknown.length > 0) throw new Error(`no suite ${unknown.join(', ')}: there are ${known.join(', ')}`)
+if (unknown.length > 0)
+  throw new Error(`unknown suite ${unknown.join(', ')}: expected one of ${known.join(', ')}`)
 
 mkdirSync(RESULTS, { recursive: true })
 const outcomes: Outcome[] = []
 for (const stage of STAGES) {
   const [suites, beside] = [stage.suites.filter(isChosen), stage.beside.filter(isChosen)]
-  // One that is alone writes to the terminal itself. Of two, one tells what it has to say when it is over.
+  // A suite that runs alone inherits the terminal. Background suites buffer their output until they finish.
   const show = (text: Buffer): void => void process.stdout.write(text)
   const isAlone = suites.length === 0 || beside.length === 0
   const inFront: Place = { givesWay: false, onOutput: isAlone ? undefined : show }
@@ -61,7 +62,7 @@ function isChosen(name: SuiteName): boolean {
   return suite ? hasFiles(suite) : values.path === undefined
 }
 
-/** Without a path a suite without files is run all the same, to fail: something must have removed its tests. */
+/** Without a path filter, an empty suite still runs and fails, because its tests must have gone missing. */
 function hasFiles({ files }: VitestSuite): boolean {
   const path = values.path
   if (path === undefined) return true
@@ -87,7 +88,7 @@ async function runBeside(names: readonly SuiteName[]): Promise<void> {
   }
 }
 
-/** As many at a time as there are processors: each computes on one. */
+/** Runs one check per CPU at a time, because each is single-threaded. */
 async function runChecks({ givesWay, onOutput }: Place): Promise<Findings> {
   let tally = NOTHING
   const failures: Failure[] = []
@@ -101,7 +102,7 @@ async function runChecks({ givesWay, onOutput }: Place): Promise<Findings> {
       const verdict = `${check}: ${code === 0 ? 'passed' : 'FAILED'}\n`
       say(onOutput, Buffer.concat([Buffer.from(title(`make ${check}`)), ...said, Buffer.from(verdict)]))
       tally = add(tally, code === 0 ? { ...NOTHING, passed: 1 } : ONE_FAILURE)
-      if (code !== 0) failures.push({ test: `make ${check}`, reason: 'its output stands above' })
+      if (code !== 0) failures.push({ test: `make ${check}`, reason: 'see the output above' })
     }
   }
   await Promise.all(Array.from({ length: availableParallelism() }, work))
@@ -111,10 +112,10 @@ async function runChecks({ givesWay, onOutput }: Place): Promise<Findings> {
 async function runVitest({ name, prepare, limitMinutes }: VitestSuite, place: Place): Promise<Findings> {
   for (const script of prepare) {
     const command = `node ${script.join(' ')}`
-    say(place.onOutput, title(`${name} tests need: ${command}`))
+    say(place.onOutput, title(`preparing ${name} tests: ${command}`))
     const options = { ...place, limitMinutes: PREPARE_LIMIT_MINUTES }
     if ((await runCommand([process.execPath, ...script], options)) !== 0) {
-      const failure = { test: command, reason: 'its output stands above' }
+      const failure = { test: command, reason: 'see the output above' }
       return { tally: ONE_FAILURE, failures: [failure], times: [] }
     }
   }
@@ -138,7 +139,7 @@ function readReport(file: string): unknown {
   try {
     return JSON.parse(readFileSync(file, 'utf8'))
   } catch {
-    return undefined // vitest ended before it could report
+    return undefined // vitest exited before writing a report
   }
 }
 
@@ -161,7 +162,7 @@ function report(all: readonly Outcome[]): void {
     process.stdout.write(`${suite.padEnd(9)} ${summary(tally)} in ${seconds} s\n`)
   }
   if (all.length === 0)
-    process.stdout.write(`no test file of these suites has ${values.path ?? ''} in its path\n`)
+    process.stdout.write(`no test file in the selected suites matches ${values.path ?? ''}\n`)
   const total = all.map(({ tally }) => tally).reduce(add, NOTHING)
   process.exitCode = exitCode(total)
   process.stdout.write(`${summary(total)}\n`)

@@ -1,5 +1,5 @@
-// That the unit suite is cut off the network: each of these fails in its clean-up although it swallows the error, and
-// would pass, and so break the expectation, if the socket could be opened.
+// Checks that unit tests cannot use the network. Each case swallows the error but must still fail in afterEach; if the
+// socket could be opened, the case would pass and `it.fails` would report it.
 import { spawnSync } from 'node:child_process'
 import { createSocket } from 'node:dgram'
 import { request } from 'node:http'
@@ -10,25 +10,25 @@ function swallowing(attempt: () => unknown): void {
   try {
     attempt()
   } catch {
-    // as code with a retry does
+    // Swallow the error, as retrying code would.
   }
 }
 
 describe('a unit test fails when it', () => {
-  it.fails('connects', () => {
+  it.fails('connects a socket', () => {
     swallowing(() => connect(45_001, '127.0.0.1').on('error', () => undefined))
   })
 
-  it.fails('listens', () => {
+  it.fails('listens on a socket', () => {
     const server = createServer()
     swallowing(() => server.listen(0).unref())
   })
 
-  it.fails('fetches', async () => {
+  it.fails('calls fetch', async () => {
     await fetch('http://127.0.0.1:45001').catch(() => undefined)
   })
 
-  it.fails('makes a request', () => {
+  it.fails('sends an HTTP request', () => {
     swallowing(() => request('http://127.0.0.1:45001').on('error', () => undefined))
   })
 
@@ -38,6 +38,6 @@ describe('a unit test fails when it', () => {
   })
 })
 
-it('may start a program', () => {
+it('allows a unit test to spawn a process', () => {
   expect(spawnSync(process.execPath, ['--version']).status).toBe(0)
 })

@@ -1,4 +1,4 @@
-// Set-up of the unit suite: a test that opens a socket fails, even if the code under test swallows the error.
+// Setup of the unit suite: fails any test that opens a socket, even if the code under test swallows the error.
 import { Socket as Datagram } from 'node:dgram'
 import { Server, Socket } from 'node:net'
 import { afterEach } from 'vitest'
@@ -8,7 +8,7 @@ const attempts: string[] = []
 function refuse(what: string): () => never {
   return () => {
     const refusal = new Error(
-      `a unit test must not ${what}: name the file *.loopback.test.ts if a protocol is its subject`,
+      `a unit test must not ${what}: name the file *.loopback.test.ts if it tests a protocol`,
     )
     attempts.push(refusal.stack ?? refusal.message)
     throw refusal

@@ -1,4 +1,4 @@
-// Property tests draw the same cases in every run, so that a commit passes or fails by itself. SEED=7 draws others.
+// Fixes the property test seed so that results are reproducible. Set SEED, e.g. SEED=7, to generate other cases.
 import fc from 'fast-check'
 
 fc.configureGlobal({ seed: Number(process.env['SEED'] ?? 1) })

@@ -14,19 +14,19 @@ const report = {
   ],
 }
 
-it('the slowest tests of a report come first, with their files', () => {
+it('lists tests with their files, slowest first', () => {
   expect(describeSlowest(timesOfReport(report, '/checkout'))).toBe(
     '  61.0 s  b.test.ts: a pod trains\n   1.2 s  operator/a.test.ts: a hub starts\n',
   )
 })
 
-it('no more than ten tests are shown', () => {
+it('shows at most ten tests', () => {
   const tests = Array.from({ length: 12 }, (_, index) => ({ test: `test ${index}`, seconds: index }))
   const lines = describeSlowest(tests).trimEnd().split('\n')
   expect(lines).toHaveLength(10)
   expect(lines.at(-1)).toBe('   2.0 s  test 2')
 })
 
-it('a suite without a report has no times', () => {
+it('returns no durations if the report is missing', () => {
   expect(timesOfReport(undefined, '/checkout')).toEqual([])
 })

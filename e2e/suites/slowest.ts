@@ -1,4 +1,4 @@
-// Which tests took longest, over all suites: where to look when the whole run has become slow.
+// Lists the slowest tests across all suites.
 import { z } from 'zod'
 
 export interface TimedTest {
@@ -8,7 +8,7 @@ export interface TimedTest {
 
 const SHOWN = 10
 
-/** The part of vitest's JSON report that tells times. */
+/** The fields of vitest's JSON report that hold durations. */
 const Report = z.object({
   testResults: z.array(
     z.object({
@@ -18,7 +18,7 @@ const Report = z.object({
   ),
 })
 
-/** Every test of a report that ran. Empty when there is no report. */
+/** Returns the duration of every test that ran. Empty if the report is missing. */
 export function timesOfReport(report: unknown, folder: string): TimedTest[] {
   const files = Report.safeParse(report)
   if (!files.success) return []
@@ -31,7 +31,7 @@ export function timesOfReport(report: unknown, folder: string): TimedTest[] {
   )
 }
 
-/** The slowest tests as text, the slowest first. */
+/** Formats the slowest tests, slowest first. */
 export function describeSlowest(tests: readonly TimedTest[]): string {
   return tests
     .toSorted((a, b) => b.seconds - a.seconds)

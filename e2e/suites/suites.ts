@@ -1,4 +1,4 @@
-// The suites, what each needs beforehand, and in what order they run. The names are those of the vitest projects; "checks" are make
+// Defines the suites, their setup scripts and their order. Suite names match the vitest projects; "checks" are make
 // targets, each counted as one test.
 
 export const CHECKS = 'checks'
@@ -8,13 +8,13 @@ export type SuiteName = typeof CHECKS | VitestSuite['name']
 export interface VitestSuite {
   readonly name: 'unit' | 'loopback' | 'cluster' | 'story'
   readonly files: string
-  /** Scripts that make ready what the suite takes for granted. */
+  /** Setup scripts to run before the suite. */
   readonly prepare: readonly (readonly string[])[]
   readonly limitMinutes: number
 }
 
 const PYTHON = ['e2e/clients/main.ts']
-/** Loopback tests need it. It is fetched while others wait for clusters. */
+/** Only loopback tests need the broker, but it is downloaded earlier, while other suites wait for clusters. */
 const BROKER = ['e2e/broker/main.ts']
 const GPU_DRIVER = ['e2e/gpu/main.ts']
 const API_SERVER = ['e2e/cluster/main.ts', 'tools', '--for', 'apiserver']
@@ -38,13 +38,13 @@ export const SUITES: readonly VitestSuite[] = [
 
 interface Stage {
   readonly suites: readonly SuiteName[]
-  /** Run meanwhile, with what the others leave of the processors. */
+  /** Suites that run concurrently at a lower CPU priority. */
   readonly beside: readonly SuiteName[]
 }
 
 /**
- * Clusters wait most of the time, for what is lost to be missed. Checks and unit tests only compute, so they take that time. Loopback
- * tests do both, with time-outs of their own: they have the machine to themselves.
+ * Cluster and e2e tests mostly wait for timeouts, so the CPU-bound checks and unit tests run alongside them. Loopback
+ * tests need CPU and are timing-sensitive, so they run alone.
  */
 export const STAGES: readonly Stage[] = [
   { suites: ['cluster', 'story'], beside: [CHECKS, 'unit'] },

@@ -6,7 +6,7 @@ const file = (status: string, ...tests: string[]): object => ({
   assertionResults: tests.map((test) => ({ status: test })),
 })
 
-describe('the tally of a vitest report', () => {
+describe('tallyReport', () => {
   it.each([
     { name: 'counts tests', files: [file('passed', 'passed', 'passed')], code: 0, want: [2, 0, 0] },
     { name: 'counts failures', files: [file('failed', 'passed', 'failed')], code: 1, want: [1, 1, 0] },
@@ -16,7 +16,12 @@ describe('the tally of a vitest report', () => {
       code: 0,
       want: [1, 0, 3],
     },
-    { name: 'counts a file that did not load', files: [file('failed')], code: 1, want: [0, 1, 0] },
+    {
+      name: 'counts a file that failed to load as a failure',
+      files: [file('failed')],
+      code: 1,
+      want: [0, 1, 0],
+    },
     {
       name: 'counts a file whose hook failed after its tests had passed',
       files: [file('failed', 'passed')],
@@ -29,12 +34,12 @@ describe('the tally of a vitest report', () => {
     expect(tallyOfReport({ testResults: files }, code)).toEqual({ passed, failed, skipped })
   })
 
-  it('takes a missing report for a failure', () => {
+  it('counts a missing report as a failure', () => {
     expect(tallyOfReport(undefined, 0)).toEqual({ passed: 0, failed: 1, skipped: 0 })
   })
 })
 
-describe('the last line', () => {
+describe('summary line', () => {
   it.each([
     { tally: { passed: 12, failed: 0, skipped: 0 }, line: '12 passed, 0 failed', code: 0 },
     { tally: { passed: 12, failed: 1, skipped: 0 }, line: '12 passed, 1 failed', code: 1 },
@@ -45,7 +50,7 @@ describe('the last line', () => {
     expect(exitCode(tally)).toBe(code)
   })
 
-  it('sums over the suites', () => {
+  it('adds the tallies of several suites', () => {
     expect(add({ passed: 1, failed: 2, skipped: 3 }, { passed: 10, failed: 20, skipped: 30 })).toEqual({
       passed: 11,
       failed: 22,

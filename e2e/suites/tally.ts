@@ -1,5 +1,5 @@
-// Counts what the suites found. A file that does not load, an error outside any test, a crash and a suite in which
-// nothing ran are failures, so that the last line never says less than what went wrong.
+// Counts test results. A file that fails to load, an error outside any test, a crash and an empty run all count as
+// failures, so the summary never hides a problem.
 import { z } from 'zod'
 
 export interface Tally {
@@ -11,7 +11,7 @@ export interface Tally {
 export const NOTHING: Tally = { passed: 0, failed: 0, skipped: 0 }
 export const ONE_FAILURE: Tally = { ...NOTHING, failed: 1 }
 
-/** The part of vitest's JSON report that is counted. */
+/** The fields of vitest's JSON report that hold statuses. */
 const Report = z.object({
   testResults: z.array(
     z.object({ status: z.string(), assertionResults: z.array(z.object({ status: z.string() })) }),

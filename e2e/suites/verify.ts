@@ -1,5 +1,5 @@
-// verify.ts <name>: runs `make generate-<name>` in a copy of the checkout and fails when that changes a file there, so
-// a generated file that is not what its source says is found while the checkout, clean or not, stays as it is.
+// `verify.ts <name>` runs `make generate-<name>` in a copy of the checkout and fails if any file changes. This detects
+// stale generated files without modifying the working tree.
 import { execFileSync } from 'node:child_process'
 import { cpSync, mkdtempSync, rmSync, statSync, symlinkSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -45,12 +45,10 @@ function git(folder: string, ...commandLine: string[]): string {
 
 if (import.meta.main) {
   const [name] = process.argv.slice(2)
-  if (name === undefined) throw new Error('verify.ts <name>: which of the generate-<name> targets?')
+  if (name === undefined) throw new Error('usage: verify.ts <name>, where generate-<name> is a make target')
   const changed = changedByGenerating(name, process.cwd())
   if (changed !== '') {
-    process.stderr.write(
-      `${changed}\nGenerated files are not what their source says: run make generate-${name}\n`,
-    )
+    process.stderr.write(`${changed}\nGenerated files are out of date: run make generate-${name}\n`)
     process.exitCode = 1
   }
 }

@@ -18,14 +18,14 @@ import (
 	"github.com/secure-systems-lab/go-securesystemslib/dsse"
 )
 
-// As sigstore's adapter has it: the library makes the id from the public key.
+// Like sigstore's adapter, verifier has an empty key ID, so the library derives it from the public key.
 type verifier struct{ key ed25519.PublicKey }
 
 func (v verifier) KeyID() (string, error)   { return "", nil }
 func (v verifier) Public() crypto.PublicKey { return v.key }
 func (v verifier) Verify(_ context.Context, data, signature []byte) error {
 	if !ed25519.Verify(v.key, data, signature) {
-		return errors.New("the signature is not of this key")
+		return errors.New("signature does not match the key")
 	}
 	return nil
 }

@@ -25,8 +25,8 @@ const registrations = config.nodes.map(
     },
 )
 
-describe('the kind configuration', () => {
-  it('names the nodes as the topology does, with one control plane and no taint on it', () => {
+describe('kindConfig', () => {
+  it('uses the node names of the topology, with one untainted control plane', () => {
     expect(registrations.map(({ nodeRegistration }) => nodeRegistration.name)).toEqual(
       defaultTopology.nodes.map((node) => node.name),
     )
@@ -40,29 +40,29 @@ describe('the kind configuration', () => {
     expect(registrations[0]).toMatchObject({ kind: 'InitConfiguration', nodeRegistration: { taints: [] } })
   })
 
-  it('taints edge nodes from the start', () => {
+  it('taints edge nodes at registration', () => {
     expect(registrations[1]?.nodeRegistration.taints).toEqual([
       { key: 'node-role.kubernetes.io/edge', effect: 'NoSchedule' },
     ])
   })
 
-  it('shares no folder with this machine, and one file that the containers cannot write', () => {
+  it('mounts only the audit policy from the host, read-only', () => {
     expect(config.nodes.flatMap((node) => node.extraMounts ?? [])).toEqual([
       { hostPath: '/host/audit-policy.yaml', containerPath: expect.any(String) as string, readOnly: true },
     ])
   })
 
-  it("brings each agent's port to this machine's own address, where nobody else reaches it", () => {
+  it("publishes each agent's port on 127.0.0.1 only", () => {
     const mappings = config.nodes.slice(1).map((node) => node.extraPortMappings)
     expect(mappings).toEqual(Array(4).fill([{ containerPort: 8000, listenAddress: '127.0.0.1' }]))
   })
 
-  it("names no version of kubeadm's API, so that kind fits the patches to the node's Kubernetes", () => {
+  it('omits apiVersion from the kubeadm patches', () => {
     for (const patch of config.nodes.flatMap((node) => node.kubeadmConfigPatches))
       expect(parse(patch)).not.toHaveProperty('apiVersion')
   })
 
-  it('tells the API server to write the audit log that stories read', () => {
+  it('configures the audit log and the node monitor grace period', () => {
     const patch = parse(config.nodes[0]!.kubeadmConfigPatches[0]!) as object
     expect(patch).toMatchObject({
       kind: 'ClusterConfiguration',
@@ -72,8 +72,8 @@ describe('the kind configuration', () => {
   })
 })
 
-describe('a kind node', () => {
-  it('is the container that kind names by role and order', () => {
+describe('kind nodes', () => {
+  it('derives container names from role and index, as kind does', () => {
     expect([0, 1, 2, 3].map((index) => containerName('t', index))).toEqual([
       't-control-plane',
       't-worker',
@@ -82,7 +82,7 @@ describe('a kind node', () => {
     ])
   })
 
-  it('gets the labels that a kubelet may not give itself', () => {
+  it('includes the edge role label, which a kubelet may not set itself', () => {
     expect(labelArguments({ name: 'edge-a1', role: 'edge', zone: 'zone-a' })).toContain(
       'node-role.kubernetes.io/edge=',
     )

@@ -1,15 +1,15 @@
-// The kind cluster that has the same nodes, labels and taints as the netns one. Text only.
+// Renders a kind configuration with the same nodes, labels and taints as a netns cluster.
 import { stringify } from 'yaml'
 import { AGENT_PORT } from '../cluster.ts'
 import { nodeLabels, nodeTaints, type NodeTopology, type Topology } from '../topology.ts'
 
-/** Of the pinned release of kind, which vouches for these images alone; the same Kubernetes as in netns clusters. */
+/** The node image published for the pinned kind release. Same Kubernetes minor version as in netns clusters. */
 const nodeImage =
   'kindest/node:v1.34.11@sha256:44e222ee2132dab25ff87301682f89eb82c7880ea3a1bf543bfe9708fd08d67d'
 
 export interface KindSettings {
   readonly topology: Topology
-  /** File of this machine. */
+  /** Path on the host. */
   readonly auditPolicy: string
 }
 
@@ -36,7 +36,7 @@ function controlPlane(node: NodeTopology, topology: Topology, auditPolicy: strin
   }
 }
 
-/** Docker Desktop keeps the containers' addresses to itself: the agents answer on a port of this machine, too. */
+/** Publishes the agent's port on the host, because container IPs are unreachable under Docker Desktop. */
 function worker(node: NodeTopology): object {
   return {
     role: 'worker',
@@ -46,7 +46,7 @@ function worker(node: NodeTopology): object {
   }
 }
 
-/** Patches name no version of kubeadm's API: kind then fits `extraArgs` to the one that the node's Kubernetes wants. */
+/** Omits the kubeadm apiVersion, so that kind converts `extraArgs` to the format of the node's Kubernetes version. */
 function clusterPatch(topology: Topology): string {
   return stringify({
     kind: 'ClusterConfiguration',
@@ -73,12 +73,12 @@ function clusterPatch(topology: Topology): string {
   })
 }
 
-/** Gives the node its name and taints; without the explicit list kubeadm would taint the control plane. */
+/** Sets the node's name and taints. Without an explicit list, kubeadm would taint the control plane. */
 function registrationPatch(node: NodeTopology, kind: 'InitConfiguration' | 'JoinConfiguration'): string {
   return stringify({ kind, nodeRegistration: { name: node.name, taints: nodeTaints(node) } })
 }
 
-/** Labels that a kubelet may not give itself are set afterwards. */
+/** Arguments for `kubectl label`. Labels are set after registration, because a kubelet may not set its own role. */
 export function labelArguments(node: NodeTopology): string[] {
   return Object.entries(nodeLabels(node)).map(([key, value]) => `${key}=${value}`)
 }

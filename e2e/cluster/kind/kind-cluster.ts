@@ -1,5 +1,5 @@
-// A running kind cluster as stories see it: each node is a container. Files go in and out through Docker, never through
-// shared folders, so nothing on this machine comes to belong to the containers' root.
+// Cluster implementation for kind, where each node is a container. Files are copied through Docker instead of shared
+// directories, so no host file ends up owned by a container's root user.
 import path from 'node:path'
 import { archivedImage } from '../archived-image.ts'
 import { AGENT_PORT, type Cluster } from '../cluster.ts'
@@ -39,7 +39,7 @@ export class KindCluster implements Cluster {
     this.#nodes = nodes
   }
 
-  /** @param kindName by which kind knows the cluster */
+  /** @param kindName the cluster's name in kind */
   static async connect(name: string, kindName: string, nodes: readonly NodeTopology[]): Promise<KindCluster> {
     const found = nodes.map(async (node, index) => {
       const container = containerName(kindName, index)
@@ -74,7 +74,7 @@ export class KindCluster implements Cluster {
     return run('docker', ['exec', this.#node(node).container, ...command])
   }
 
-  /** Packets are dropped rather than the link taken down, which would lose the container's routes. */
+  /** Drops packets with iptables, because taking the link down would delete the container's routes. */
   async cutNode(node: string): Promise<void> {
     for (const [chain, direction] of cutRules) {
       const rule = [chain, direction, 'eth0', '--jump', 'DROP']
@@ -136,11 +136,11 @@ export class KindCluster implements Cluster {
     const found = this.#nodes.find((node) => node.node.name === name)
     if (found !== undefined) return found
     const known = this.#nodes.map((node) => node.node.name).join(', ')
-    throw new Error(`node "${name}": cluster "${this.name}" has ${known}`)
+    throw new Error(`unknown node "${name}": cluster "${this.name}" has ${known}`)
   }
 }
 
-/** kind names containers by role and order of the configuration. */
+/** Mirrors kind, which names containers by role and position in the configuration. */
 export function containerName(kindName: string, index: number): string {
   if (index === 0) return `${kindName}-control-plane`
   return index === 1 ? `${kindName}-worker` : `${kindName}-worker${String(index)}`

@@ -1,5 +1,5 @@
-// Clusters made by kind, on machines where a Docker engine answers. The same stories run on it, chosen by providers.ts.
-// No machine with Docker has run it: types and configuration are tested, the calls follow kind's and Docker's sources.
+// Cluster provider that uses kind and Docker. It runs the same e2e tests as netns; see providers.ts.
+// Never run against real Docker: only types and configuration are tested. The calls follow kind's and Docker's sources.
 import { mkdir, readFile, rm, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import type { Cluster, ClusterProvider, ClusterSettings } from '../cluster.ts'
@@ -21,7 +21,7 @@ export const kindProvider: ClusterProvider = {
 
   unavailable: async () => {
     const version = await tryRun('docker', ['info', '--format', '{{.ServerVersion}}'], { timeoutMs: 15_000 })
-    return version === undefined || version.trim() === '' ? 'no Docker engine answers' : undefined
+    return version === undefined || version.trim() === '' ? 'Docker is not running' : undefined
   },
 
   up: async (settings) => {
@@ -111,7 +111,7 @@ async function connect(name: string, nodes: readonly NodeTopology[]): Promise<Ki
     .map((_, index) => containerName(kindName(name), index))
     .find((container) => !listed.includes(container))
   if (absent !== undefined)
-    throw new Error(`cluster "${name}": its node container ${absent} is gone; take it down first`)
+    throw new Error(`cluster "${name}": node container ${absent} is missing; take the cluster down first`)
   return KindCluster.connect(name, kindName(name), nodes)
 }
 

@@ -9,7 +9,7 @@ const second = '40 29 0:40 / /sys/fs/cgroup/unified rw,relatime - cgroup2 cgroup
 const other = '41 29 0:41 / /proc rw - proc proc rw'
 
 describe('parseHierarchies', () => {
-  it('finds each hierarchy with its controllers, and no other mount', () => {
+  it('returns each cgroup hierarchy with its controllers and ignores other mounts', () => {
     const found = parseHierarchies([...first, second, other, ''].join('\n'))
     expect(found.map(({ folder, version }) => [folder, version])).toEqual([
       ['/sys/fs/cgroup/cpu', 1],
@@ -22,9 +22,9 @@ describe('parseHierarchies', () => {
 
 describe('hierarchiesInUse', () => {
   it.each([
-    { name: 'version 2 where it is alone', mounts: [second], want: [2] },
-    { name: 'version 1 alone where there are both', mounts: [second, ...first], want: [1, 1] },
-  ])('is $name', ({ mounts, want }) => {
+    { name: 'v2 on a v2-only host', mounts: [second], want: [2] },
+    { name: 'only v1 on a hybrid host', mounts: [second, ...first], want: [1, 1] },
+  ])('selects $name', ({ mounts, want }) => {
     const found = hierarchiesInUse(parseHierarchies(mounts.join('\n')))
     expect(found.map(({ version }) => version)).toEqual(want)
   })

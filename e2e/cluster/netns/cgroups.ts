@@ -1,10 +1,10 @@
-// A control group for each node, under one for the cluster, in every hierarchy the machine has (version 1) or in the
-// only one (version 2). All of a node's processes are somewhere below its group, which is how they are found again.
+// Manages one cgroup per node, nested under one per cluster, in every v1 hierarchy or in the unified v2 hierarchy. All
+// of a node's processes run under its cgroup, which is how cleanup finds them.
 import { access, mkdir, readFile, readdir, rmdir, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { waitFor } from '../wait.ts'
 
-/** Where kubelet and the container runtime themselves run, beside the pods' groups. */
+/** Cgroup for the kubelet and container runtime, a sibling of the pod cgroups. */
 export const systemGroup = 'system'
 
 interface Hierarchy {
@@ -26,7 +26,7 @@ export async function ensureNodeCgroup(cgroup: string): Promise<void> {
   }
 }
 
-/** Files to which a process writes its pid to become one of the node's. */
+/** The cgroup.procs files that a process writes its pid to in order to join the node's cgroup. */
 export async function systemProcsFiles(cgroup: string): Promise<string[]> {
   const marking = hierarchiesInUse(await hierarchies()).filter(
     (one) => one.version === 2 || one.controllers.includes('pids'),
@@ -36,20 +36,20 @@ export async function systemProcsFiles(cgroup: string): Promise<string[]> {
 
 /**
  * Limits the memory of the node's processes.
- * @returns the file to which a process writes its pid to come below the limit
+ * @returns the cgroup.procs file that a process must join to be subject to the limit
  */
 export async function limitMemory(cgroup: string, bytes: number): Promise<string> {
   const limiting = hierarchiesInUse(await hierarchies()).find(
     (one) => one.version === 2 || one.controllers.includes('memory'),
   )
-  if (!limiting) throw new Error('no hierarchy of control groups limits memory')
+  if (!limiting) throw new Error('no cgroup hierarchy has the memory controller')
   const folder = path.join(limiting.folder, cgroup, systemGroup)
   const file = limiting.version === 2 ? 'memory.max' : 'memory.limit_in_bytes'
   await writeFile(path.join(folder, file), String(bytes))
   return path.join(folder, 'cgroup.procs')
 }
 
-/** Pids of all processes in the group and below it. */
+/** Lists the pids in the cgroup and its descendants. */
 export async function processesIn(cgroup: string): Promise<number[]> {
   const found = new Set<number>()
   for (const hierarchy of await hierarchies()) {
@@ -61,9 +61,9 @@ export async function processesIn(cgroup: string): Promise<number[]> {
   return [...found]
 }
 
-/** Ends every process in the group and below it, whatever started them. */
+/** Kills every process in the cgroup and its descendants. */
 export async function killProcessesIn(cgroup: string): Promise<void> {
-  await waitFor({ what: `end of the processes in control group ${cgroup}`, timeoutMs: 30_000 }, async () => {
+  await waitFor({ what: `the processes in cgroup ${cgroup} to exit`, timeoutMs: 30_000 }, async () => {
     const pids = await processesIn(cgroup)
     for (const pid of pids) kill(pid)
     return pids.length === 0 ? true : undefined
@@ -74,13 +74,10 @@ export async function removeCgroup(cgroup: string): Promise<void> {
   for (const hierarchy of await hierarchies()) {
     const folders = await groupsBelow(path.join(hierarchy.folder, cgroup))
     for (const folder of folders.reverse()) {
-      await waitFor(
-        { what: `removal of control group ${folder}`, timeoutMs: 60_000, intervalMs: 50 },
-        async () => {
-          await rmdir(folder)
-          return true
-        },
-      )
+      await waitFor({ what: `removal of cgroup ${folder}`, timeoutMs: 60_000, intervalMs: 50 }, async () => {
+        await rmdir(folder)
+        return true
+      })
     }
   }
 }
@@ -95,7 +92,7 @@ async function hierarchies(): Promise<Hierarchy[]> {
   return parseHierarchies(await readFile('/proc/self/mountinfo', 'utf8'))
 }
 
-/** Every control group hierarchy in /proc/self/mountinfo. */
+/** Parses the cgroup hierarchies from /proc/self/mountinfo. */
 export function parseHierarchies(mountinfo: string): Hierarchy[] {
   return mountinfo.split('\n').flatMap((line): Hierarchy[] => {
     const [before = '', after = ''] = line.split(' - ')
@@ -106,13 +103,13 @@ export function parseHierarchies(mountinfo: string): Hierarchy[] {
   })
 }
 
-/** On a machine with both versions containers use the first; the runtime leaves groups in the second all the same. */
+/** On hybrid hosts, containers use v1, although the runtime also leaves cgroups in v2. */
 export function hierarchiesInUse(all: readonly Hierarchy[]): readonly Hierarchy[] {
   const first = all.filter((hierarchy) => hierarchy.version === 1)
   return first.length > 0 ? first : all
 }
 
-/** The group itself first, then what is below it, parents before children. */
+/** Lists the cgroup and its descendants, parents before children. */
 async function groupsBelow(folder: string): Promise<string[]> {
   const entries = await readdir(folder, { withFileTypes: true }).catch(() => undefined)
   if (entries === undefined) return []
@@ -122,7 +119,7 @@ async function groupsBelow(folder: string): Promise<string[]> {
   return [folder, ...below.flat()]
 }
 
-/** A new cpuset is empty and would let no process in. */
+/** A new cpuset is empty, so no process can join it until it has CPUs and memory nodes. */
 async function inheritCpuset(parent: string, folder: string): Promise<void> {
   for (const file of ['cpuset.cpus', 'cpuset.mems']) {
     await writeFile(path.join(folder, file), await readFile(path.join(parent, file), 'utf8'))

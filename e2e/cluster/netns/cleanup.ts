@@ -1,5 +1,5 @@
-// Takes a netns cluster away: by its records where there are any, and by its names where there are none, so that an
-// `up` that died at any point is cleaned up as well. Ends no process and removes no link that is not the cluster's.
+// Tears down a netns cluster. Finds resources by process record or by name, so it also cleans up after an `up` that
+// crashed at any point. Never touches processes or links that belong to anything else.
 import { access, readFile, readdir, readlink, rm } from 'node:fs/promises'
 import { recordNames, stopProcess } from '../process-record.ts'
 import type { Progress } from '../progress.ts'
@@ -12,14 +12,14 @@ export async function removeRemains(layout: NetnsLayout, progress: Progress): Pr
   const step = progress.begin(`taking down cluster "${layout.clusterName}"`)
   try {
     step.update('pods and nodes')
-    // All of a node's processes are in its control group, and its mounts are in a namespace that ends with them.
+    // Killing the cgroup stops all node processes; their mount namespaces disappear with them.
     await killProcessesIn(layout.cgroup)
-    // But for commands that a killed `up` was running on a node: those are in the node's mount namespace only.
+    // Commands that a killed `up` was running on a node are in its mount namespace, but not in its cgroup.
     for (const pid of await processesMounting(layout.folder)) killNow(pid)
     step.update('control plane')
     await stopControlPlane(layout)
     for (const name of await recordNames(layout.recordsFolder)) await stopProcess(layout.recordsFolder, name)
-    step.update('network and control groups')
+    step.update('network and cgroups')
     await removeNetwork(layout)
     await removeCgroup(layout.cgroup)
     step.update('files')
@@ -40,7 +40,7 @@ export interface Remains {
   readonly files: readonly string[]
 }
 
-/** What of the cluster is on the machine; every list is empty after `down`. */
+/** Lists the cluster's resources on the host. Every list is empty after `down`. */
 export async function remains(layout: NetnsLayout): Promise<Remains> {
   const network = await networkRemains(layout)
   return {
@@ -59,7 +59,7 @@ export async function remains(layout: NetnsLayout): Promise<Remains> {
   }
 }
 
-/** Processes that have the folder on their command line. */
+/** Finds processes whose command line contains the directory. */
 function processesNaming(folder: string): Promise<number[]> {
   return otherProcesses(async (pid) => {
     const commandLine = await readFile(`/proc/${pid}/cmdline`, 'utf8').catch(() => '')
@@ -67,7 +67,7 @@ function processesNaming(folder: string): Promise<number[]> {
   })
 }
 
-/** Processes in a mount namespace of their own that shows parts of the folder: whatever runs on one of its nodes. */
+/** Finds processes in another mount namespace that mounts part of the directory, i.e. processes on a node. */
 async function processesMounting(folder: string): Promise<number[]> {
   const ours = await readlink('/proc/self/ns/mnt')
   return otherProcesses(async (pid) => {
@@ -87,7 +87,7 @@ function killNow(pid: number): void {
   try {
     process.kill(pid, 'SIGKILL')
   } catch (error) {
-    // It may have ended by itself meanwhile.
+    // The process may already have exited.
     if ((error as NodeJS.ErrnoException).code !== 'ESRCH') throw error
   }
 }

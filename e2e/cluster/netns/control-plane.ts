@@ -1,5 +1,5 @@
-// The control plane of a netns cluster, on the machine itself. The API server listens on the nodes' network; etcd, the
-// controller manager and the scheduler on a loopback address that no pod can reach.
+// Runs a netns cluster's control plane on the host. The API server listens on the node network; etcd, the controller
+// manager and the scheduler listen on a loopback address that pods cannot reach.
 import { access, mkdir, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import type { AddressBlock } from '../addresses.ts'
@@ -21,7 +21,7 @@ export function apiServerUrl(block: AddressBlock): string {
   return `https://${block.gateway}:${String(apiServerPort)}`
 }
 
-/** Certificates and kubeconfigs of everything; they are made once and stay. */
+/** Creates the certificates and kubeconfigs of all components, once per cluster. */
 export async function ensureCredentials(
   layout: NetnsLayout,
   block: AddressBlock,
@@ -62,7 +62,7 @@ async function writeNodeCredentials(
     await access.writeFor(path.join(folder, 'kube-proxy.kubeconfig'), 'system:kube-proxy')
 }
 
-/** The configuration that follows from the layout; written at every start. */
+/** Writes the kubelet and kube-proxy configuration. Runs on every start. */
 export async function writeNodeConfigs(
   layout: NetnsLayout,
   block: AddressBlock,
@@ -131,7 +131,7 @@ function clusterApiServer(layout: NetnsLayout, block: AddressBlock, etcdUrl: str
       `--kubelet-certificate-authority=${file('ca.crt')}`,
       `--kubelet-client-certificate=${file('kubelet-client.crt')}`,
       `--kubelet-client-key=${file('kubelet-client.key')}`,
-      // Logs and exec reach a node by its address; its name resolves nowhere.
+      // Node names do not resolve, so logs and exec must use the node's IP.
       '--kubelet-preferred-address-types=InternalIP',
     ],
   })
@@ -143,7 +143,7 @@ function controllerManager(layout: NetnsLayout, block: AddressBlock, topology: T
     toolPath('kube-controller-manager'),
     ...client(layout, 'kube-controller-manager'),
     `--bind-address=${block.loopback}`,
-    // There is one; electing a leader would only write a lease every two seconds.
+    // With a single instance, leader election would only add a lease write every two seconds.
     '--leader-elect=false',
     '--use-service-account-credentials=true',
     `--service-account-private-key-file=${file('service-account.key')}`,

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# runc, but each container gets the node's Vulkan driver. The runtimes of GPU makers do the same with theirs.
+# runc wrapper that mounts the node's Vulkan driver into each container, as GPU vendors' runtimes do.
 set -euo pipefail
 driver=/srv/vulkan
 mount='{"destination":"/usr/share/vulkan/icd.d","type":"bind","source":"'$driver'","options":["rbind","ro"]}'

@@ -1,5 +1,5 @@
-// Every name and path of a netns cluster, derived from the checkout and the cluster's name alone: what was made can
-// be found again, and taken away, without any state of its own, and two checkouts never share a name.
+// Derives every name and path of a netns cluster from the checkout path and cluster name. Cleanup can therefore find
+// all resources without stored state, and names never collide between checkouts.
 import path from 'node:path'
 import { nodeAddress, podRange, type AddressBlock } from '../addresses.ts'
 import { checkoutDigest, clusterFolder } from '../paths.ts'
@@ -17,10 +17,10 @@ export interface NetnsLayout {
   readonly etcdFolder: string
   readonly nodesFolder: string
   readonly bridge: string
-  /** Host sides of the nodes' cables begin with this. */
+  /** Name prefix for the host side of each node's veth pair. */
   readonly cablePrefix: string
   readonly netnsPrefix: string
-  /** Name of the control group, at the root of each hierarchy, under which every node has its own. */
+  /** Name of the cluster's cgroup at the root of each hierarchy; the parent of the node cgroups. */
   readonly cgroup: string
 }
 
@@ -29,17 +29,17 @@ export interface NodeLayout {
   readonly netns: string
   readonly netnsPath: string
   readonly cable: string
-  /** The control group as kubelet names it, e.g. /tributary-0a1b2c3d/edge-a1. */
+  /** Cgroup path in the kubelet's format, e.g. /tributary-0a1b2c3d/edge-a1. */
   readonly cgroup: string
   readonly folder: string
-  /** Holds the folders that only this node sees in place of the machine's. */
+  /** Contains the node's private versions of `nodeLocalFolders`. */
   readonly privateRoot: string
   readonly configFolder: string
   readonly address: string
   readonly podRange: string
 }
 
-/** In place of these folders of the machine each node has its own, so that hostPath volumes are the node's. */
+/** Each node mounts a private directory over these host directories, so that hostPath volumes are per node. */
 export const nodeLocalFolders = ['/var', '/srv', '/run', '/mnt'] as const
 
 export function netnsLayout(clusterName: string): NetnsLayout {
@@ -86,13 +86,13 @@ export function nodeLayouts(
   })
 }
 
-/** Where this machine sees a folder of the node. */
+/** Maps a path on the node to the corresponding path on the host. */
 export function nodeLocalPath(node: NodeLayout, folder: string): string {
   const normal = path.posix.normalize(folder)
   const local = nodeLocalFolders.some((root) => normal.startsWith(`${root}/`))
   if (!local) {
     throw new Error(
-      `folder "${folder}": nodes share this machine's file system except for ${nodeLocalFolders.join(', ')}; name a folder below one of them`,
+      `path "${folder}" is shared with the host; use a path under one of ${nodeLocalFolders.join(', ')}`,
     )
   }
   return path.join(node.privateRoot, normal)

@@ -1,4 +1,4 @@
-// A running netns cluster as stories see it.
+// Cluster implementation for the netns provider.
 import { copyFile, mkdir, readFile } from 'node:fs/promises'
 import path from 'node:path'
 import { archivedImage, type ArchivedImage } from '../archived-image.ts'
@@ -68,7 +68,7 @@ export class NetnsCluster implements Cluster {
 
   async loadImage(archive: string, nodes = this.nodes.map((node) => node.name)): Promise<void> {
     const image = await archivedImage(archive)
-    // One after the other: unpacking is bound by the disk that all nodes share.
+    // Import sequentially, because unpacking is disk-bound and all nodes share one disk.
     for (const name of nodes) await importImage(this.#layout, this.#node(name), image)
   }
 
@@ -83,11 +83,11 @@ export class NetnsCluster implements Cluster {
     const found = this.#nodes.find((node) => node.node.name === name)
     if (found !== undefined) return found
     const known = this.#nodes.map((node) => node.node.name).join(', ')
-    throw new Error(`node "${name}": cluster "${this.name}" has ${known}`)
+    throw new Error(`unknown node "${name}": cluster "${this.name}" has ${known}`)
   }
 }
 
-/** The archive is read where it lies: the checkout's state is visible on every node. */
+/** Imports the archive without copying it, because the checkout's state directory is visible on every node. */
 export async function importImage(
   layout: NetnsLayout,
   node: NodeLayout,

@@ -1,5 +1,5 @@
-// The cluster's network: a bridge in the machine's own namespace, and a namespace with one cable for each node.
-// Edge nodes stand behind NAT: they reach out, their pods cannot be reached from outside but for hostPorts.
+// Sets up the cluster network: a bridge on the host, and a namespace with a veth pair for each node.
+// Edge pods are behind NAT: they can connect out, but are reachable only through hostPorts.
 import { readdir } from 'node:fs/promises'
 import { addressBlock, blockCount, leadsInto, type AddressBlock } from '../addresses.ts'
 import { run, tryRun } from '../run.ts'
@@ -11,8 +11,8 @@ interface Link {
 }
 
 /**
- * Makes the bridge and takes a block of addresses. Two clusters that start at once cannot take the same block: the
- * block's name becomes an alternative name of the bridge, and the kernel keeps those unique.
+ * Creates the bridge and claims an address block. Concurrent clusters cannot claim the same block, because the claim is
+ * an altname on the bridge and the kernel keeps altnames unique.
  */
 export async function ensureBridge(layout: NetnsLayout, wanted: number | undefined): Promise<AddressBlock> {
   const exists = (await listLinks()).some((link) => link.ifname === layout.bridge)
@@ -38,13 +38,13 @@ export async function ensureNodeNetwork(
     await run('ip', ['-n', node.netns, 'address', 'add', `${node.address}/24`, 'dev', 'eth0'])
     await run('ip', ['-n', node.netns, 'link', 'set', 'dev', 'eth0', 'up'])
     await run('nsenter', [`--net=${node.netnsPath}`, 'sh', '-c', 'echo 1 > /proc/sys/net/ipv4/ip_forward'])
-    // Last, because its presence says that everything before it was done.
+    // Add the default route last, because its presence marks the setup as complete.
     await run('ip', ['-n', node.netns, 'route', 'add', 'default', 'via', block.gateway])
   }
   await joinCable(node)
 }
 
-/** Pods of cloud nodes are reachable from this machine (the API server calls webhooks) and from other cloud nodes. */
+/** Routes cloud pod ranges from the host (the API server calls webhooks) and from the other cloud nodes. */
 export async function ensureCloudRoutes(nodes: readonly NodeLayout[]): Promise<void> {
   const cloud = nodes.filter((node) => node.node.role === 'cloud')
   for (const node of cloud) {
@@ -68,7 +68,7 @@ async function removeNodeNetwork(node: NodeLayout): Promise<void> {
   await tryRun('ip', ['netns', 'delete', node.netns])
 }
 
-/** What of the cluster's network exists, by name. */
+/** Lists the names of the cluster's existing links and namespaces. */
 export async function networkRemains(
   layout: NetnsLayout,
 ): Promise<{ links: string[]; namespaces: string[] }> {
@@ -90,7 +90,7 @@ export async function removeNetwork(layout: NetnsLayout): Promise<void> {
   await removeNamespaceFolder()
 }
 
-/** `ip netns add` mounts its folder onto itself, and nothing takes that away; it is busy while anyone uses it. */
+/** `ip netns add` bind-mounts /run/netns onto itself and never unmounts it. Unmounting fails while it is in use. */
 async function removeNamespaceFolder(): Promise<void> {
   const names = await readdir('/run/netns').catch(() => ['unknown'])
   if (names.length === 0) await tryRun('umount', ['/run/netns'])
@@ -117,7 +117,7 @@ async function takeBlock(layout: NetnsLayout, wanted: number | undefined): Promi
   }
   const ranges = candidates.map((block) => block.range).join(', ')
   throw new Error(
-    `no addresses for cluster "${layout.clusterName}": other interfaces or clusters hold ${ranges}; take one of them down`,
+    `no free address block for cluster "${layout.clusterName}": other interfaces or clusters use ${ranges}; take one of them down`,
   )
 }
 

@@ -8,15 +8,15 @@ import { containerdConfig, kubeletConfig, kubeProxyConfig, podNetwork } from './
 const block = addressBlock(2)
 const [cloud, edge] = nodeLayouts(netnsLayout('default'), defaultTopology.nodes, block)
 
-describe('the configuration of a node', () => {
-  it('puts the pods of an edge node behind its address, and those of a cloud node not', () => {
+describe('node configuration', () => {
+  it('masquerades pod traffic on edge nodes only', () => {
     const masquerades = [cloud!, edge!].map(
       (node) => (JSON.parse(podNetwork(node)) as { plugins: { ipMasq?: boolean }[] }).plugins[0]?.ipMasq,
     )
     expect(masquerades).toEqual([false, true])
   })
 
-  it('gives kubelet a control group of its own and lets nobody in without a name', () => {
+  it('gives the kubelet its own cgroup and disables anonymous access', () => {
     expect(parse(kubeletConfig(edge!, '/credentials'))).toMatchObject({
       cgroupRoot: edge!.cgroup,
       authentication: { anonymous: { enabled: false } },
@@ -26,14 +26,14 @@ describe('the configuration of a node', () => {
     })
   })
 
-  it('lets kube-proxy know its node', () => {
+  it('sets the node name and cluster CIDR for kube-proxy', () => {
     expect(parse(kubeProxyConfig(cloud!, block))).toMatchObject({
       hostnameOverride: 'cloud-1',
       clusterCIDR: block.range,
     })
   })
 
-  it('copies layers where the file systems cannot be stacked', () => {
+  it('configures containerd with the requested snapshotter', () => {
     expect(containerdConfig({ cniFolder: '/cni', snapshotter: 'native' })).toContain('snapshotter = "native"')
   })
 })

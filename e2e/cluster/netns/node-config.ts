@@ -1,11 +1,11 @@
-// The configuration files of a node's container runtime, pod network, kubelet and kube-proxy. Text only.
+// Renders a node's containerd, CNI, kubelet and kube-proxy configuration files.
 import { stringify } from 'yaml'
 import type { AddressBlock } from '../addresses.ts'
 import type { NodeLayout } from './layout.ts'
 
 export const sandboxImage = 'docker.io/tributary/pause:dev'
 export const containerdSocket = '/run/containerd/containerd.sock'
-/** Pods of this runtime handler get the Vulkan driver that lies in this folder of their node. */
+/** Pods with this runtime handler get the Vulkan driver from this directory on their node. */
 export const gpuRuntime = { handler: 'vulkan', driverFolder: '/srv/vulkan' }
 const cniPlugins = '/usr/lib/cni'
 
@@ -56,8 +56,8 @@ disabled_plugins = [
 }
 
 /**
- * Pods hang on the node by a cable each, not on a bridge: whatever one pod sends to another is routed, so that a
- * Service's answers find their way back through the node without bridge filtering.
+ * Uses point-to-point veths instead of a bridge. All pod-to-pod traffic is then routed, so Service replies pass back
+ * through the node's NAT without bridge netfilter.
  */
 export function podNetwork(node: NodeLayout): string {
   return JSON.stringify(
@@ -102,13 +102,13 @@ export function kubeletConfig(node: NodeLayout, credentialsFolder: string): stri
     failCgroupV1: false,
     failSwapOn: false,
     healthzPort: 0,
-    // There is no DNS; without this a pod would get the machine's.
+    // The cluster has no DNS. Without this, pods would inherit the host's resolver.
     resolvConf: '',
-    // Renewed every fifth of this, so that a silent node is seen soon.
+    // A short lease is renewed often, so an unresponsive node is detected quickly.
     nodeLeaseDurationSeconds: 20,
     nodeStatusUpdateFrequency: '5s',
     nodeStatusReportFrequency: '1m',
-    // Images come from no registry: one that is collected never returns. The disk is the machine's to watch.
+    // Disable image garbage collection, because there is no registry to pull a deleted image from.
     imageGCHighThresholdPercent: 100,
     imageGCLowThresholdPercent: 99,
     evictionHard: { 'memory.available': '50Mi', 'nodefs.available': '1%', 'imagefs.available': '1%' },
@@ -127,7 +127,7 @@ export function kubeProxyConfig(node: NodeLayout, block: AddressBlock): string {
     healthzBindAddress: `${node.address}:10256`,
     metricsBindAddress: '127.0.0.1:10249',
     iptables: { masqueradeAll: true },
-    // The connection table's size belongs to the machine, not to a namespace.
+    // Conntrack limits are host-wide and cannot be set from a namespace.
     conntrack: { maxPerCore: 0, min: 0, tcpEstablishedTimeout: '0s', tcpCloseWaitTimeout: '0s' },
   })
 }

@@ -1,5 +1,5 @@
-// The nodes as Kubernetes objects. They are made before the kubelets start, because a kubelet may not give itself the
-// edge role, and a pod must never see an edge node without its taint.
+// Creates the Node objects before the kubelets start, because a kubelet may not set the edge role label itself, and an
+// edge node must never be schedulable without its taint.
 import type { Cluster } from '../cluster.ts'
 import { nodeLabels, nodeTaints } from '../topology.ts'
 import { waitFor } from '../wait.ts'
@@ -32,12 +32,12 @@ interface NodeList {
 }
 
 export async function waitUntilReady(cluster: Cluster): Promise<void> {
-  await waitFor({ what: 'all nodes Ready', timeoutMs: 180_000, intervalMs: 1000 }, async () => {
+  await waitFor({ what: 'all nodes to be Ready', timeoutMs: 180_000, intervalMs: 1000 }, async () => {
     const list = JSON.parse(await cluster.kubectl(['get', 'nodes', '--output=json'])) as NodeList
     const trouble = cluster.nodes.flatMap(({ name }) => {
       const found = list.items.find((item) => item.metadata.name === name)
       const ready = found?.status.conditions?.find((condition) => condition.type === 'Ready')
-      return ready?.status === 'True' ? [] : [`${name}: ${ready?.message ?? 'not heard of'}`]
+      return ready?.status === 'True' ? [] : [`${name}: ${ready?.message ?? 'no status reported'}`]
     })
     if (trouble.length > 0) throw new Error(trouble.join('; '))
     return true

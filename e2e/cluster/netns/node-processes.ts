@@ -1,5 +1,5 @@
-// The processes of a node: a keeper that holds the node's mount namespace, the container runtime, kubelet and, on
-// cloud nodes, kube-proxy. All run in the node's network namespace, mount namespace and control group.
+// Manages a node's processes: a keeper that holds the mount namespace open, containerd, the kubelet and, on cloud
+// nodes, kube-proxy. All run in the node's network namespace, mount namespace and cgroup.
 import { mkdir, readFile, readlink, rm, stat, symlink } from 'node:fs/promises'
 import path from 'node:path'
 import { stateFolder } from '../paths.ts'
@@ -13,9 +13,9 @@ import { containerdSocket } from './node-config.ts'
 
 type Role = 'keeper' | 'containerd' | 'kubelet' | 'kube-proxy'
 
-// `sh -c <script> keeper <state folder> <private root> <folders…>`, in a fresh mount namespace. What it mounts is seen
-// by the node's processes only and goes with the last of them. The checkout may itself lie below a folder that is
-// replaced: its parts are held open and mounted from there, and its state stays visible at its place.
+// Runs as `sh -c <script> keeper <state dir> <private root> <dirs…>` in a new mount namespace, so only the node's
+// processes see its mounts. The checkout may be under a directory that is mounted over, so the script opens its sources
+// first, mounts from the file descriptors, and remounts the state directory at its original path.
 const keeperScript = `
 set -e
 exec 8<"$2" 9<"$1"
@@ -27,7 +27,7 @@ exec 8<&- 9<&-
 exec sleep infinity
 `
 
-// `sh -c <script> <count> <procs files…> <command…>`: joins the control groups, then becomes the command.
+// Runs as `sh -c <script> <count> <procs files…> <command…>`: joins the cgroups, then execs the command.
 const joinGroups = `
 n="$0"
 while [ "$n" -gt 0 ]; do echo $$ > "$1"; shift; n=$((n - 1)); done
@@ -37,7 +37,7 @@ exec "$@"
 export async function ensureKeeper(layout: NetnsLayout, node: NodeLayout): Promise<void> {
   const name = recordName(node, 'keeper')
   if ((await isRunning(layout.recordsFolder, name)) && (await isInNetns(layout, node))) return
-  // What ran under a lost keeper is of no use to a new one: its mounts are in another namespace.
+  // Processes started under a previous keeper are in the old mount namespace and cannot be reused.
   await killProcessesIn(node.cgroup)
   await ensureNodeCgroup(node.cgroup)
   await makePrivateRoot(node)
@@ -51,7 +51,7 @@ export async function ensureKeeper(layout: NetnsLayout, node: NodeLayout): Promi
       ...[stateFolder, node.privateRoot, ...nodeLocalFolders],
     ],
   })
-  // The namespace is ready when the keeper has become `sleep`.
+  // The namespace is ready once the keeper has exec'd `sleep`.
   await waitFor({ what: `mounts of node ${node.node.name}`, timeoutMs: 60_000, intervalMs: 20 }, async () => {
     const record = await readRecord(layout.recordsFolder, name)
     const command = await readFile(`/proc/${String(record?.pid)}/comm`, 'utf8')
@@ -93,7 +93,7 @@ export async function stopKubelet(layout: NetnsLayout, node: NodeLayout): Promis
   await stopProcess(layout.recordsFolder, recordName(node, 'kubelet'))
 }
 
-/** What of the node should run and does not. */
+/** Lists the node's required processes that are not running. */
 export async function missingProcesses(layout: NetnsLayout, node: NodeLayout): Promise<string[]> {
   const wanted: Role[] = [
     'keeper',
@@ -140,10 +140,10 @@ async function ensureInNode(
   })
 }
 
-/** Arguments of nsenter that lead into the node's namespaces. */
+/** Returns the nsenter arguments for entering the node's namespaces. */
 async function enter(layout: NetnsLayout, node: NodeLayout): Promise<string[]> {
   const keeper = await readRecord(layout.recordsFolder, recordName(node, 'keeper'))
-  if (keeper === undefined) throw new Error(`node ${node.node.name} does not run`)
+  if (keeper === undefined) throw new Error(`node ${node.node.name} is not running`)
   return [`--target=${String(keeper.pid)}`, '--mount', '--net', '--']
 }
 
@@ -160,7 +160,7 @@ async function isInNetns(layout: NetnsLayout, node: NodeLayout): Promise<boolean
 }
 
 async function makePrivateRoot(node: NodeLayout): Promise<void> {
-  // As after a boot of the node: what was below /run is gone.
+  // Clear /run, as a reboot would.
   await rm(path.join(node.privateRoot, 'run'), { recursive: true, force: true })
   for (const folder of [...nodeLocalFolders, '/var/lib', '/var/log', '/var/tmp', '/run/lock']) {
     await mkdir(path.join(node.privateRoot, folder), { recursive: true })

@@ -1,5 +1,5 @@
-// Real clusters on a Linux machine with root and no Docker: each node is a network namespace and a mount namespace with
-// its own container runtime and kubelet. Every step of `up` looks at what is there and does what is missing.
+// Cluster provider for Linux hosts with root and no Docker. Each node is a network and mount namespace with its own
+// container runtime and kubelet. Every step of `up` is idempotent.
 import { mkdir, statfs, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { pauseArchive } from '#e2e/images/pause.ts'
@@ -40,9 +40,9 @@ export const netnsProvider: ClusterProvider = {
 
   unavailable: async () => {
     if (process.platform !== 'linux') return `needs Linux; this is ${process.platform}`
-    if (process.getuid?.() !== 0) return 'needs root, to make network namespaces and control groups'
+    if (process.getuid?.() !== 0) return 'needs root to create network namespaces and cgroups'
     if ((await tryRun('unshare', ['--mount', '--net', 'true'])) === undefined) {
-      return 'this machine lets nobody make mount and network namespaces'
+      return 'creating mount and network namespaces is not permitted on this machine'
     }
     return undefined
   },
@@ -104,7 +104,9 @@ async function up(layout: NetnsLayout, settings: ClusterSettings): Promise<Clust
 async function ensureBlock(layout: NetnsLayout, topology: Topology): Promise<AddressBlock> {
   const state = await readState(layout)
   if (state !== undefined && JSON.stringify(state.topology) !== JSON.stringify(topology)) {
-    throw new Error(`cluster "${layout.clusterName}" was made with another topology; take it down first`)
+    throw new Error(
+      `cluster "${layout.clusterName}" was created with a different topology; take it down first`,
+    )
   }
   const block = await ensureBridge(layout, state?.block)
   await writeState(layout, { block: block.index, topology })
@@ -135,7 +137,7 @@ async function ensureSandboxImage(layout: NetnsLayout, node: NodeLayout): Promis
   await importImage(layout, node, await archivedImage(archive))
 }
 
-/** Overlay file systems do not stack on each other: where the checkout lies on one, layers are copied. */
+/** Overlayfs cannot be nested, so use the native (copying) snapshotter if the checkout is on overlayfs. */
 async function snapshotterFor(node: NodeLayout): Promise<'overlayfs' | 'native'> {
   const overlayMagic = 0x794c7630
   await mkdir(node.privateRoot, { recursive: true })

@@ -1,5 +1,4 @@
-// What a netns cluster must remember: its topology and which block of addresses it took. Everything else is named by
-// rule (layout.ts).
+// Persists a netns cluster's topology and address block. Everything else is derived in layout.ts.
 import { mkdir, readFile, rename, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { z } from 'zod'
