@@ -1,5 +1,5 @@
-// What may not be merged: unawaited promises, forgotten cases, functions and files too long to read, and clocks, random
-// numbers or environment variables read outside the entry files. Planted violations: e2e/architecture/lint.test.ts.
+// Rejects unawaited promises, non-exhaustive switches, overlong functions and files, and use of the clock, randomness
+// or environment variables outside entry files. The rules are tested in e2e/architecture/lint.test.ts.
 import comments from '@eslint-community/eslint-plugin-eslint-comments/configs'
 import js from '@eslint/js'
 import { defineConfig, globalIgnores } from 'eslint/config'
@@ -8,33 +8,33 @@ import { branchesRule } from './e2e/architecture/branches-rule.mjs'
 
 const ENVIRONMENT = {
   selector: "MemberExpression[object.name='process'][property.name='env']",
-  message: 'The environment is read in main.ts only; take the value as a parameter.',
+  message: 'Only main.ts may read the environment; pass the value as a parameter.',
 }
 const CLOCK = [
   {
     selector: "CallExpression[callee.object.name='Date'][callee.property.name='now']",
-    message: 'The clock is read in main.ts only; take the time, or a clock, as a parameter.',
+    message: 'Only main.ts may read the clock; pass the time or a clock as a parameter.',
   },
   {
     selector: "NewExpression[callee.name='Date'][arguments.length=0]",
-    message: 'The clock is read in main.ts only; take the time, or a clock, as a parameter.',
+    message: 'Only main.ts may read the clock; pass the time or a clock as a parameter.',
   },
 ]
 const RANDOMNESS = {
   selector: "CallExpression[callee.object.name='Math'][callee.property.name='random']",
-  message: 'Random numbers come from a generator that the caller passes in.',
+  message: 'Do not use Math.random(); pass a random number generator as a parameter.',
 }
 const MOCKED_MODULE = {
   selector: "CallExpression[callee.object.name='vi'][callee.property.name=/^(mock|doMock)$/]",
-  message: 'Test files share the modules of a process: take what is to be replaced as a parameter.',
+  message: 'Module mocks leak into other test files; inject the dependency as a parameter.',
 }
 const PURE = [
   {
     selector: ':function[async=true]',
-    message: 'A decision is a synchronous function of what was observed.',
+    message: 'decide.ts must be a synchronous function of the observed state.',
   },
-  { selector: 'AwaitExpression', message: 'A decision waits for nothing.' },
-  { selector: 'ThrowStatement', message: 'A decision returns trouble as data.' },
+  { selector: 'AwaitExpression', message: 'decide.ts must not await.' },
+  { selector: 'ThrowStatement', message: 'decide.ts must return errors as values.' },
 ]
 const PURE_GLOBALS = [
   'process',

@@ -1,5 +1,5 @@
-// The four suites, told apart by file name (docs: CONTRIBUTING.md). A unit test opens no socket; a loopback test speaks
-// to itself because a protocol is its subject; a cluster test has a real kube-apiserver; a story has a whole cluster.
+// The four suites, selected by file name (see CONTRIBUTING.md). Unit tests open no sockets; loopback tests exercise a
+// protocol on localhost; cluster tests use a real kube-apiserver; e2e tests use a full cluster.
 import { configDefaults, defineConfig } from 'vitest/config'
 import { SOFTWARE_GPU } from './e2e/gpu/environment.ts'
 import { COMPILED_ONCE } from './federation/process/testing/startable.ts'
@@ -12,7 +12,7 @@ const OTHER_SUITES = ['loopback', 'cluster', 'story'].flatMap(suffixed)
 const NEVER = [...configDefaults.exclude, '.tributary/**', 'dist/**']
 const SEEDED = './e2e/suites/seed.ts'
 
-/** A busy machine stands still for many seconds: a test that waits for something fails only when it does not come at all. */
+/** Generous poll timeout: a loaded machine can stall for many seconds, which must not fail a test. */
 const PATIENT = { timeout: seconds(90) }
 
 export default defineConfig({
@@ -25,9 +25,9 @@ export default defineConfig({
           exclude: [...NEVER, ...OTHER_SUITES],
           setupFiles: ['./e2e/suites/no-sockets.ts', SEEDED],
           env: { ...COMPILED_ONCE, ...SOFTWARE_GPU },
-          // Files that run one after the other share a process: loading the same modules anew for each took most of the time.
+          // Test files share a worker process, because reloading modules for each file dominated the run time.
           isolate: false,
-          // One for each processor: these tests only compute.
+          // One worker per CPU, because these tests are CPU-bound.
           maxWorkers: '100%',
           testTimeout: minutes(3),
           hookTimeout: minutes(3),
@@ -42,7 +42,7 @@ export default defineConfig({
           globalSetup: './e2e/suites/bundles.ts',
           setupFiles: [SEEDED],
           env: { ...COMPILED_ONCE, ...SOFTWARE_GPU },
-          // These tests wait for each other's processes more than they compute: one file a processor leaves it idle.
+          // These tests mostly wait for child processes, so one worker per CPU would leave the CPUs idle.
           maxWorkers: 3,
           sequence: { groupOrder: 1 },
           testTimeout: minutes(4),
@@ -66,7 +66,7 @@ export default defineConfig({
           name: 'story',
           include: suffixed('story'),
           exclude: NEVER,
-          // Each has a cluster of its own, or none, and waits for it most of the time.
+          // No two files share a cluster, and they spend most of their time waiting.
           maxWorkers: 2,
           sequence: { groupOrder: 2 },
           testTimeout: minutes(20),
