@@ -22,10 +22,7 @@ export function timeAfter({ schedule, timeZone }: CronRule, unixMs: number): num
   return cron.nextRun(new Date(unixMs))?.getTime()
 }
 
-/**
- * A CronJob counts intervals from its last run. Without a last run, count from Monday 2024-01-01 00:00 in the time
- * zone.
- */
+/** Unlike a CronJob, there is no last run to count from, so count from Monday 2024-01-01 00:00 local time. */
 function intervalAfter({ schedule, timeZone }: CronRule, unixMs: number): number {
   const intervalMs = parseSeconds(schedule.slice(EVERY.length)) * 1000
   const originMs = timeAfter({ schedule: '@yearly', timeZone }, Date.UTC(2023, 6)) ?? 0

@@ -17,10 +17,7 @@ const isHub = isOf('hub')
 const isServing = isOf('agent')
 const isFetching = isOf('agent-fetcher')
 
-/**
- * Cache transform that keeps the hub's pod and unhealthy agent pods. Drops healthy agents, to save memory, and
- * terminating ones.
- */
+/** Caches only the hub's pod and unhealthy, non-terminating agent pods. Healthy agents would waste memory. */
 export function tellingPod(pod: Pod): Pod | undefined {
   if (isHub(pod)) return smallPod(pod)
   if (pod.metadata.deletionTimestamp !== undefined) return undefined

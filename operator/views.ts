@@ -10,10 +10,7 @@ import type { DataProfile, EdgeControllerView, NodeView, Observed, PodView } fro
 import { once } from './once.ts'
 import type { CustomResource, DeviceProfileResource, FederatedRoundResource } from './resources.ts'
 
-/**
- * Trims a custom resource for the cache. The spec keeps its identity within a generation, so memoized results stay
- * valid.
- */
+/** Trims a custom resource for the cache. Reuses the spec within a generation, so that memoization works. */
 export function smallResource<T extends CustomResource<unknown, unknown>>(resource: T, known?: T): T {
   const isSame = known !== undefined && known.metadata.generation === resource.metadata.generation
   return { ...withoutManagedFields(resource), ...(isSame && { spec: known.spec }) }

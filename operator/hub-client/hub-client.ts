@@ -36,10 +36,7 @@ export interface HubClient {
   /** No-op if the hub already has this plan. */
   applyCampaign(plan: CampaignPlan): Promise<void>
   getCampaign(uid: string): Promise<CampaignState>
-  /**
-   * Returns the hub's completion record: empty if there is none, undefined if the hub keeps no records (older release,
-   * simulation).
-   */
+  /** The hub's completion record: empty if none, undefined if unsupported (older release, simulation). */
   getCompletion(identity: CampaignIdentity): Promise<string | undefined>
   /** @param options.orphaned the FederatedRound vanished without a deletion, so the hub keeps the completion record */
   deleteCampaign(uid: string, options: { orphaned: boolean }): Promise<void>

@@ -71,10 +71,7 @@ export function createEventRecorder(options: EventRecorderOptions): EventRecorde
 class Recorder implements EventRecorder {
   readonly #options: EventRecorderOptions
   readonly #pending = new Map<string, Occurrence>()
-  /**
-   * Events being written or recently written, with a function to cancel the timer. Repeats wait for the interval to
-   * end.
-   */
+  /** Timer cancel functions of Events in flight or just written. Repeats wait for the interval to end. */
   readonly #resting = new Map<string, () => void>()
   readonly #maxPending: number
   readonly #writes = new SerialQueue()

@@ -19,10 +19,7 @@ export function isHeldBy(lease: Lease, identity: string): boolean {
   return holderOf(lease) === identity
 }
 
-/**
- * Builds the lease for a new holder. Keeps the resourceVersion of `current`, so that the write fails if another
- * candidate was first.
- */
+/** Keeps the resourceVersion of `current`, so that the write fails if another candidate was first. */
 export function acquired(ref: ObjectRef, current: Lease | undefined, claim: Claim): Lease {
   const now = microTime(claim.nowMs)
   return {

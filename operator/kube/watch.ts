@@ -24,9 +24,7 @@ export interface WatchTiming extends ListAgeLimits {
   pageSize: number
   /** The server closes each stream after this long, sending a bookmark just before, and we reopen it. */
   serverTimeoutSeconds: number
-  /**
-   * Timeout for a stream without data. Must exceed serverTimeoutSeconds, or watches of idle resources would time out.
-   */
+  /** Must exceed serverTimeoutSeconds, or watches of idle resources would time out. */
   idleTimeoutMs: number
   backOffMinMs: number
   backOffMaxMs: number
@@ -240,10 +238,7 @@ function isAborted(signal: AbortSignal): boolean {
   return signal.aborted
 }
 
-/**
- * Backs off on consecutive failures. Only a healthy watch resets it, because lists may succeed while watches keep
- * failing.
- */
+/** Only a healthy watch resets this backoff, because lists may succeed while watches keep failing. */
 class Patience {
   readonly #timing: WatchTiming
   readonly #backoff: Backoff
