@@ -1,5 +1,5 @@
-// Counts that a node had for a version before its retry began. They are subtracted, because agents of release 0.2.0 never reset their
-// counts, and newer ones report the old counts until they receive the new attempt. Pure.
+// Baselines are a node's counts for a version from before its retry. They are subtracted because 0.2.0 agents never
+// reset their counts, and newer agents report the old counts until they receive the new attempt. Pure.
 import { z } from 'zod'
 import type { Count } from './share.ts'
 
@@ -9,7 +9,7 @@ export type MetricCount = z.infer<typeof MetricCount>
 export const Baselines = z.array(z.object({ node: z.string(), counts: z.array(MetricCount) }))
 export type Baselines = z.infer<typeof Baselines>
 
-/** Counts only grow, unless the agent has reset them. */
+/** Whether the count continues from the baseline. Counts only decrease when the agent resets them. */
 function isContinued(count: Count, baseline: Count): boolean {
   return count.bad >= baseline.bad && count.total - count.bad >= baseline.total - baseline.bad
 }
@@ -20,8 +20,8 @@ export function subtractBaseline(count: Count | undefined, baseline: Count | und
 }
 
 /**
- * Drops the baselines of counts that were reset, and adds those of nodes that now receive the version.
- * @param countsOn undefined for a node that has not reported to this process
+ * Drops baselines whose counts were reset, and adds baselines for nodes that are about to receive the version.
+ * @param countsOn returns undefined for a node that has not reported to this process
  */
 export function updateBaselines(
   before: Baselines,

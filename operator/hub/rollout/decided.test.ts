@@ -17,7 +17,7 @@ const CONNECTED = {
   failedVersion: 0,
 }
 
-/** Both nodes have version 1; the agent of `old` is of an older release. */
+/** Both nodes serve version 1. Node `old` runs an older agent release. */
 function decide(rollout: object, progress: Progress, changes: object = {}): Decided {
   const rules = rulesOf({ rollout: JSON.stringify(rollout), steps: [], heldNodes: [] })
   const nodes = ['new', 'old'].map((name) => ({ ...CONNECTED, name, version: 1, ...changes }))
@@ -28,61 +28,66 @@ function decide(rollout: object, progress: Progress, changes: object = {}): Deci
 }
 
 const CASES = [
-  { what: 'no rules', rollout: {}, hear: ['new', 'old'], reason: 'RollingOut' },
+  { what: 'no restrictions', rollout: {}, hear: ['new', 'old'], reason: 'RollingOut' },
   { what: 'an open window', rollout: { windows: [AT_NOON] }, hear: ['new', 'old'], reason: 'RollingOut' },
   { what: 'a closed window', rollout: { windows: [AT_NIGHT] }, hear: ['new'], reason: 'WaitingForWindow' },
   {
-    what: 'a misspelt time zone',
+    what: 'a misspelled time zone',
     rollout: { windows: [{ ...AT_NOON, timeZone: 'Europe/Viena' }] },
     hear: [],
     reason: 'WaitingForWindow',
   },
   {
-    what: 'a window on 30 February',
+    what: 'a window on February 30',
     rollout: { windows: [{ ...AT_NOON, schedule: '0 2 30 2 *' }] },
     hear: [],
     reason: 'WaitingForWindow',
   },
-  { what: 'owners who confirm', rollout: { requireConfirmation: true }, hear: ['new'], reason: 'RollingOut' },
-  { what: 'one at a time', rollout: { concurrency: 1 }, hear: ['new'], reason: 'RollingOut' },
-  { what: 'a pause', rollout: { paused: true }, hear: [], reason: 'Paused' },
+  {
+    what: 'confirmation required',
+    rollout: { requireConfirmation: true },
+    hear: ['new'],
+    reason: 'RollingOut',
+  },
+  { what: 'concurrency 1', rollout: { concurrency: 1 }, hear: ['new'], reason: 'RollingOut' },
+  { what: 'a paused rollout', rollout: { paused: true }, hear: [], reason: 'Paused' },
 ]
 
 describe.each(CASES)('with $what', ({ rollout, hear, reason }) => {
-  it(`a new version is told to [${hear.join()}]`, () => {
+  it(`sends a new version to [${hear.join()}]`, () => {
     const { told, state } = decide(rollout, { stable: 1, refused: [] })
     expect([[...told], state.reason]).toEqual([hear, reason])
   })
 
   it.each([
-    { how: 'the version of the fleet', pin: {}, stable: 2 },
-    { how: 'a pinned one', pin: { version: 2 }, stable: 1 },
-  ])('so is $how', ({ pin, stable }) => {
+    { how: 'the stable version', pin: {}, stable: 2 },
+    { how: 'a pinned version', pin: { version: 2 }, stable: 1 },
+  ])('applies the same restrictions when nodes catch up to $how', ({ pin, stable }) => {
     const decided = decide({ ...rollout, ...pin }, { stable, refused: [] })
     const moving = ['new', 'old'].filter((node) => !isKept(decided, node))
     expect([moving, decided.state.reason]).toEqual([hear, reason])
   })
 
-  it('nobody keeps a version that the fleet gave back', () => {
+  it('moves all nodes off a rejected version', () => {
     const refused = [{ version: 1, reason: 'GateFailed', message: '', atMs: 0 }]
     const decided = decide(rollout, { stable: 2, refused })
     expect([isKept(decided, 'old'), handlingOf(decided, 'new')]).toEqual([false, undefined])
   })
 })
 
-it('a node that catches up waits for its window and its owner', () => {
+it('applies windows and confirmation to a node that catches up to the stable version', () => {
   const decided = decide({ windows: [AT_NIGHT], requireConfirmation: true }, { stable: 2, refused: [] })
   const switchTime = { opensMs: Date.UTC(2026, 5, 2, 2) }
   expect(handlingOf(decided, 'new')).toMatchObject({ switchTime, confirm: true })
 })
 
-it('names the agents that can take no confirmation', () => {
+it('lists agents that are too old to support confirmation', () => {
   const { state } = decide({ requireConfirmation: true }, { stable: 1, refused: [] }, { name: 'old' })
   expect(state.reason).toBe('AwaitingConfirmation')
-  expect(state.message).toContain('upgrade the agents of old')
+  expect(state.message).toContain('upgrade the agents on old')
 })
 
-it('a silent node is not told of a new version', () => {
+it('does not send a new version to a disconnected node', () => {
   const { plan, told } = decide({}, { stable: 1, refused: [] }, { isConnected: false })
   expect([plan.chosen.size, told.size]).toEqual([2, 0])
 })

@@ -1,4 +1,4 @@
-// What follows from a plan for the nodes: who hears of a version now, and whom that concerns.
+// Turns a plan into a per-node decision: which nodes are sent a version now, and which nodes need an update.
 import type { RolloutState } from '#federation/wire/generated/tributary.ts'
 import type { FleetView } from './fleet-view.ts'
 import type { Plan } from './plan.ts'
@@ -13,11 +13,11 @@ import type { Handling } from './wish.ts'
 export interface Decided {
   readonly rules: Rules
   readonly plan: Plan
-  /** Of the candidate. */
+  /** Nodes that are sent the candidate. */
   readonly told: ReadonlySet<string>
-  /** Nodes below the stable version, as after a pin or a time offline. They wait for windows and owners like all others. */
+  /** Nodes below the stable version, e.g. after a pin or an outage. Windows and confirmations apply to them too. */
   readonly behind: ReadonlySet<string>
-  /** Those of them that are told of it. The others keep what they have. */
+  /** The subset of `behind` that is sent the stable version now. The rest keep their current version. */
   readonly catchingUp: ReadonlySet<string>
   readonly switchTime: SwitchTime | undefined
   readonly state: RolloutState
@@ -33,7 +33,7 @@ export interface Seen {
 export function decidedBy(rules: Rules, plan: Plan, { nodes, fleet, nowMs, versions }: Seen): Decided {
   const { candidate, stable } = plan.progress
   const switchTime = rules.windowProblem === undefined ? windowAt(rules.windows, nowMs) : undefined
-  // An agent that is told of no window switches at once.
+  // An agent that is sent no window switches immediately, so send no version if no window will ever open.
   const neverOpens = rules.windows.length > 0 && switchTime === undefined
   const isWindowOpen = !neverOpens && (switchTime?.opensMs ?? nowMs) <= nowMs
   const telling = (version: number, count: number): Telling => ({
@@ -52,8 +52,8 @@ export function decidedBy(rules: Rules, plan: Plan, { nodes, fleet, nowMs, versi
 }
 
 /**
- * A disconnected node receives the candidate when it is back and still has its place: the hub first persists whom it notifies.
- * A node that may still report a failure of an earlier attempt first gets the stable version, which clears that failure.
+ * Returns the chosen nodes that can be sent the candidate. Disconnected nodes wait until they reconnect, because the
+ * hub persists the notified nodes first. A node with a stale failure first gets the stable version, which clears it.
  */
 function inReach({ chosen, progress: { candidate } }: Plan, nodes: readonly FleetNode[]): FleetNode[] {
   const isReachable = (node: FleetNode): boolean => {
@@ -65,13 +65,13 @@ function inReach({ chosen, progress: { candidate } }: Plan, nodes: readonly Flee
   return nodes.filter((node) => chosen.has(node.name) && isReachable(node))
 }
 
-/** A node without a version takes one at once, and so does a node with a rejected one. */
+/** Nodes with no version or a rejected one do not count as behind: they switch immediately. */
 function isBehind(node: FleetNode, { progress }: Plan): boolean {
   const version = installedOn(node)
   return version > 0 && version < progress.stable && !isRefused(progress, version)
 }
 
-/** Whether the node keeps the version that it has: a label holds it, or its turn has not come. */
+/** Whether the node keeps its current version, because it has the hold label or is still waiting for its turn. */
 export function isKept({ rules, behind, catchingUp }: Decided, node: string): boolean {
   return rules.heldNodes.has(node) || (behind.has(node) && !catchingUp.has(node))
 }
@@ -94,11 +94,11 @@ export function handlingOf(decided: Decided, node: string): Handling | undefined
   }
   const counting = { slowerThanSeconds, comparedPercent: 0, shadowPercent: 0 }
   if (decided.catchingUp.has(node)) return { ...counting, switchTime, confirm }
-  // The others count for the comparison with the version before.
+  // The remaining nodes report counts so that gates can compare against the stable version.
   return rules.wanted.gates.length > 0 ? { ...counting, switchTime: undefined, confirm: false } : undefined
 }
 
-/** Nodes that may have to be told something else than after the last look. */
+/** Returns the nodes whose desired state may have changed since the previous decision. */
 export function nodesConcerned(
   before: Decided | undefined,
   now: Decided,

@@ -12,7 +12,7 @@ const desired = (hub: TestHub): string => hub.plan.servingNodes.map((node) => hu
 const given = (hub: TestHub, version: number) =>
   hub.plan.servingNodes.filter((node) => hub.desired(node) === version)
 
-/** All agents load their desired version. */
+/** Makes every agent load its desired version. */
 async function follow(hub: TestHub, afterSeconds = 0) {
   await hub.decide(afterSeconds)
   await hub.decide()
@@ -20,7 +20,7 @@ async function follow(hub: TestHub, afterSeconds = 0) {
   return hub.decide()
 }
 
-/** Version 1 serves everywhere, and the first step was just given version 2. */
+/** Starts with version 1 on all nodes and version 2 just sent to the nodes of the first step. */
 async function start(spec: object = {}, nodes = NODES) {
   const hub = new TestHub(nodes, { steps: STEPS, ...spec })
   hub.publish()
@@ -31,21 +31,24 @@ async function start(spec: object = {}, nodes = NODES) {
   return { hub, edit, canary: given(hub, 2)[0] ?? '' }
 }
 
-describe('evidence', () => {
+describe('canary failures', () => {
   it.each([
     ...['ModelUnusable', 'ModelSetAside', 'ModelFailing'].map((reason) => ({ reason, refused: [2] })),
     ...['AgentSilent', 'DownloadFailed', 'DiskUnusable', 'InternalError', 'ManifestUntrusted', 'Unheard'].map(
       (reason) => ({ reason, refused: [] }),
     ),
-  ])('$reason on the canary rejects $refused, and the message names both', async ({ reason, refused }) => {
-    const { hub, canary } = await start()
-    hub.report(canary, { version: 1, failure: { reason, version: 2 } })
-    const state = await hub.decide()
-    expect(state.refused).toEqual(refused)
-    expect(state.message).toMatch(new RegExp(`${canary}(: | \\()${reason}`))
-  })
+  ])(
+    'rejects versions $refused when the canary reports $reason, and names node and reason',
+    async ({ reason, refused }) => {
+      const { hub, canary } = await start()
+      hub.report(canary, { version: 1, failure: { reason, version: 2 } })
+      const state = await hub.decide()
+      expect(state.refused).toEqual(refused)
+      expect(state.message).toMatch(new RegExp(`${canary}(: | \\()${reason}`))
+    },
+  )
 
-  it('a failure of one version rejects no other, and skipped versions do not start', async () => {
+  it('rejects only the version that failed and does not start skipped versions', async () => {
     const { hub, canary } = await start()
     for (const version of [3, 4]) hub.publish(version)
     hub.report(canary, { version: 1, failure: { reason: 'ModelUnusable', version: 2 } })
@@ -58,7 +61,7 @@ describe('evidence', () => {
     expect(await hub.decide()).toMatchObject({ candidate: 0, refused: [2, 4], waiting: [] })
   })
 
-  it('a restart of the hub does not lower the number of tolerated failures', async () => {
+  it('tolerates the same number of failures after a hub restart', async () => {
     const { hub } = await start({
       steps: [{ nodes: 4, minReadySeconds: 600 }],
       maxFailedNodes: '25%',
@@ -70,14 +73,14 @@ describe('evidence', () => {
     expect(await hub.decide()).toMatchObject({ candidate: 2, refused: [] })
   })
 
-  it('a node with a full disk is tolerated like a failed one', async () => {
+  it('counts a node with a full disk against maxFailedNodes', async () => {
     const { hub } = await start({ steps: [ALL], maxFailedNodes: 1 })
     for (const node of NODES.slice(1)) hub.report(node, { version: 2 })
     hub.report('a', { version: 1, failure: { reason: 'DiskUnusable', version: 2 } })
     expect(await hub.decide()).toMatchObject({ stable: 2, reason: 'AgentsFailing' })
   })
 
-  it('a step waits when 9 of 10 canaries vanish, also after a restart, until it is promoted', async () => {
+  it('blocks a step that lost 9 of 10 canaries, even across a restart, until it is promoted', async () => {
     const nodes = Array.from({ length: 100 }, (_, index) => `n${index}`)
     const { hub, edit } = await start({ steps: [{ nodes: 10, minReadySeconds: 600 }, ALL] }, nodes)
     await follow(hub)
@@ -98,7 +101,7 @@ describe('evidence', () => {
     expect(await hub.decide()).toMatchObject({ stable: 2 })
   })
 
-  it('a canary that leaves after its soak does not hold the step', async () => {
+  it('advances when a canary disconnects after its soak time', async () => {
     const { hub, canary } = await start({ steps: [{ nodes: 2, minReadySeconds: 600 }, ALL] })
     await follow(hub)
     hub.nowMs += 600_000
@@ -110,9 +113,9 @@ describe('evidence', () => {
 
 it.each([
   { what: 'removing the first step', steps: STEPS.slice(1), step: 1 },
-  { what: 'adding a step in front', steps: [{ nodes: 1, minReadySeconds: 3600 }, ...STEPS], step: 1 },
+  { what: 'prepending a step', steps: [{ nodes: 1, minReadySeconds: 3600 }, ...STEPS], step: 1 },
   { what: 'changing a later step', steps: [...STEPS.slice(0, 2), { nodes: 4 }], step: 2 },
-])('$what skips no soak, also if the hub is down meanwhile', async ({ steps, step }) => {
+])('skips no soak time after $what while the hub is down', async ({ steps, step }) => {
   const { hub, edit } = await start()
   await follow(hub)
   expect(await follow(hub, 600)).toMatchObject({ step: 2, reason: 'Soaking' })
@@ -121,8 +124,8 @@ it.each([
   expect(await follow(hub, 60)).toMatchObject({ step, chosen: 2, reason: 'Soaking' })
 })
 
-describe('requests', () => {
-  it('a skipped version is reported as lost, without advice to promote it again', async () => {
+describe('spec.rollout requests', () => {
+  it('reports a skipped version as lost and does not suggest promoting it again', async () => {
     const { hub, edit } = await start()
     edit({ promote: { version: 3 } })
     await hub.decider.restore({ stable: 2, refused: [3], skipped: [3] })
@@ -134,7 +137,7 @@ describe('requests', () => {
     { stable: 1, warnings: [expect.stringContaining('not repeated after the hub was restored')] },
     { stable: 2, warnings: [] },
   ])(
-    'a promote of version 2 after a restore to $stable warns only if it is unfulfilled',
+    'warns about a promote of version 2 only if a restore (to version $stable) left it unfulfilled',
     async ({ stable, warnings }) => {
       const { hub, edit } = await start()
       edit({ promote: { version: 2 } })
@@ -143,7 +146,7 @@ describe('requests', () => {
     },
   )
 
-  it('abort rolls the canary back, and does not hit the next version', async () => {
+  it('rolls back the canary on abort without affecting the next version', async () => {
     const { hub, edit } = await start()
     await follow(hub)
     edit({ abort: { version: 2 } })
@@ -153,7 +156,7 @@ describe('requests', () => {
     expect(await follow(hub)).toMatchObject({ candidate: 3, reason: 'Soaking', warnings: [] })
   })
 
-  it('reject rolls the fleet back to the previous stable version, not to a skipped one', async () => {
+  it('rolls back to the previous stable version on reject, not to a skipped one', async () => {
     const { hub, edit } = await start({ steps: [ALL] })
     for (const version of [3, 4]) hub.publish(version)
     await follow(hub)
@@ -166,7 +169,7 @@ describe('requests', () => {
     expect(await follow(hub)).toMatchObject({ stable: 3, reason: 'AllAgentsUpdated' })
   })
 
-  it('retry ignores old failures, happens once, and again with another id', async () => {
+  it('ignores earlier failures on retry, and retries once per id', async () => {
     const { hub, edit, canary } = await start()
     const fail = () => hub.report(canary, { version: 1, failure: { reason: 'ModelFailing', version: 2 } })
     fail()
@@ -190,8 +193,8 @@ describe('requests', () => {
   it.each([
     { agent: 'keeps its counts', counts: errors(100, 1100), refused: [] },
     { agent: 'resets its counts', counts: errors(0, 1000), refused: [] },
-    { agent: 'counts new errors', counts: errors(200, 200), refused: [2] },
-  ])('a retry on an agent that $agent rejects $refused', async ({ counts, refused }) => {
+    { agent: 'reports new errors', counts: errors(200, 200), refused: [2] },
+  ])('rejects versions $refused after a retry on an agent that $agent', async ({ counts, refused }) => {
     const { hub, edit, canary } = await start({ gates: ERROR_GATE })
     hub.report(canary, { version: 2, counts: errors(100, 100) })
     expect((await hub.decide()).refused).toEqual([2])
@@ -206,7 +209,7 @@ describe('requests', () => {
     ])
   })
 
-  it('promote ends one step once, or all steps', async () => {
+  it('promotes a single step only once, or all steps if no step is given', async () => {
     const { hub, edit } = await start()
     const promote = { version: 2, step: 1 }
     edit({ promote })
@@ -228,7 +231,7 @@ describe('requests', () => {
     [{ reject: { versions: [1] } }, 'no earlier stable version is known'],
     [{ retry: { version: 2 } }, 'its rollout was still running'],
     [{ promote: { version: 2, step: 4 } }, 'there are only 3 steps'],
-  ])('%j has no effect, and is reported', async (fields, warning) => {
+  ])('ignores %j and reports a warning', async (fields, warning) => {
     const { hub, edit } = await start()
     edit(fields)
     const state = await follow(hub)
@@ -237,8 +240,8 @@ describe('requests', () => {
   })
 })
 
-describe('campaigns start', () => {
-  it('from the stable version, not from a candidate or one that was pinned away', async () => {
+describe('base version for campaigns', () => {
+  it('is the stable or pinned version, not a candidate or a version above the pin', async () => {
     const { hub, edit } = await start({ steps: [ALL] })
     expect(hub.decider.base?.version).toBe(1)
     await follow(hub)
@@ -248,16 +251,16 @@ describe('campaigns start', () => {
     hub.publish()
     const state = await follow(hub)
     expect([hub.decider.base?.version, state.reason, state.waiting]).toEqual([1, 'Pinned', [2, 3]])
-    expect(state.message).toContain('waiting behind the pin: version 3, 2')
+    expect(state.message).toContain('versions blocked by the pin: 3, 2')
   })
 
-  it('from the newest version if no node serves the model', async () => {
+  it('is the newest version if no node serves the model', async () => {
     const { hub } = await start({}, [])
     expect(hub.decider.base?.version).toBe(2)
   })
 })
 
-describe('no node is downgraded', () => {
+describe('downgrade protection', () => {
   async function restored(versions: number[], refused: number[], loaded: number[]) {
     const hub = new TestHub(NODES, { steps: STEPS, retry: { version: 6 } })
     for (const version of versions) hub.publish(version)
@@ -266,13 +269,13 @@ describe('no node is downgraded', () => {
     return hub
   }
 
-  it('after a restore, unless its version was rejected', async () => {
+  it('keeps newer versions on nodes after a restore unless they were rejected', async () => {
     const hub = await restored([2, 4, 5], [5, 6], [2, 4, 4, 5])
     expect(await hub.decide()).toMatchObject({ stable: 2, candidate: 0, ahead: [4], refused: [5, 6] })
     expect(desired(hub)).toBe('2442')
   })
 
-  it('when it returns with a newer version between two passes, or when its agent restarts', async () => {
+  it('keeps a newer version that a node reports between decisions, even if its agent restarts', async () => {
     const hub = await restored([2, 4], [6], [2, 2, 2, 2])
     await hub.decide()
     hub.report('a', { version: 4 })
@@ -285,7 +288,7 @@ describe('no node is downgraded', () => {
   it.each([
     { ahead: ['a'], want: { stable: 4 } },
     { ahead: NODES, want: { stable: 2, candidate: 7 } },
-  ])('and nodes that are ahead ($ahead) do not block the rollout', async ({ ahead, want }) => {
+  ])('does not let nodes that are ahead ($ahead) block the rollout', async ({ ahead, want }) => {
     const hub = await restored([2, 4], [], [2, 2, 2, 2])
     await hub.decide()
     hub.publish(7)
@@ -295,7 +298,7 @@ describe('no node is downgraded', () => {
     expect(given(hub, 7)).toEqual(ahead)
   })
 
-  it('but one that was offline during a pin rolls back afterwards', async () => {
+  it('still rolls back a node that was offline during a pin', async () => {
     const { hub, edit } = await start({ steps: [ALL] })
     await follow(hub)
     hub.disconnect('a')
@@ -307,17 +310,20 @@ describe('no node is downgraded', () => {
   })
 })
 
-describe('the state', () => {
+describe('rollout status', () => {
   it.each([
     { shadowPercent: 10, preparedVersion: 2, isNamed: true },
     { shadowPercent: 10, preparedVersion: 0, isNamed: false },
     { shadowPercent: 0, preparedVersion: 2, isNamed: false },
-  ])('names a node that is shadowing: %j', async ({ shadowPercent, preparedVersion, isNamed }) => {
-    const { hub, canary } = await start({ steps: [{ nodes: 1, shadowPercent }] })
-    hub.report(canary, { version: 1, preparedVersion })
-    const { reason, message } = await hub.decide()
-    expect([reason, message.includes(`; shadowing on ${canary}:`)]).toEqual(['RollingOut', isNamed])
-  })
+  ])(
+    'lists a node as shadowing only while it runs a shadow trial: %j',
+    async ({ shadowPercent, preparedVersion, isNamed }) => {
+      const { hub, canary } = await start({ steps: [{ nodes: 1, shadowPercent }] })
+      hub.report(canary, { version: 1, preparedVersion })
+      const { reason, message } = await hub.decide()
+      expect([reason, message.includes(`; shadowing on ${canary}:`)]).toEqual(['RollingOut', isNamed])
+    },
+  )
 
   it.each([
     {
@@ -326,7 +332,7 @@ describe('the state', () => {
       message: 'the nodeSelector of step 1 matches no serving node',
     },
     { selected: ['a'], reason: 'RollingOut', message: 'not connected: a' },
-  ])('tells a selector of $selected apart', async ({ selected, reason, message }) => {
+  ])('reports $reason when the nodeSelector matches $selected', async ({ selected, reason, message }) => {
     const hub = new TestHub(NODES, {})
     hub.publish()
     await follow(hub)
@@ -346,14 +352,14 @@ describe('the state', () => {
     [{ metric: 'accuracy', atLeast: 0.9 }, 0.97, 'at least 0.9'],
     [{ metric: 'accuracy', worseByAtMost: 0.02 }, 0.97, 'at most 0.02 worse than the stable version'],
     [{ metric: 'latencyP95Seconds', atMost: 0.2 }, 0.97, 'at least 0.95 within 0.2 s'],
-  ])('shows %j in its own unit', async (gate, value, limit) => {
+  ])('reports gate %j in the unit of its metric', async (gate, value, limit) => {
     const { hub, canary } = await start({ gates: [gate] })
     hub.report(canary, { version: 2, counts: [{ version: 2, metric: gate.metric, bad: 3, total: 100 }] })
     expect((await hub.decide()).gates).toMatchObject([{ value, limit, total: 100 }])
   })
 })
 
-describe('the record', () => {
+describe('rollout.json', () => {
   const OF_0_2_0 = {
     progress: {
       ...{ stable: 1, candidate: { version: 3, step: 1, stepSinceMs: 5 } },
@@ -362,7 +368,7 @@ describe('the record', () => {
     ...{ told: ['a', 'b'], back: { version: 1, nodes: ['a'] } },
   }
 
-  it('of release 0.2.0 resumes at its step, and gets no marker', async () => {
+  it('resumes a 0.2.0 file at its step and adds no formatVersion', async () => {
     const hub = new TestHub(NODES, { steps: STEPS })
     for (const version of [1, 2, 3]) hub.publish(version)
     hub.stored = OF_0_2_0
@@ -372,7 +378,7 @@ describe('the record', () => {
     expect(hub.stored).not.toHaveProperty('formatVersion')
   })
 
-  it('may have the marker 1, and no higher one', () => {
+  it('accepts formatVersion 1 and rejects higher versions', () => {
     const opens = (formatVersion: number) => RolloutRecord.safeParse({ ...OF_0_2_0, formatVersion }).success
     expect([1, 2].map(opens)).toEqual([true, false])
   })

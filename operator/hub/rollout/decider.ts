@@ -1,4 +1,4 @@
-// Runs the planner for one model, persists its decision, and says what each node should have. Nodes receive only what is on the disk.
+// Runs the planner for one model, persists the decision, and returns each node's target. Persists before notifying.
 import type { Clock } from '#federation/coordinator/clock.ts'
 import type { VersionRecord } from '#federation/coordinator/store/records.ts'
 import type { RolloutPlan, RolloutState } from '#federation/wire/generated/tributary.ts'
@@ -40,7 +40,7 @@ export class Decider {
     this.#fleet = new FleetView(model)
   }
 
-  /** Undefined until this process has decided once. */
+  /** Undefined until this process has made its first decision. */
   get state(): RolloutState | undefined {
     return this.#decided?.state
   }
@@ -49,7 +49,7 @@ export class Decider {
     return this.#progress?.stable ?? 0
   }
 
-  /** The stable version. A pin or a rejection counts at once, as a campaign may start before the next pass. */
+  /** The version that campaigns start from. Pins and rejections apply immediately, without waiting for a reconcile. */
   get base(): VersionRecord | undefined {
     const { latest, versions, plan } = this.#model
     const { progress: stored } = this.#file
@@ -57,7 +57,7 @@ export class Decider {
     const { wanted } = this.#rulesOf(plan.rollout)
     const input = { wanted, versions: numbersOf(versions), nowMs: this.#context.clock.now() }
     const { progress } = applyRequests(input, stored)
-    // Without serving nodes no version ever becomes stable, and campaigns must still build on each other.
+    // Without serving nodes no version becomes stable, but campaigns must still build on each other.
     const isUnserved = plan.servingNodes.length === 0 && wanted.pin === undefined
     const newest = waitingVersions(input.versions, progress).at(-1) ?? progress.candidate?.version
     const base = (isUnserved ? newest : undefined) ?? progress.stable
@@ -110,7 +110,7 @@ export class Decider {
     const { stable, candidate } = progress
     const isTold = candidate !== undefined && this.#decided?.told.has(node) === true
     const wanted = this.#versionFor(node, isTold ? candidate.version : stable, progress)
-    // The node may keep a version that the hub has lost. The newest one may not have passed its steps.
+    // If the hub has lost the node's version, prefer the stable one: the newest may not have passed its steps.
     const find = (number: number) => versions.find((each) => each.version === number)
     const version = find(wanted) ?? find(stable) ?? latest
     if (!version) return undefined
@@ -122,7 +122,7 @@ export class Decider {
     return { version, manifest, handling, upcoming }
   }
 
-  /** The first version that a node was told of in steps is that of the fleet: further ones may come before this is written down. */
+  /** Until progress is persisted, the first version handed out stays stable, even if newer ones are published. */
   get #progress(): Progress | undefined {
     if (this.#file.progress) return this.#file.progress
     this.#first ??= this.#model.latest?.version
@@ -134,16 +134,16 @@ export class Decider {
     return this.#parsed.rules
   }
 
-  /** Uses the node's latest report, which may be newer than the last pass: no node is downgraded by accident. */
+  /** Uses the node's latest report, which may be newer than the last decision, to avoid accidental downgrades. */
   #versionFor(node: string, planned: number, progress: Progress): number {
     const installed = this.#fleet.versionOn(node)
     if (installed === 0) return planned
-    // All nodes keep what they have until this process has looked at the fleet.
+    // Every node keeps its version until this process has made its first decision.
     if (!this.#decided || isKept(this.#decided, node)) return installed
     return installed > planned && !isRolledBack(progress, installed) ? installed : planned
   }
 
-  /** @returns when to decide again even if nothing is reported */
+  /** @returns the time at which to decide again even without new reports */
   async decide(): Promise<number> {
     const { clock, onDecided } = this.#context
     const { plan: modelPlan, versions } = this.#model
@@ -152,7 +152,7 @@ export class Decider {
       this.#decided = undefined
       this.#first = undefined
       onDecided(modelPlan.servingNodes)
-      // All nodes get the newest version now. That is where a later rollout begins, not where this one was.
+      // All nodes get the newest version now. Drop the progress so that a later rollout starts from that version.
       await this.#file.remove()
       return Number.POSITIVE_INFINITY
     }
@@ -208,7 +208,7 @@ export class Decider {
     )
   }
 
-  /** Nodes that have a version that is rolled back, or may have it without having reported it. */
+  /** Returns the nodes that have a rolled-back version, or were sent it and may not have reported it yet. */
   #nodesLeaving({ progress }: Plan, nodes: readonly FleetNode[]): FleetNode[] {
     const isLeft = (version: number): boolean => version > progress.stable && isRolledBack(progress, version)
     const isAbandoned = isLeft(this.#file.progress?.candidate?.version ?? 0)

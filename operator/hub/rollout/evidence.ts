@@ -1,5 +1,5 @@
-// What counts against a candidate: failed gates, and nodes that tried it and failed. Nodes that vanished after they received it hold
-// the step, but reject nothing. Pure.
+// Decides whether to reject a candidate, based on failed gates and failed nodes. Nodes that disconnect after receiving
+// the candidate block the step but never cause a rejection. Pure.
 import { describeGateValue } from '#operator/gate-value.ts'
 import { toGateRecord, type Judged } from './gate-figures.ts'
 import { listNodes, listSome, type Wanted } from './plan.ts'
@@ -9,27 +9,30 @@ import { portionOf, type FleetNode } from './step-nodes.ts'
 export interface Evidence {
   readonly wanted: Wanted
   readonly candidate: Candidate
-  /** The nodes of the step that are not held. */
+  /** The step's nodes, excluding held ones. */
   readonly members: readonly FleetNode[]
   readonly connected: readonly FleetNode[]
   readonly gates: readonly Judged[]
 }
 
-/** Even in a step without a soak, a node must stay this long for its departure to be unrelated to the version. */
+/** A disconnect within this time after the switch is attributed to the version, even if the step has no soak time. */
 const MINIMUM_PROBATION_MS = 60_000
 const MAXIMUM_QUOTED = 200
 
-/** A failure that a node reported before it was sent the version stems from an earlier attempt. */
+/** Ignores failures reported before the node was sent the version: they come from an earlier attempt. */
 export function hasFailed(node: FleetNode, version: number): boolean {
   return node.wasTold && node.failedVersion === version
 }
 
-/** Of all nodes of the step, connected or not: a restart must not lower it. */
+/** Computed over all nodes of the step, connected or not, so that a hub restart does not lower it. */
 export function toleratedFailures({ wanted, members }: Evidence): number {
   return portionOf(wanted.maxFailedNodes, members.length, Math.floor)
 }
 
-/** After a restart of the hub, the first nodes that reconnect do not represent the step. */
+/**
+ * Whether most of the step's nodes are still reconnecting, as after a hub restart. The first few are not
+ * representative.
+ */
 export function isReconnecting({ members, connected }: Evidence): boolean {
   return members.filter(({ isExpected }) => isExpected).length > connected.length
 }
@@ -62,7 +65,7 @@ export function findRefusal(evidence: Evidence): Pick<Refusal, 'reason' | 'messa
   return { reason: 'NodesFailed', message }
 }
 
-/** One text for each failed node. Only the first quotes its agent, to keep the condition short. */
+/** Returns one description per failed node. Only the first quotes the agent's message, to keep the condition short. */
 function describeFailures({ candidate, members, gates }: Evidence): string[] {
   const causes = new Map<string, string>()
   const failed = members.filter((node) => hasFailed(node, candidate.version))

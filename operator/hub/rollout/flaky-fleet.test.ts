@@ -1,4 +1,4 @@
-// Two hundred agents that come and go, take seconds to load a version, and report it late. Time is virtual.
+// Simulates 200 agents with unreliable connections, slow loads and late reports, in virtual time.
 import { describe, expect, it } from 'vitest'
 import { Random } from '#training/runtime/random.ts'
 import { decidedBy, type Decided } from './decided.ts'
@@ -29,7 +29,7 @@ type Kind = 'good' | 'crashes' | 'slow' | 'wrong' | 'silent'
 const BAD_BY: Partial<Record<Kind, string>> = { slow: 'latencyP95Seconds', wrong: 'accuracy' }
 
 class Agent {
-  /** What the hub knows of it. */
+  /** The hub's view of this agent. */
   known: FleetNode
   version = 1
   answers = 0
@@ -49,7 +49,7 @@ class Agent {
     }
   }
 
-  /** One second. It loads what it has heard of also without the hub. */
+  /** Advances one second. The agent finishes loading a version even while disconnected. */
   live(wanted: number, kind: Kind, { random, nowMs }: { random: Random; nowMs: number }): void {
     const isConnected = random.below(100) < (this.known.isConnected ? 10 : 30) !== this.known.isConnected
     if (isConnected && wanted !== this.#wanted)
@@ -108,7 +108,7 @@ function rollOut(kind: Kind, seed: number) {
   const agents = new Map(Array.from({ length: 200 }, (_, i) => [`node-${i}`, new Agent(`node-${i}`)]))
   let progress: Progress = { stable: 1, refused: [] }
   const everLoaded = new Set<string>()
-  /** Seconds that each was online with a version that was refused. */
+  /** Seconds that each node spent online with a rejected version. */
   const lingered = new Map<string, number>()
   for (let nowMs = 0; nowMs < SECONDS * 1000 && progress.stable === 1; nowMs += 1000) {
     const { plan, told } = look(agents, kind, { progress, nowMs })
@@ -130,8 +130,8 @@ function rollOut(kind: Kind, seed: number) {
   }
 }
 
-describe('among two hundred agents, with twenty seeds', () => {
-  it('a good version reaches all steps', () => {
+describe('rollout to 200 flaky agents (20 seeds)', () => {
+  it('completes for a good version', () => {
     expect(SEEDS.map((seed) => rollOut('good', seed).stable)).toEqual(SEEDS.map(() => 2))
   })
 
@@ -140,7 +140,7 @@ describe('among two hundred agents, with twenty seeds', () => {
     ['slow', 1],
     ['wrong', 1],
     ['silent', 0],
-  ])('a version that is bad (%s) stays on the two nodes of its step', (kind, refused) => {
+  ])('confines a bad version (%s) to the two nodes of the first step', (kind, refused) => {
     for (const seed of SEEDS) {
       const outcome = rollOut(kind, seed)
       expect(outcome, `seed ${seed}`).toMatchObject({ stable: 1, refused })

@@ -1,4 +1,4 @@
-// The serving nodes of a model as the planner sees them.
+// Converts agent reports into the planner's view of a model's serving nodes.
 import { isVersionFailure, type AgentView } from '../agent-states.ts'
 import type { Model } from '../model.ts'
 import { subtractBaseline, type Baselines, type MetricCount } from './baselines.ts'
@@ -7,13 +7,13 @@ import { DrawingOrder } from './order.ts'
 import type { Count } from './share.ts'
 import type { FleetNode } from './step-nodes.ts'
 
-/** So long may all agents take to come back to a hub that started anew. */
+/** How long agents may take to reconnect after a disconnect or a hub restart. */
 const RETURN_MS = 180_000
 
 export interface Knowledge {
-  /** Nodes that somebody holds from the cluster. */
+  /** Nodes with the hold label. */
   readonly held: ReadonlySet<string>
-  /** Nodes that were told of the version on its way. */
+  /** Nodes that were sent the candidate. */
   readonly told: ReadonlySet<string>
   readonly nowMs: number
 }
@@ -29,32 +29,32 @@ export class FleetView {
     this.#order = new DrawingOrder(model.plan.uid)
   }
 
-  /** The version that answers on a node, or did before its agent restarted; 0: none, or one that is not the model's. */
+  /** The version that the node serves, or served before its agent restarted; 0 if none or unknown to the model. */
   versionOn(node: string): number {
     const { record } = this.#model.agents.of(node)
     const loaded = record?.lastLoaded ?? record
     if (!loaded) return 0
-    // Called for every node: a map of all versions would cost more than this search from the newest.
+    // Called for every node: searching from the newest version is cheaper than building a map.
     const found = this.#model.versions.findLast(({ version }) => version <= loaded.version)
     return found?.version === loaded.version && found.digest === loaded.digest ? found.version : 0
   }
 
-  /** The version that its agent has fetched, and that waits; 0: none. */
+  /** The version that the agent has downloaded but not switched to; 0 if none. */
   preparedOn(node: string): number {
     return this.#model.agents.of(node).details?.preparedVersion ?? 0
   }
 
-  /** When the version was signed that its agent has loaded, as it says. */
+  /** Signing time of the node's loaded version, as reported by its agent. */
   floorOn(node: string): number {
     return this.#model.agents.of(node).details?.floorUnixMs ?? 0
   }
 
-  /** Whether its agent waits for windows and words by itself. */
+  /** Whether the agent enforces windows and confirmations itself. Older agents switch immediately. */
   canWait(node: string): boolean {
     return this.#model.agents.of(node).details !== undefined
   }
 
-  /** All serving nodes, in the order in which this version draws them. */
+  /** Returns all serving nodes in the selection order for this version. */
   nodes(version: number, { held, told, nowMs }: Knowledge): FleetNode[] {
     const digests = this.#digests()
     return this.#order.of(version, this.#model.plan.servingNodes).map((name) => {
@@ -80,7 +80,7 @@ export class FleetView {
     })
   }
 
-  /** What these nodes counted of a version and of the one before, and what all others counted of that one. */
+  /** Returns the candidate and stable counts of `nodes`, and the stable counts of all other nodes. */
   counts(
     metric: string,
     { version, before, baselines }: { version: number; before: number; baselines: Baselines },

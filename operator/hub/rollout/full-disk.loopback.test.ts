@@ -1,4 +1,4 @@
-// A rollout on a disk that is really full.
+// Runs a rollout on a real file system that is full.
 import { pino } from 'pino'
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import { giveBackAll } from '#federation/coordinator/store/full-disk.ts'
@@ -25,7 +25,7 @@ afterEach(async () => {
 
 const versions = (): string => agents.map(({ version }) => version).join('')
 
-it('stands still, says why, and goes on when there is room', async () => {
+it('stalls the rollout with reason DiskFull and resumes once space is freed', async () => {
   const rollout = async () => (await story.model()).rollout
   const minReadySeconds = 0
   const steps = [2, '100%'].map((nodes) => ({ nodes, minReadySeconds }))
@@ -37,12 +37,12 @@ it('stands still, says why, and goes on when there is room', async () => {
   await disk.leave(0)
   agents = NODES.map((node) => new Agent(story, node))
   await until(async () => (await rollout())?.reason === 'DiskFull')
-  const message = 'the rollout stands still: the disk of the hub is full'
+  const message = 'the rollout is stalled: the disk of the hub is full'
   expect(await rollout()).toMatchObject({ stable: 1, candidate: 2, step: 1, message })
-  // The hub tells no node that it could not write down.
+  // The hub sends the version to no node until it has persisted that decision.
   expect(versions()).not.toContain('2')
   await disk.makeRoom()
   await until(async () => (await rollout())?.reason === 'AllAgentsUpdated')
   expect(versions()).toBe('222222')
-  expect(log.filter((line) => line.includes('a rollout cannot go on'))).toHaveLength(1)
+  expect(log.filter((line) => line.includes('failed to reconcile rollout'))).toHaveLength(1)
 })

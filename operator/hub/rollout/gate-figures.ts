@@ -1,4 +1,4 @@
-// Gates are evaluated as shares of bad answers. This converts figure and limit back to the unit that the manifest uses. Pure.
+// Converts a gate's value and limit from a failure rate back to the unit used in the EdgeModel spec. Pure.
 import type { Gate, Judgement } from './gates.ts'
 import type { GateRecord } from './progress.ts'
 
@@ -7,10 +7,10 @@ export interface Judged {
   readonly judgement: Judgement
 }
 
-/** Removes the noise of floating-point subtraction. */
+/** Returns 1 - share, rounded to remove floating-point error. */
 const complement = (share: number): number => Number((1 - share).toFixed(12))
 
-/** Agents count requests against the latency limit and report no times: that figure is the share within the limit. */
+/** Agents count slow requests and report no latencies, so the latency value is the fraction within the limit. */
 function toOwnUnit({ metric }: Gate, badShare: number): number {
   return metric === 'errorRate' ? badShare : complement(badShare)
 }
@@ -24,7 +24,7 @@ function describeLimit(gate: Gate): string {
 
 export function toGateRecord({ gate, judgement }: Judged): GateRecord {
   const { verdict, share, bad, total } = judgement
-  // Two digits, so that the status does not change with every request.
+  // Round to two significant digits, so that the status does not change with every request.
   const value = total > 0 && { value: toOwnUnit(gate, Number((bad / total).toPrecision(2))) }
   return { metric: gate.metric, verdict, ...share, total, ...value, limit: describeLimit(gate) }
 }

@@ -9,39 +9,39 @@ const ofStep = (counts: readonly Count[], before?: Count): NodeCounts[] =>
   counts.map((candidate, i) => ({ node: `node-${i}`, candidate, before }))
 
 it.each([
-  { what: '320 good answers pass 2 %', counts: times(5, 0, 64), verdict: 'Passed' },
-  { what: '315 are not enough', counts: times(5, 0, 63), verdict: 'Undecided' },
-  { what: 'a fifth is bad everywhere', counts: times(5, 4, 20), verdict: 'Failed' },
+  { what: '320 good predictions', counts: times(5, 0, 64), verdict: 'Passed' },
+  { what: '315 good predictions', counts: times(5, 0, 63), verdict: 'Undecided' },
+  { what: '20 % errors on every node', counts: times(5, 4, 20), verdict: 'Failed' },
   {
-    what: 'one broken node says little of the others',
+    what: 'one broken node out of five',
     counts: [...times(1, 20, 20), ...times(4, 0, 20)],
     verdict: 'Undecided',
   },
   {
-    what: 'unlike nodes need more answers',
+    what: 'uneven error rates and few predictions',
     counts: [3, 1, 0, 6, 0].map((bad) => ({ bad, total: 100 })),
     verdict: 'Undecided',
   },
   {
-    what: 'and pass with them',
+    what: 'uneven error rates and many predictions',
     counts: [3, 1, 0, 6, 0].map((bad) => ({ bad, total: 1000 })),
     verdict: 'Passed',
   },
-  { what: 'silence decides nothing', counts: [], verdict: 'Undecided' },
-])('a limit: $what', ({ counts, verdict }) => {
+  { what: 'no predictions', counts: [], verdict: 'Undecided' },
+])('returns $verdict for a 2 % limit with $what', ({ counts, verdict }) => {
   expect(judge({ metric: 'errorRate', atMost: 0.02 }, ofStep(counts), []).verdict).toBe(verdict)
 })
 
 it.each([
   { counts: times(10, 1, 400), verdict: 'Passed' },
   { counts: times(10, 40, 400), verdict: 'Failed' },
-])('beside the version before: $verdict', ({ counts, verdict }) => {
+])('returns $verdict for a limit relative to the stable version', ({ counts, verdict }) => {
   const gate = { metric: 'accuracy', worseByAtMost: 0.02 }
   const before = times(90, counts[0]?.bad === 40 ? 4 : 1, 400)
   expect(judge(gate, ofStep(counts), before).verdict).toBe(verdict)
 })
 
-it('does not pass while fewer than half of the nodes have counted', () => {
+it('does not pass until half of the nodes have reported counts', () => {
   const nodes = ofStep(times(2, 0, 1000)).concat(
     [3, 4, 5].map((i) => ({ node: `quiet-${i}`, candidate: undefined, before: undefined })),
   )
@@ -50,7 +50,7 @@ it('does not pass while fewer than half of the nodes have counted', () => {
   expect(judge(gate, nodes.slice(0, 4), []).verdict).toBe('Passed')
 })
 
-it('names nodes on which the candidate alone is bad, unless the version before was as bad there', () => {
+it('lists nodes on which the candidate exceeds the limit, unless the stable version did too', () => {
   const gate = { metric: 'errorRate', atMost: 0.02 }
   const [bad, good] = [
     { bad: 20, total: 20 },
@@ -64,9 +64,9 @@ it('names nodes on which the candidate alone is bad, unless the version before w
   expect(judge(gate, nodes, []).failedNodes).toEqual(['broken'])
 })
 
-// `make faults T=e2e/faults/gates` looks longer.
+// `make faults T=e2e/faults/gates` runs a longer version of this test.
 it.each([false, true])(
-  'fails at most one in twenty fleets that are exactly at the limit, however often it is asked (uneven: %s)',
+  'fails at most 5 % of fleets that are exactly at the limit, despite repeated evaluation (uneven: %s)',
   (isUneven) => {
     const setting = { fleets: 100, looks: 100, nodes: 5, answers: 10, limit: 0.02, isUneven }
     const wronglyFailed = failAtTheLimit(setting)

@@ -1,20 +1,20 @@
-// Whether a version answers well enough, from what the nodes of a step have counted. Pure. Every gate is a share of bad answers: failed,
-// slower than the limit, unlike the version before, or wrong.
+// Evaluates a gate from the counts reported by a step's nodes. Every gate limits the rate of bad predictions: failed,
+// too slow, different from the stable version's, or wrong. Pure.
 import { ERROR, intervalOf, isAbove, together, type Count, type Interval } from './share.ts'
 
 export type GateVerdict = 'Passed' | 'Failed' | 'Undecided'
 
 export interface Gate {
   readonly metric: string
-  /** The share of answers that may be bad; absent: compared with the version before. */
+  /** Maximum rate of bad predictions. If absent, the gate compares against the stable version. */
   readonly atMost?: number | undefined
-  /** By how much the share may be higher than with the version before. */
+  /** How much the rate may exceed that of the stable version. */
   readonly worseByAtMost?: number | undefined
-  /** Slower answers are bad. */
+  /** Predictions slower than this count as bad. */
   readonly limitSeconds?: number | undefined
 }
 
-/** What one node has counted of one metric. */
+/** One node's counts for one metric, for the candidate and the stable version (`before`). */
 export interface NodeCounts {
   readonly node: string
   readonly candidate: Count | undefined
@@ -23,18 +23,18 @@ export interface NodeCounts {
 
 export interface Judgement {
   readonly verdict: GateVerdict
-  /** Of the candidate's bad answers. */
+  /** Confidence interval for the candidate's rate of bad predictions. */
   readonly share: Interval
-  /** All answers that were counted. */
+  /** Number of predictions counted. */
   readonly total: number
   readonly bad: number
-  /** Nodes on which the candidate alone is bad. */
+  /** Nodes on which the candidate exceeds the limit and the stable version did not. */
   readonly failedNodes: readonly string[]
 }
 
 /**
- * @param nodes of the step that are connected
- * @param others nodes that have the version before, for the comparison
+ * @param nodes counts from the step's connected nodes
+ * @param others stable-version counts from the remaining nodes, for comparison
  */
 export function judge(gate: Gate, nodes: readonly NodeCounts[], others: readonly Count[]): Judgement {
   const counted = nodes.flatMap(({ candidate }) => (candidate && candidate.total > 0 ? [candidate] : []))
@@ -55,7 +55,7 @@ function within(limit: number, { low, high }: Interval): GateVerdict {
   return low > limit ? 'Failed' : high <= limit ? 'Passed' : 'Undecided'
 }
 
-/** Two intervals, each of which may miss half as often. */
+/** Compares two confidence intervals, each with half of the error probability. */
 function comparedWith(
   { worseByAtMost = 0 }: Gate,
   counted: readonly Count[],
@@ -71,7 +71,7 @@ function limitOf({ atMost, worseByAtMost = 0 }: Gate, before: readonly Count[]):
   return atMost ?? intervalOf(together(before), ERROR / 2).high + worseByAtMost
 }
 
-/** So many nodes are looked at that one may seem bad by chance: each is given less room for error. */
+/** Tests each node separately, with a Bonferroni correction so that large steps do not fail nodes by chance. */
 function failedNodes(limit: number, nodes: readonly NodeCounts[]): string[] {
   const error = ERROR / Math.max(1, nodes.length)
   const isBad = (count: Count | undefined): boolean => count !== undefined && isAbove(count, limit, error)

@@ -3,13 +3,13 @@ import type { VersionRecord } from '#federation/coordinator/store/records.ts'
 import { goBack } from './going-back.ts'
 import type { FleetNode } from './step-nodes.ts'
 
-it('a node that goes back a second time gets a manifest that was signed after the second bad version', async () => {
+it('re-signs the stable version when a node rolls back a second time', async () => {
   const versions = [100, 200, 300].map(
     (createdMs, index) => ({ version: index + 1, createdMs }) as VersionRecord,
   )
   const before = { version: 1, nodes: ['a'] }
   const renew = vi.fn(async () => Promise.resolve())
-  // An agent of 0.1.0 does not say when its version was signed.
+  // A 0.1.0 agent does not report the signing time of its version.
   const retreat = {
     stable: 1,
     versions,

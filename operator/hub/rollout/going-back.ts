@@ -1,4 +1,4 @@
-// Which nodes go back to a lower version. They take it only if it was signed later than the one that they have.
+// Prepares a rollback. Agents accept a lower version only if it was signed later than their current one.
 import type { VersionRecord } from '#federation/coordinator/store/records.ts'
 import type { Back } from './rollout-file.ts'
 import type { FleetNode } from './step-nodes.ts'
@@ -6,21 +6,21 @@ import type { FleetNode } from './step-nodes.ts'
 export interface Retreat {
   readonly stable: number
   readonly versions: readonly VersionRecord[]
-  /** Nodes that have a higher version than they should, or were told of one that was refused. */
+  /** Nodes that have a rolled-back version or were sent a rejected one. */
   readonly nodes: readonly FleetNode[]
-  /** When the version was signed that a node has, as its agent says. */
+  /** Signing time of the node's current version, as reported by its agent. */
   readonly floorOn: (node: string) => number
-  /** Signs a version anew for nodes that have one that was signed at `floorMs`. */
+  /** Re-signs a version so that its signing time is later than `floorMs`. */
   readonly renew: (version: VersionRecord, floorMs: number) => Promise<unknown>
 }
 
-/** Signs the stable version anew if these nodes need that. The same object when no further node goes back. */
+/** Re-signs the stable version if needed and adds the nodes to the record. Returns the same record if none is new. */
 export async function goBack(before: Back | undefined, retreat: Retreat): Promise<Back | undefined> {
   const { stable, versions, nodes, floorOn, renew } = retreat
   const known = before?.version === stable ? before : undefined
   const version = versions.find((each) => each.version === stable)
   if (nodes.length === 0 || !version) return known
-  // Also for nodes that went back before: the version that they leave now was signed since.
+  // Also re-sign for nodes that rolled back before: their current version was signed after that rollback.
   const higher = versions.filter((each) => each.version > stable)
   const signedMs = higher.map(({ createdMs, renewed }) => renewed?.createdMs ?? createdMs)
   await renew(version, Math.max(0, ...signedMs, ...nodes.map(({ name }) => floorOn(name))))

@@ -3,7 +3,7 @@ import { RandomHistory } from './testing/random-history.ts'
 
 const HISTORIES = 2_000
 
-it('in 2,000 random histories no node gets a version past an unmet gate or soak, and no good version is rejected', async () => {
+it('never skips a gate or soak time and never rejects a good version in 2,000 random histories', async () => {
   const seen = { heldBack: 0, rejections: 0, downgrades: 0, retries: 0 }
   for (let seed = 1; seed <= HISTORIES; seed++) {
     const history = new RandomHistory(seed)

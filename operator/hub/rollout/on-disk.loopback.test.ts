@@ -23,7 +23,7 @@ beforeEach(async () => {
 })
 afterEach(async () => rm(directory, { recursive: true, force: true }))
 
-/** The newest one: node a has it, node b was away and has the one before. */
+/** Publishes a version. Node a serves it; node b is offline and has the previous one. */
 async function publish(version: number): Promise<void> {
   const digestOf = (number: number): string => `sha256:${String(number).padStart(64, '0')}`
   const facts = { parentDigest: '', createdMs: 0, campaign: '', round: 0, metrics: {}, participants: 1 }
@@ -38,7 +38,7 @@ async function publish(version: number): Promise<void> {
 
 interface Life {
   readonly rollout: Rollout
-  /** Has it look at the fleet. */
+  /** Triggers a reconcile and waits for it. */
   readonly look: () => Promise<void>
 }
 
@@ -58,10 +58,10 @@ async function begin(): Promise<Life> {
   return { rollout, look }
 }
 
-describe('steps that come into the manifest', () => {
+describe('adding spec.rollout to an existing model', () => {
   const versions = ({ rollout }: Life) => ['a', 'b'].map((node) => rollout.wishFor(node)?.version.version)
 
-  it('begin with the newest version, however long the hub has known the model', async () => {
+  it('makes the newest version stable', async () => {
     const hub = await begin()
     await publish(1)
     expect(versions(hub)).toEqual([1, 1])
@@ -74,7 +74,7 @@ describe('steps that come into the manifest', () => {
     await hub.rollout.stop()
   })
 
-  it('begin anew after they were taken out', async () => {
+  it('discards the progress of a rollout that was removed earlier', async () => {
     const lives = [IN_STEPS, WITHOUT_STEPS, IN_STEPS]
     for (const [index, plan] of lives.entries()) {
       model.plan = plan
@@ -87,7 +87,7 @@ describe('steps that come into the manifest', () => {
   })
 })
 
-it('a serving pod that is away for a moment, before it has seen the new version, rejects no version', async () => {
+it('does not reject a version when the serving pod is briefly down before loading it', async () => {
   model.plan = IN_STEPS
   await publish(1)
   const hub = await begin()
@@ -96,7 +96,7 @@ it('a serving pod that is away for a moment, before it has seen the new version,
   await publish(2)
   model.agents.report(record!)
   await hub.look()
-  // The real fetcher's report while no process listens on agent.sock.
+  // Get the report that the real fetcher sends while nothing listens on agent.sock.
   const log = pino({ level: 'silent' })
   const link = new ServingLink({ stateFolder: directory, download: () => Promise.resolve(''), log })
   const wanted = { namespace: 'city', name: 'traffic', version: 2, manifest: model.latest!.manifest }
@@ -109,7 +109,7 @@ it('a serving pod that is away for a moment, before it has seen the new version,
   expect(hub.rollout.state?.message).toContain('waiting for a (AgentSilent)')
 })
 
-it('a restarted hub does not blame the version for a canary that has yet to reconnect', async () => {
+it('does not blame the version for a canary that has not reconnected since a hub restart', async () => {
   await model.savePlan(IN_STEPS)
   await publish(1)
   const first = await begin()
@@ -122,9 +122,13 @@ it('a restarted hub does not blame the version for a canary that has yet to reco
   model = (await Model.load(directory, 0))!
   const hub = await begin()
   await hub.look()
-  expect(hub.rollout.state?.message).toContain('waits because a did not reconnect after the hub restarted')
+  expect(hub.rollout.state?.message).toContain(
+    'is blocked because a did not reconnect after the hub restarted',
+  )
   for (const isConnected of [true, false]) model.agents.setConnected('a', isConnected, 0)
   await hub.look()
-  expect(hub.rollout.state?.message).toContain('waits because a disconnected soon after receiving version 2')
+  expect(hub.rollout.state?.message).toContain(
+    'is blocked because a disconnected soon after receiving version 2',
+  )
   await hub.rollout.stop()
 })

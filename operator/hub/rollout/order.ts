@@ -1,17 +1,17 @@
-// The order in which a version draws its nodes: another one for each version, so that no node is always the first to try, and the same
-// after a restart.
+// The order in which nodes are selected for a rollout. It differs per version, so that no node is always the canary,
+// and is deterministic, so that it survives a hub restart.
 import { createHash } from 'node:crypto'
 
 export class DrawingOrder {
   readonly #model: string
   #known: { version: number; of: readonly string[]; nodes: readonly string[] } | undefined
 
-  /** @param model its UID */
+  /** @param model the model's UID */
   constructor(model: string) {
     this.#model = model
   }
 
-  /** @param nodes the same list as long as it has not changed */
+  /** @param nodes cached by identity: pass the same array while it is unchanged */
   of(version: number, nodes: readonly string[]): readonly string[] {
     if (this.#known?.version !== version || this.#known.of !== nodes) {
       const ranked = nodes.map((node) => ({ node, rank: this.#rank(version, node) }))

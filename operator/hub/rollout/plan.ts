@@ -1,29 +1,29 @@
-// The input and the result of the planner.
+// Input and output types of the planner, and list formatting for its messages.
 import type { Gate, Judgement } from './gates.ts'
 import type { GateRecord, Progress } from './progress.ts'
 import type { FleetNode, Portion, Step } from './step-nodes.ts'
 
 export interface Wanted {
-  /** Nothing further switches; going back does. */
+  /** Stops further upgrades. Rollbacks still proceed. */
   readonly paused: boolean
-  /** Everywhere, without steps and gates. */
+  /** A version to deploy to all nodes, bypassing steps and gates. */
   readonly pin?: number | undefined
   readonly abort?: number | undefined
   readonly reject?: readonly number[] | undefined
   readonly retry?: VersionRequest | undefined
   readonly promote?: VersionRequest | undefined
-  /** At least one. */
+  /** Never empty. */
   readonly steps: readonly Step[]
   readonly gates: readonly Gate[]
-  /** Of the nodes that should have the version. */
+  /** A percentage is relative to the nodes of the current step. */
   readonly maxFailedNodes: Portion
   readonly progressDeadlineMs: number
 }
 
-/** A request that is carried out once. */
+/** A request that is applied only once. */
 export interface VersionRequest {
   readonly version: number
-  /** From 1. */
+  /** 1-based. */
   readonly step?: number | undefined
   readonly id?: number | undefined
 }
@@ -34,10 +34,10 @@ export interface Sight {
   readonly versions: readonly number[]
   /** Absent before the first version. */
   readonly progress: Progress | undefined
-  /** Serving nodes, in the order in which they are drawn. */
+  /** Serving nodes, in selection order. */
   readonly nodes: readonly FleetNode[]
   readonly nowMs: number
-  /** Of the connected nodes of a step. */
+  /** Evaluates a gate on the connected nodes of a step. */
   readonly judge: (gate: Gate, version: number, nodes: readonly FleetNode[]) => Judgement
 }
 
@@ -60,22 +60,22 @@ export type Reason =
 export interface Plan {
   /** Persisted before any node is notified. */
   readonly progress: Progress
-  /** The nodes that should have the candidate. All others should have the stable version, unless they are ahead. */
+  /** The nodes selected for the candidate. All others should have the stable version, unless they are ahead. */
   readonly chosen: ReadonlySet<string>
   readonly reason: Reason
-  /** Why, for people. */
+  /** Human-readable explanation of `reason`. */
   readonly message: string
-  /** The verdicts on the candidate, or on the one before. */
+  /** Gate results for the current candidate, or else for the previous one. */
   readonly gates: readonly GateRecord[]
-  /** Fields of the spec that have no effect, and why. */
+  /** Explanations of spec fields that have no effect. */
   readonly warnings?: readonly string[]
-  /** When to plan again even if nothing is reported. */
+  /** When to plan again even without new reports. */
   readonly wakeAtMs?: number | undefined
 }
 
 const MAXIMUM_LISTED = 5
 
-/** For messages, which must stay short in any fleet. */
+/** Formats a list and truncates it, so that messages stay short in large fleets. */
 export function listSome(items: readonly (string | number)[]): string {
   const more = items.length - MAXIMUM_LISTED
   return items.slice(0, MAXIMUM_LISTED).join(', ') + (more > 0 ? ` and ${more} more` : '')

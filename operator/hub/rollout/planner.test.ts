@@ -48,36 +48,36 @@ function plan(changes: Partial<Sight>, wanted: Partial<Wanted> = {}): Plan {
 
 const chosen = ({ chosen: nodes }: Plan): string => [...nodes].sort().join('')
 
-describe('a further version', () => {
+describe('rolling out a new version', () => {
   it.each([
-    { what: 'goes to the first node', nodes: [node('a'), node('b')], want: ['RollingOut', 'a'] },
+    { what: 'selects the first node', nodes: [node('a'), node('b')], want: ['RollingOut', 'a'] },
     {
-      what: 'passes by who is silent or held',
+      what: 'skips disconnected and held nodes',
       nodes: [node('a', { isConnected: false }), node('b', { isHeld: true }), node('c')],
       want: ['RollingOut', 'c'],
     },
     {
-      what: 'goes to no other node when the first falls silent before it has answered',
+      what: 'selects no replacement when the canary disconnects before reporting',
       nodes: [node('a', { isConnected: false, wasTold: true }), node('b')],
       want: ['CanariesLost', 'a'],
     },
     {
-      what: 'goes to another node when the owner of the first holds it',
+      what: 'selects another node when the canary is held',
       nodes: [node('a', { isHeld: true, wasTold: true }), node('b')],
       want: ['RollingOut', 'b'],
     },
     {
-      what: 'has to answer for a while',
+      what: 'waits for the soak time',
       nodes: [node('a', { version: 2, sinceMs: 900 }), node('b')],
       want: ['Soaking', 'a'],
     },
     {
-      what: 'then goes to the next step',
+      what: 'advances to the next step after the soak time',
       nodes: [node('a', { version: 2 }), node('b'), node('c'), node('d')],
       want: ['RollingOut', 'ab'],
     },
     {
-      what: 'is not promoted by silence',
+      what: 'does not advance while all nodes are disconnected',
       nodes: [node('a', { version: 2, isConnected: false }), node('b', { isConnected: false })],
       want: ['CanariesLost', 'a'],
     },
@@ -86,7 +86,7 @@ describe('a further version', () => {
     expect([planned.reason, chosen(planned)]).toEqual(want)
   })
 
-  it('ends no step while most of its nodes are on their way back to the hub', () => {
+  it('does not complete a step while most of its nodes are reconnecting', () => {
     const stableWhen = (isExpected: boolean) => {
       const away = ['b', 'c', 'd'].map((name) => node(name, { isConnected: false, isExpected }))
       const progress = { ...ON_STEP_1, candidate: { version: 2, step: 1, stepSinceMs: 0 } }
@@ -95,7 +95,7 @@ describe('a further version', () => {
     expect([true, false].map(stableWhen)).toEqual([1, 2])
   })
 
-  it('becomes the version of the fleet after the last step', () => {
+  it('makes the candidate stable after the last step', () => {
     const nodes = ['a', 'b'].map((name) => node(name, { version: 2 }))
     const planned = plan({
       nodes,
@@ -106,38 +106,38 @@ describe('a further version', () => {
   })
 
   it.each([
-    { what: 'a node holds another', b: { isHeld: true }, reason: 'AllAgentsUpdated' },
+    { what: 'a held node keeps an older version', b: { isHeld: true }, reason: 'AllAgentsUpdated' },
     {
-      what: 'a node cannot load it',
+      what: 'a node cannot load the stable version',
       b: { problem: { version: 2, reason: 'DiskUnusable', message: '' } },
       reason: 'AgentsFailing',
     },
-    { what: 'a node comes back with another', b: {}, reason: 'RollingOut' },
-  ])('is $reason when $what', ({ b, reason }) => {
+    { what: 'a node reconnects with an older version', b: {}, reason: 'RollingOut' },
+  ])('reports $reason when $what', ({ b, reason }) => {
     const nodes = [node('a', { version: 2 }), node('b', b)]
     expect(plan({ nodes, progress: { stable: 2, refused: [] } }).reason).toBe(reason)
   })
 
-  it('is not there before any agent has reported, and stays there when all are offline', () => {
+  it('reports AllAgentsUpdated only once an agent has loaded the version, even if it is now offline', () => {
     const offline = { isConnected: false }
     const reasonOf = (version: number) =>
       plan({ nodes: [node('a', { ...offline, version })], versions: [1] }).reason
     expect([0, 1].map(reasonOf)).toEqual(['RollingOut', 'AllAgentsUpdated'])
   })
 
-  it('waits while another is on its way, and then the newest is next', () => {
+  it('finishes the current rollout first, then starts the newest version', () => {
     expect(plan({ versions: [1, 2, 3, 4], progress: ON_STEP_1 }).progress.candidate?.version).toBe(2)
     const ended = plan({ versions: [1, 2, 3, 4], progress: { stable: 2, refused: [] } })
     expect(ended.progress.candidate?.version).toBe(4)
   })
 
-  it('waits for a pin after a last step below all nodes', () => {
+  it('reports AwaitingPin when the last step does not cover all nodes', () => {
     const steps = [step(1, 0)]
     const planned = plan({ nodes: [node('a', { version: 2 }), node('b')], progress: ON_STEP_1 }, { steps })
     expect([planned.reason, chosen(planned)]).toEqual(['AwaitingPin', 'a'])
   })
 
-  it('stays where it is after the deadline, and goes on if nodes answer', () => {
+  it('stays on the step after the progress deadline and resumes once nodes serve the version', () => {
     const late = { nowMs: 20_000, progress: ON_STEP_1 }
     expect(plan(late).reason).toBe('ProgressDeadlineExceeded')
     const nodes = [node('a', { version: 2 }), node('b'), node('c')]
@@ -147,7 +147,7 @@ describe('a further version', () => {
     })
   })
 
-  it('switches no further node while paused', () => {
+  it('updates no additional nodes while paused', () => {
     const nodes = [node('a', { version: 2 }), node('b')]
     const planned = plan({ nodes, progress: ON_STEP_1 }, { paused: true })
     expect([planned.reason, chosen(planned)]).toEqual(['Paused', 'a'])
@@ -158,29 +158,29 @@ describe('a further version', () => {
   })
 })
 
-describe('going back', () => {
+describe('rollback', () => {
   const failing = [node('a', { failedVersion: 2, wasTold: true }), node('b')]
 
-  it('follows when more nodes fail than may', () => {
+  it('starts when more than maxFailedNodes nodes fail', () => {
     const planned = plan({ nodes: failing, progress: ON_STEP_1 })
     expect(planned.reason).toBe('RolledBack')
     expect(planned.progress).toMatchObject({ stable: 1, refused: [{ version: 2, reason: 'NodesFailed' }] })
     expect(planned.chosen.size).toBe(0)
   })
 
-  it('follows while the rollout is paused, too', () => {
+  it('starts even while the rollout is paused', () => {
     const nodes = [node('a', { failedVersion: 2, wasTold: true }), node('b', { version: 2 })]
     expect(plan({ nodes, progress: ON_STEP_1 }, { paused: true }).reason).toBe('RollingBack')
   })
 
-  it('does not follow from as many as may fail', () => {
+  it('does not start when exactly maxFailedNodes nodes fail', () => {
     const nodes = [node('a', { failedVersion: 2, wasTold: true }), node('b', { version: 2 }), node('c')]
     const steps = [step(2, 0), step('100%', 0)]
     const planned = plan({ nodes, progress: ON_STEP_1 }, { maxFailedNodes: 1, steps })
     expect(planned.progress.candidate?.step).toBe(1)
   })
 
-  it('follows from a failed gate, and lasts until no node answers with the version', () => {
+  it('starts when a gate fails and completes once no node serves the version', () => {
     const failed = {
       verdict: 'Failed' as const,
       share: { low: 0.1, high: 0.3 },
@@ -214,13 +214,13 @@ describe('going back', () => {
     expect(plan({ progress: planned.progress }).gates).toEqual([])
   })
 
-  it('does not wait for a node that somebody holds', () => {
+  it('does not wait for a held node', () => {
     const refused = [{ version: 2, reason: 'GateFailed', message: 'bad', atMs: 0 }]
     const nodes = [node('a', { version: 2, isHeld: true }), node('b')]
     expect(plan({ nodes, progress: { stable: 1, refused } }).reason).toBe('RolledBack')
   })
 
-  it('is for good unless somebody pins the version', () => {
+  it('is permanent unless the user pins the rejected version', () => {
     const progress = { stable: 1, refused: [{ version: 2, reason: 'GateFailed', message: 'bad', atMs: 0 }] }
     expect(plan({ progress }).progress.candidate).toBeUndefined()
     expect(plan({ progress }, { pin: 2 })).toMatchObject({
@@ -231,13 +231,13 @@ describe('going back', () => {
   })
 })
 
-it('says which versions there are when a pin names none', () => {
+it('lists the available versions when the pinned version does not exist', () => {
   const planned = plan({}, { pin: 7 })
   expect(planned.reason).toBe('VersionNotFound')
-  expect(planned.message).toBe('spec.rollout.version is 7; the model has versions 1, 2')
+  expect(planned.message).toBe('spec.rollout.version is 7, but the model only has versions 1, 2')
 })
 
-it('moves no node for a pin that names no version', () => {
+it('moves no node when the pinned version does not exist', () => {
   const planned = plan({ nodes: [node('a', { version: 2 }), node('b')], progress: ON_STEP_1 }, { pin: 7 })
   expect([planned.reason, chosen(planned), planned.progress]).toMatchObject([
     'VersionNotFound',

@@ -1,12 +1,12 @@
-// Which version each node should have: a pure function of the spec, the agents' reports, and how far the rollout has come.
+// Decides each rollout step: a pure function of the spec, the agents' reports and the persisted progress.
 //
-//   the first version, a pin, no steps    all nodes at once
-//   a further version                     the nodes of the first step. A step ends when its connected nodes have served the version for
-//                                         long enough and every gate has passed; the last one makes it the stable version
-//   a failed gate, or too many nodes      all nodes roll back at once, and the version is rejected
-//   silence                               decides nothing
-//   a version published meanwhile         waits until the rollout has ended; then the newest is next, and the others are skipped
-//   a node that is ahead                  keeps its version and takes no part
+//   first version, or a pin          deployed to all nodes at once
+//   later version                    deployed step by step. A step completes when its connected nodes have soaked and
+//                                    all gates have passed; after the last step, the version becomes stable
+//   failed gate, too many failures   the version is rejected and all nodes roll back at once
+//   no reports                       the version is neither promoted nor rejected
+//   published during a rollout       queued; the newest version starts next and the others are skipped
+//   node ahead of the rollout        keeps its version and is excluded from the steps
 import { findRefusal, hasFailed, type Evidence } from './evidence.ts'
 import { toGateRecord } from './gate-figures.ts'
 import { listNodes, listSome, type Plan, type Sight } from './plan.ts'
@@ -26,7 +26,7 @@ import { describeEmptySelector, findWait } from './step-state.ts'
 
 const NOBODY: ReadonlySet<string> = new Set()
 
-/** Undefined before the first version. */
+/** Returns undefined until the first version is published. */
 export function planRollout(sight: Sight): Plan | undefined {
   const { wanted, versions } = sight
   const latest = versions.at(-1)
@@ -48,7 +48,7 @@ function planAfterRequests(sight: Sight, before: Progress, progress: Progress): 
     const isPromoted = before.candidate && before.candidate.step < candidate.step
     return onStep(sight, progress, isPromoted ? excuseOffline(sight.nodes, candidate) : candidate)
   }
-  // `wasTold` still refers to the old candidate: the next one starts in the next pass.
+  // `wasNotified` still refers to the old candidate, so start the next one in the next reconcile.
   if (before.candidate) return { ...settled(sight, progress), wakeAtMs: nowMs }
   const next = waitingVersions(versions, progress).at(-1)
   if (next === undefined || wanted.paused) return settled(sight, progress)
@@ -57,7 +57,7 @@ function planAfterRequests(sight: Sight, before: Progress, progress: Progress): 
   return onStep(sight, progress, { version: next, step: 0, stepSinceMs: nowMs, ...(isRetry && { isRetry }) })
 }
 
-/** Continues at the first step that differs from those that the candidate has entered, so that an edit skips none. */
+/** After the steps are edited, resumes at the first changed step, so that no step is skipped. */
 function rewindEditedSteps({ wanted: { steps }, nowMs }: Sight, progress: Progress): Progress {
   const { candidate } = progress
   if (!candidate) return progress
@@ -70,19 +70,19 @@ function rewindEditedSteps({ wanted: { steps }, nowMs }: Sight, progress: Progre
 function pinned(sight: Sight, progress: Progress, pin: number): Plan {
   const { wanted, versions } = sight
   if (!versions.includes(pin)) {
-    const message = `spec.rollout.version is ${pin}; the model has versions ${versions.join(', ')}`
-    // A typo moves no node.
+    const message = `spec.rollout.version is ${pin}, but the model only has versions ${versions.join(', ')}`
+    // Treat an unknown version as a pause, so that a typo moves no node.
     const paused = { ...sight, wanted: { ...wanted, pin: undefined, paused: true } }
     return { ...planAfterRequests(paused, progress, progress), reason: 'VersionNotFound', message }
   }
   const plan = settled({ ...sight, wanted: { ...wanted, paused: false } }, { ...progress, refused: [] })
   const reason = plan.reason === 'AllAgentsUpdated' ? 'Pinned' : plan.reason
   const waiting = waitingVersions(versions, progress)
-  const note = waiting.length > 0 ? `; waiting behind the pin: version ${listSome(waiting.toReversed())}` : ''
+  const note = waiting.length > 0 ? `; versions blocked by the pin: ${listSome(waiting.toReversed())}` : ''
   return { ...plan, progress, reason, message: plan.message + note }
 }
 
-/** No version is on its way. */
+/** Plans for a fleet with no candidate in progress. */
 function settled(sight: Sight, progress: Progress): Plan {
   const { versions, nodes, wanted } = sight
   const { stable, refused, gates = [] } = progress
@@ -93,8 +93,8 @@ function settled(sight: Sight, progress: Progress): Plan {
   const behind = awaited.filter(({ version }) => version !== stable)
   const isAsked = ({ metric }: GateRecord): boolean => wanted.gates.some((gate) => gate.metric === metric)
   const base = { progress, chosen: NOBODY, gates: gates.filter(isAsked) }
-  const note = ahead.size > 0 ? `; keeping a newer version: ${listNodes([...ahead])}` : ''
-  const count = `${awaited.length - behind.length} of ${awaited.length} connected nodes answer with version ${stable}${note}`
+  const note = ahead.size > 0 ? `; nodes that keep a newer version: ${listNodes([...ahead])}` : ''
+  const count = `${awaited.length - behind.length} of ${awaited.length} connected nodes serve version ${stable}${note}`
   const last = refused.findLast(({ version, isHistory }) => version > stable && !isHistory)
   if (last) {
     const isBack = !behind.some(({ version }) => version > stable)
@@ -134,11 +134,11 @@ function onStep(sight: Sight, before: Progress, entered: Candidate): Plan {
   if (step + 1 < wanted.steps.length)
     return onStep(sight, progress, excuseOffline(nodes, { ...candidate, step: step + 1, stepSinceMs: nowMs }))
   if (drawn.length === nodes.length) {
-    // The next version draws its own nodes, in the next pass.
+    // The next version selects its own nodes in the next reconcile.
     const ended = { ...completeRollout(progress, version), gates }
     return { ...settled(sight, ended), wakeAtMs: nowMs }
   }
-  const message = `the last step has ended with ${drawn.length} of ${nodes.length} nodes: set spec.rollout.promote.version to ${version} for all`
+  const message = `the last step completed with ${drawn.length} of ${nodes.length} nodes; set spec.rollout.promote.version to ${version} to update the rest`
   return { progress, chosen, gates, reason: 'AwaitingPin', message }
 }
 
@@ -149,13 +149,13 @@ function gatherEvidence(
 ): Evidence {
   const members = drawn.filter(({ isHeld }) => !isHeld)
   const connected = members.filter(({ isConnected }) => isConnected)
-  // Includes nodes that only shadow the version so far: one that fails there never meets a client.
+  // Include nodes that are only shadowing the version, so that it can fail before any client sees it.
   const measured = candidate.isRetry ? connected.filter(({ wasTold }) => wasTold) : connected
   const gates = wanted.gates.map((gate) => ({ gate, judgement: judge(gate, candidate.version, measured) }))
   return { wanted, candidate, members, connected, gates }
 }
 
-/** A step that has ended, or was promoted, has accepted the loss of its offline nodes. */
+/** Once a step completes or is promoted, its offline nodes no longer block later steps. */
 function excuseOffline(nodes: readonly FleetNode[], candidate: Candidate): Candidate {
   const offline = nodes.filter(
     (node) => !node.isConnected && (node.wasTold || node.version === candidate.version),

@@ -1,4 +1,4 @@
-// How far a new version has come in the fleet. The hub persists this, and resumes from it after a restart.
+// Rollout progress and its pure transitions. The hub persists the progress and resumes from it after a restart.
 import { z } from 'zod'
 
 const Refusal = z.object({
@@ -6,7 +6,7 @@ const Refusal = z.object({
   reason: z.string(),
   message: z.string(),
   atMs: z.number(),
-  /** Another version has completed its rollout since. */
+  /** True once another version has completed its rollout after this rejection. */
   isHistory: z.boolean().optional(),
 })
 export type Refusal = z.infer<typeof Refusal>
@@ -14,11 +14,11 @@ export type Refusal = z.infer<typeof Refusal>
 const GateRecord = z.object({
   metric: z.string(),
   verdict: z.enum(['Passed', 'Failed', 'Undecided']),
-  /** The share of bad answers lies between these. */
+  /** Confidence interval for the rate of bad predictions. */
   low: z.number(),
   high: z.number(),
   total: z.number(),
-  /** The measured figure and the limit, in the gate's own unit (gate-figures.ts). */
+  /** The measured value and the limit, in the unit of the gate's metric (see gate-record.ts). */
   value: z.number().optional(),
   limit: z.string().optional(),
 })
@@ -28,31 +28,31 @@ const Candidate = z.object({
   version: z.int(),
   step: z.int(),
   stepSinceMs: z.number(),
-  /** `Step.key` of the steps up to the current one, to detect edits. Release 0.2.0 stored none. */
+  /** `Step.key` of each step up to the current one, used to detect edits. Absent in files from release 0.2.0. */
   stepKeys: z.array(z.string()).optional(),
   /** Agents may still report failures and counts of an earlier attempt. */
   isRetry: z.boolean().optional(),
-  /** Nodes that were offline when the previous step ended, and have been since. */
+  /** Nodes that have been offline since the previous step ended. They do not block this step. */
   excused: z.array(z.string()).optional(),
 })
 export type Candidate = z.infer<typeof Candidate>
 
 export const Progress = z.object({
-  /** The version of all nodes that are not on a step. */
+  /** The version for all nodes that are not selected for the candidate. */
   stable: z.int(),
-  /** The version on its way; absent: none. */
+  /** The version being rolled out, if any. */
   candidate: Candidate.optional(),
-  /** Rejected and aborted versions, the latest last. */
+  /** Rejected and aborted versions, most recent last. */
   refused: z.array(Refusal),
-  /** What the gates said when the last rollout ended. */
+  /** Gate results at the end of the last rollout. */
   gates: z.array(GateRecord).optional(),
-  /** Earlier stable versions, ascending: where the fleet rolls back to if the stable one is rejected. */
+  /** Earlier stable versions, ascending. These are the rollback targets if the stable version is rejected. */
   previous: z.array(z.int()).optional(),
-  /** The newest version that existed under a pin. Nodes that were offline still roll back from it. */
+  /** The newest version that existed during a pin. Nodes that missed the pin still roll back from versions up to it. */
   pinnedAway: z.int().optional(),
-  /** `SwitchRules.attempt`: grows with each retry. */
+  /** Sent as `SwitchRules.attempt`; increases with each retry. */
   attempt: z.int().optional(),
-  /** The retry and promote requests that were handled, and why one had no effect. */
+  /** Retry and promote requests already handled. `problem` explains why a request had no effect. */
   handled: z.array(z.object({ key: z.string(), problem: z.string().optional() })).optional(),
 })
 export type Progress = z.infer<typeof Progress>
@@ -63,7 +63,7 @@ export function isRefused({ refused }: Progress, version: number): boolean {
   return refused.some((refusal) => refusal.version === version)
 }
 
-/** The versions that wait for their rollout. One below a rejected version was skipped, and does not wait. */
+/** Returns the versions queued for rollout. Versions below a rejected one count as skipped. */
 export function waitingVersions(versions: readonly number[], progress: Progress): number[] {
   const { stable, candidate, refused } = progress
   const passed = Math.max(stable, candidate?.version ?? 0, ...refused.map(({ version }) => version))
@@ -82,7 +82,7 @@ export function withStable(progress: Progress, stable: number): Progress {
 }
 
 /**
- * `Progress.previous` after a restore: the stable versions that a backup remembers, up to the one that the status names.
+ * Rebuilds `Progress.previous` after a restore: the backup's stable versions, up to the one named in the status.
  * @param named status.rollout.previousVersion
  */
 export function restorePrevious(
@@ -120,7 +120,7 @@ export function isRolledBack(progress: Progress, version: number): boolean {
   return isRefused(progress, version) || (version > progress.stable && version <= (progress.pinnedAway ?? 0))
 }
 
-/** Whether a node with this version is ahead of the rollout, as after the hub was restored. It keeps the version. */
+/** Whether this version is ahead of the rollout, e.g. after a hub restore. Nodes keep such a version. */
 export function isAhead(progress: Progress, version: number): boolean {
   return version > (progress.candidate?.version ?? progress.stable) && !isRolledBack(progress, version)
 }

@@ -1,5 +1,5 @@
-// Applies what users request in spec.rollout: a pin, abort, reject, retry and promote. Pure. Pin, abort and reject hold while they are in
-// the spec. Retry and promote are carried out once, so a field that stays in Git cannot loop. A request without effect yields a warning.
+// Applies the user's requests in spec.rollout. Pin, abort and reject apply while they are in the spec. Retry and
+// promote apply once, so a leftover field cannot cause a loop. Requests without effect yield warnings. Pure.
 import { listSome, type Sight, type VersionRequest, type Wanted } from './plan.ts'
 import {
   completeRollout,
@@ -19,7 +19,7 @@ interface Outcome {
   readonly progress: Progress
   /** Why the request has no effect. */
   readonly problem?: string | undefined
-  /** It may still take effect later. */
+  /** True if the request may still take effect later. */
   readonly isPending?: boolean
 }
 
@@ -124,16 +124,16 @@ function applyRetry(
     version === active ? 'its rollout was still running' : findObstacle(input, progress, version)
   if (problem) return { progress, problem }
   if (wanted.pin !== undefined)
-    return { progress, isPending: true, problem: 'it waits until spec.rollout.version is removed' }
+    return { progress, isPending: true, problem: 'waiting until spec.rollout.version is removed' }
   if (active !== undefined)
-    return { progress, isPending: true, problem: `it waits until the rollout of version ${active} ends` }
-  // Based on the time, so that it also grows after the hub lost its volume.
+    return { progress, isPending: true, problem: `waiting until the rollout of version ${active} ends` }
+  // Derived from the clock, so that it keeps increasing even after the hub loses its volume.
   const attempt = Math.max((progress.attempt ?? 0) + 1, Math.floor(nowMs / 1000))
   const candidate = { version, step: 0, stepSinceMs: nowMs, isRetry: true }
   return { progress: { ...withoutRefusal(progress, version), candidate, attempt } }
 }
 
-/** Why a version can be neither retried nor promoted. */
+/** Returns the reason why a version cannot be retried or promoted, if any. */
 function findObstacle(
   { wanted, versions }: Input,
   { stable }: Progress,
@@ -154,7 +154,7 @@ function applyPromote(input: Input, progress: Progress, { version, step }: Versi
     : findObstacle(input, progress, version)
   if (problem) return { progress, problem }
   if (candidate?.version !== version)
-    return { progress, isPending: true, problem: 'it waits until the rollout of that version starts' }
+    return { progress, isPending: true, problem: 'waiting until the rollout of that version starts' }
   if (step === undefined || step === count) return { progress: completeRollout(progress, version) }
   if (step > count) return { progress, problem: `step is ${step}, but there are only ${count} steps` }
   if (step <= candidate.step) return { progress, problem: `step ${step} had already ended` }

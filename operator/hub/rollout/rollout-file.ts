@@ -1,4 +1,4 @@
-// What the disk has of a rollout: how far it has come, which nodes were told, and which went back. It is written before any node is told.
+// rollout.json: the progress, the notified nodes and the rolled-back nodes. Written before any node is notified.
 import { join } from 'node:path'
 import { z } from 'zod'
 import { readRecord, removeTree, writeRecord } from '#federation/coordinator/store/files.ts'
@@ -12,11 +12,11 @@ export type Back = z.infer<typeof Back>
 export const RolloutRecord = z.object({
   formatVersion,
   progress: Progress,
-  /** Nodes that were told of the candidate. */
+  /** Nodes that were sent the candidate. */
   told: z.array(z.string()).optional(),
-  /** Nodes that have had a higher version than this: they take it only if it was signed later. */
+  /** Nodes rolled back to this version. They need its re-signed manifest. */
   back: Back.optional(),
-  /** Of a candidate that is retried. */
+  /** Only set while the candidate is being retried. */
   baselines: Baselines.optional(),
 })
 export type RolloutRecord = z.infer<typeof RolloutRecord>
@@ -37,7 +37,7 @@ export class RolloutFile {
     this.#nodesBack = new Set(record?.back?.nodes)
   }
 
-  /** @param directory of the model */
+  /** @param directory the model's directory */
   static async open(directory: string): Promise<RolloutFile> {
     const path = join(directory, 'rollout.json')
     const storage: Storage = { write: (record) => writeRecord(path, record), remove: () => removeTree(path) }
@@ -60,7 +60,7 @@ export class RolloutFile {
     return this.#record?.back
   }
 
-  /** Asked for each node when its agent is told something. */
+  /** Called for every message to an agent, hence the set lookup. */
   wentBack(node: string, version: number): boolean {
     return this.#record?.back?.version === version && this.#nodesBack.has(node)
   }

@@ -1,4 +1,4 @@
-// A new version on its way through agents that follow the hub over real TLS: step by step, back after a failed gate, on after a restart.
+// Rollouts to fake agents over real TLS: steps, rollback after a failed gate, and resuming after a hub restart.
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import { Story, until } from '../testing/story.ts'
 import { Agent, NODES, planWith } from './testing/agent.ts'
@@ -28,7 +28,7 @@ const reasonIs = (reason: string) => async (): Promise<boolean> =>
   (await story.model()).rollout?.reason === reason
 const versions = (): string => agents.map(({ version }) => version).join('')
 
-it('reaches one node, then all, when the gate passes', async () => {
+it('updates one node, then all nodes once the gate passes', async () => {
   const steps = [
     { nodes: 1, minReadySeconds: 1 },
     { nodes: '100%', minReadySeconds: 0 },
@@ -41,7 +41,7 @@ it('reaches one node, then all, when the gate passes', async () => {
   expect((await story.model()).rollout).toMatchObject({ stable: 2, candidate: 0, updated: 6, refused: [] })
 })
 
-it('goes back from all when the gate fails, also with agents that take a lower version only if it was signed later', async () => {
+it('rolls back after a failed gate, re-signing the stable version so that agents accept the downgrade', async () => {
   const steps = [{ nodes: 2, minReadySeconds: 60 }]
   await rollOut((version) => (version === 2 ? 200 : 0), { steps, gates: GATES })
   await until(reasonIs('RolledBack'))
@@ -51,7 +51,7 @@ it('goes back from all when the gate fails, also with agents that take a lower v
   expect(rollout?.message).toContain('failed errorRate')
 })
 
-it('is on the same step after the hub started anew', async () => {
+it('resumes at the same step after a hub restart', async () => {
   const steps = [{ nodes: 2, minReadySeconds: 600 }]
   await rollOut(() => 0, { steps })
   await until(reasonIs('Soaking'))

@@ -1,4 +1,4 @@
-// The rollout of one model: decides again when something is new, at a limited rate, and reports when deciding fails.
+// The reconcile loop of one model's rollout: runs the decider after changes, rate-limited, and reports failures.
 import type { Logger } from 'pino'
 import type { RolloutState } from '#federation/wire/generated/tributary.ts'
 import { wakeAfter, type Clock } from '#federation/coordinator/clock.ts'
@@ -17,17 +17,17 @@ export interface RolloutContext {
   readonly clock: Clock
   readonly logger: Logger
   readonly renew: Retreat['renew']
-  /** These nodes may have to be told something else, and the operator of the state. */
+  /** Called when the rollout status, or the desired state of these nodes, may have changed. */
   readonly onChange: (model: Model, nodes: readonly string[]) => void
 }
 
-/** Thousands of agents give news all the time: the fleet is looked at so often at most. */
+/** Minimum time between reconciles, because thousands of agents report continuously. */
 const LOOK_EVERY_MS = 1_000
 const LONGEST_SLEEP_MS = 60_000
 
 interface Trouble {
   readonly cause: string
-  /** For people. */
+  /** Reason and message for the status. `cause` only deduplicates log lines. */
   readonly reason: string
   readonly message: string
 }
@@ -37,7 +37,7 @@ export class Rollout implements RolloutOfModel {
   readonly #context: RolloutContext
   readonly #decider: Decider
   readonly #stopping = new AbortController()
-  /** Why the last look came to no end. */
+  /** Why the last reconcile failed. */
   #trouble: Trouble | undefined
   #looking: Promise<void> | undefined
   #deciding: Promise<number> | undefined
@@ -70,7 +70,7 @@ export class Rollout implements RolloutOfModel {
     this.#cancelTimer()
   }
 
-  /** For the operator; undefined without a rollout. */
+  /** The status for the operator; undefined without spec.rollout. */
   get state(): RolloutState | undefined {
     if (!this.#model.plan.rollout) return undefined
     const state = this.#decider.state ?? NOT_LOOKED_YET
@@ -89,7 +89,7 @@ export class Rollout implements RolloutOfModel {
   }
 
   async restore(outcome: RestoredOutcome): Promise<void> {
-    // A decision that is being written was made from the outdated progress.
+    // Wait for an in-flight decision, which is based on stale progress and would overwrite the restore.
     await this.#deciding
     await this.#decider.restore(outcome)
   }
@@ -105,7 +105,7 @@ export class Rollout implements RolloutOfModel {
   async #look(): Promise<void> {
     const { clock } = this.#context
     const ended = AbortSignal.any([this.#model.deleted.signal, this.#stopping.signal])
-    // Not within the call: what follows from the news in the same turn is seen with it.
+    // Yield first, so that changes made in the same tick are reconciled together.
     await Promise.resolve()
     while (this.#isNew && !ended.aborted) {
       this.#isNew = false
@@ -121,14 +121,14 @@ export class Rollout implements RolloutOfModel {
     }
   }
 
-  /** It is tried again each second: the log has each cause once, and the operator tells people. */
+  /** Reports a failed reconcile in the status. Retries run every second, so each cause is logged only once. */
   #standStill(error: unknown): void {
     const { onChange, logger } = this.#context
     const { reason, message } = toRequestError(error)
     const cause = error instanceof Error && 'code' in error ? String(error.code) : String(error)
     if (this.#trouble?.cause === cause) return
-    logger.error({ err: error, model: this.#model.plan.uid }, 'a rollout cannot go on, trying again')
-    this.#trouble = { cause, reason, message: `the rollout stands still: ${message}` }
+    logger.error({ err: error, model: this.#model.plan.uid }, 'failed to reconcile rollout; retrying')
+    this.#trouble = { cause, reason, message: `the rollout is stalled: ${message}` }
     onChange(this.#model, [])
   }
 

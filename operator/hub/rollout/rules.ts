@@ -1,4 +1,4 @@
-// From the words of the manifest to what the planner needs. Every gate becomes a share of bad answers.
+// Parses spec.rollout into the planner's rules. Every gate becomes a limit on the rate of bad predictions.
 import { digestOfRollout } from '#operator/rollout-digest.ts'
 import { Rollout, type Gate as WrittenGate } from '#crds/rollout.ts'
 import type { RolloutPlan } from '#federation/wire/generated/tributary.ts'
@@ -8,24 +8,24 @@ import type { Wanted } from './plan.ts'
 import type { Portion } from './step-nodes.ts'
 import type { WindowRule } from './windows.ts'
 
-/** A 95th percentile below a limit allows so many answers above it. */
+/** A p95 latency limit allows this fraction of requests to be slower. */
 const ABOVE_P95 = 0.05
-/** Requests that two versions answer, for the gate `agreement`. */
+/** Percentage of requests that run on both versions for the `agreement` gate. */
 const COMPARED_PERCENT = 10
 
 export interface Rules {
-  /** Of the spec that these rules come from. */
+  /** Digest of the spec that these rules were parsed from. */
   readonly specDigest: string
   readonly wanted: Wanted
-  /** Nodes that fetch the version at one time, of those that should have it. */
+  /** How many of the target nodes may download the version concurrently. */
   readonly concurrency: Portion
   readonly windows: readonly WindowRule[]
-  /** Why the windows cannot be followed. */
+  /** Set if a window has an invalid schedule or time zone. */
   readonly windowProblem: string | undefined
   readonly confirm: boolean
   readonly slowerThanSeconds: number
   readonly comparedPercent: number
-  /** Of each step. */
+  /** Indexed by step. */
   readonly shadowPercents: readonly number[]
   readonly heldNodes: ReadonlySet<string>
 }

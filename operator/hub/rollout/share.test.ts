@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { intervalOf, together } from './share.ts'
 
-describe('the interval', () => {
+describe('computeInterval', () => {
   it.each([
     { bad: 0, total: 0, low: 0, high: 1 },
     { bad: 0, total: 1, low: 0, high: 0.975 },
@@ -18,29 +18,29 @@ describe('the interval', () => {
     { bad: 50, total: 1000, low: 0.02872, high: 0.07924 },
     { bad: 100, total: 10000, low: 0.006558, high: 0.014462 },
     { bad: 2.5, total: 62.5, low: 0.00188, high: 0.173361 },
-  ])('of $bad bad of $total', ({ bad, total, low, high }) => {
+  ])('matches the reference bounds for $bad bad predictions out of $total', ({ bad, total, low, high }) => {
     const found = intervalOf({ bad, total })
     expect(Math.abs(found.low - low)).toBeLessThan(1e-6)
     expect(Math.abs(found.high - high)).toBeLessThan(1e-6)
   })
 })
 
-describe('the counts of several nodes', () => {
+describe('poolCounts', () => {
   const times = (nodes: number, bad: number, total: number) =>
     Array.from({ length: nodes }, () => ({ bad, total }))
   it.each([
     { what: 'alike', nodes: times(5, 4, 20), effect: 1 },
-    { what: 'one of them broken', nodes: [...times(1, 20, 20), ...times(4, 0, 20)], effect: 25 },
+    { what: 'one broken node', nodes: [...times(1, 20, 20), ...times(4, 0, 20)], effect: 25 },
     { what: 'unlike', nodes: [3, 1, 0, 6, 0].map((bad) => ({ bad, total: 100 })), effect: 3.316327 },
     {
-      what: 'unlike, of more requests',
+      what: 'uneven nodes with more requests',
       nodes: [3, 1, 0, 6, 0].map((bad) => ({ bad, total: 1000 })),
       effect: 3.256513,
     },
     { what: 'none', nodes: [], effect: 1 },
     { what: 'one', nodes: times(1, 3, 10), effect: 1 },
-    { what: 'all good', nodes: times(3, 0, 10), effect: 1 },
-  ])('count for as many as they are worth: $what', ({ nodes, effect }) => {
+    { what: 'no bad predictions', nodes: times(3, 0, 10), effect: 1 },
+  ])('divides the total by the design effect: $what', ({ nodes, effect }) => {
     const all = nodes.reduce((sum, { total }) => sum + total, 0)
     expect(together(nodes).total).toBeCloseTo(all / effect, 3)
   })

@@ -1,7 +1,7 @@
-// What a count of bad answers says of the share that a version really has: an interval that holds at every look at once, so a gate may be
-// asked at any time (Robbins 1970; Howard, Ramdas, McAuliffe, Sekhon 2021). Pure.
+// Anytime-valid confidence intervals for the rate of bad predictions. They hold at all sample sizes at once, so a gate
+// can be evaluated repeatedly (Robbins 1970; Howard, Ramdas, McAuliffe, Sekhon 2021). Pure.
 
-/** Of one node: so many answers were bad. */
+/** A node's number of bad predictions out of `total`. */
 export interface Count {
   readonly bad: number
   readonly total: number
@@ -12,12 +12,12 @@ export interface Interval {
   readonly high: number
 }
 
-/** How often the interval may miss the true share at any look. */
+/** Probability that the interval ever excludes the true rate, across all evaluations. */
 export const ERROR = 0.05
 
 const HALVINGS = 60
 
-/** All shares for which what was counted is not too surprising. Counts may be fractions. */
+/** Returns all rates whose e-value is below 1 / error, found by bisection. Counts may be fractional. */
 export function intervalOf({ bad, total }: Count, error = ERROR): Interval {
   if (total <= 0) return { low: 0, high: 1 }
   const limit = Math.log(1 / error)
@@ -36,14 +36,14 @@ export function intervalOf({ bad, total }: Count, error = ERROR): Interval {
   return { low: edge(0), high: edge(1) }
 }
 
-/** Whether the whole interval is above a share. Asked of each node at each look, so without the edges. */
+/** Whether the whole interval is above `share`. Avoids the bisection, because it runs per node on every reconcile. */
 export function isAbove({ bad, total }: Count, share: number, error: number): boolean {
   return bad > share * total && surpriseOf({ bad, total })(share) >= Math.log(1 / error)
 }
 
 /**
- * The counts of several nodes as one. Requests of one node are alike: where nodes differ more than chance would have it, their answers
- * count for fewer (Rao and Scott 1992).
+ * Pools the counts of several nodes. A node's requests are correlated, so the counts are divided by the design effect
+ * when nodes differ more than chance explains (Rao and Scott 1992).
  */
 export function together(nodes: readonly Count[]): Count {
   const bad = sum(nodes.map((node) => node.bad))
@@ -67,7 +67,7 @@ function surpriseOf({ bad, total }: Count): (share: number) => number {
   }
 }
 
-/** Lanczos' approximation with nine terms, good to about 1e-15 for what is counted here. */
+/** Lanczos approximation with nine terms, accurate to about 1e-15 in the range used here. */
 const LANCZOS = [
   0.99999999999980993, 676.5203681218851, -1259.1392167224028, 771.32342877765313, -176.61502916214059,
   12.507343278686905, -0.13857109526572012, 9.9843695780195716e-6, 1.5056327351493116e-7,

@@ -1,4 +1,4 @@
-// What the operator hears of a rollout.
+// Builds the rollout status that the hub reports to the operator.
 import { RolloutState, type StepNode } from '#federation/wire/generated/tributary.ts'
 import { hasFailed } from './evidence.ts'
 import type { FleetView } from './fleet-view.ts'
@@ -8,7 +8,7 @@ import type { Rules } from './rules.ts'
 import { installedOn, type FleetNode } from './step-nodes.ts'
 import type { SwitchTime } from './windows.ts'
 
-/** Before the first look: the operator takes a hub that says nothing for one of an older release. */
+/** Reported until the first reconcile. The operator would mistake a missing status for an older hub release. */
 export const NOT_LOOKED_YET = RolloutState.fromPartial({})
 
 const MAXIMUM_STEP_NODES = 50
@@ -76,7 +76,7 @@ function listStepNodes({ plan: { chosen, progress }, nodes }: Outlook): StepNode
 
 type Why = Pick<RolloutState, 'reason' | 'message'>
 
-/** What the planner does not know: for what the nodes wait that lack their version. */
+/** Refines `RollingOut` with waits that the planner does not know about: windows, confirmations and shadow trials. */
 function whyNow(outlook: Outlook): Why {
   const { rules, plan } = outlook
   const { reason, message } = plan
@@ -113,8 +113,10 @@ function forOwners({ rules, plan, fleet }: Outlook, waiting: readonly FleetNode[
   if (!rules.confirm || older.length + fetched.length < names.length) return undefined
   const parts = [
     plan.message,
-    ...(fetched.length > 0 ? [`to be confirmed on ${listSome(fetched)}`] : []),
-    ...(older.length > 0 ? [`upgrade the agents of ${listSome(older)}: theirs take no confirmation`] : []),
+    ...(fetched.length > 0 ? [`waiting for confirmation on ${listSome(fetched)}`] : []),
+    ...(older.length > 0
+      ? [`upgrade the agents on ${listSome(older)}: they do not support confirmation`]
+      : []),
   ]
   return { reason: 'AwaitingConfirmation', message: parts.join('; ') }
 }

@@ -1,40 +1,40 @@
-// The nodes of a rollout's steps. Each step has those of the steps before it. Pure.
+// Selects the nodes of a rollout step. Each step includes the nodes of the earlier steps. Pure.
 
 export interface FleetNode {
   readonly name: string
   readonly isConnected: boolean
-  /** It was connected a moment ago, or the hub has just started. */
+  /** The node is expected to reconnect: it disconnected recently, or the hub has just started. */
   readonly isExpected: boolean
-  /** It was told of the version on its way, so it may have it without saying so. */
+  /** The node was sent the candidate, so it may have loaded it without reporting that yet. */
   readonly wasTold: boolean
-  /** Its owner, or a label, keeps the version that it has. */
+  /** A local override or the hold label keeps the node on its current version. */
   readonly isHeld: boolean
-  /** The version that answers there; 0: none. */
+  /** The version being served; 0 if none. */
   readonly version: number
-  /** Since when it does. */
+  /** When the node started serving `version`. */
   readonly sinceMs: number
   readonly lastReportMs: number
-  /** While no version answers, as during a restart of the agent: the one that did before. */
+  /** The previously served version while none is served, e.g. during an agent restart. */
   readonly lastVersion?: number | undefined
-  /** The version that it tried, and that failed in loading, shadowing or serving; 0: none. */
+  /** The version that failed to load, shadow or serve on this node; 0 if none. */
   readonly failedVersion: number
-  /** Any failure that its agent reports, also one that is not the version's fault. */
+  /** Any failure that the agent reports, including those not caused by the version. */
   readonly problem?:
     { readonly version: number; readonly reason: string; readonly message: string } | undefined
-  /** It has reconnected and not reported since. */
+  /** The node has reconnected but not reported yet. */
   readonly isReportStale?: boolean
-  /** It has not connected since the hub started, so `lastReportMs` may be too early. */
+  /** The node has not connected since the hub started, so `lastReportMs` may be stale. */
   readonly isUnseen?: boolean
 }
 
-/** Failures that agents overcome by themselves. */
+/** Failures that agents recover from without intervention. */
 const TRANSIENT = ['DownloadFailed', 'AgentSilent']
 
 export function installedOn({ version, lastVersion = 0 }: FleetNode): number {
   return version > 0 ? version : lastVersion
 }
 
-/** Whether the node will not load the version until someone repairs it. */
+/** Whether the node cannot load the version without manual intervention. */
 export function isBlocked({ problem }: FleetNode, version: number): boolean {
   return problem?.version === version && !TRANSIENT.includes(problem.reason)
 }
@@ -45,9 +45,9 @@ export type Portion = number | string
 export interface Step {
   /** Changes when the step is edited. */
   readonly key: string
-  /** How many nodes have the version, those of earlier steps included. */
+  /** Cumulative number of nodes, including those of earlier steps. */
   readonly nodes: Portion
-  /** The only nodes to choose from; absent: all. */
+  /** Nodes that match the step's nodeSelector; all nodes if absent. */
   readonly selected?: ReadonlySet<string> | undefined
   readonly minReadyMs: number
 }
@@ -58,9 +58,9 @@ export function portionOf(portion: Portion, all: number, round: (count: number) 
 }
 
 /**
- * The nodes of the last of these steps. Those that have the version, or were told of it, keep their place: otherwise a version that takes
- * nodes down would walk through the fleet. The others are drawn from connected nodes first, as a silent or held one tells nothing.
- * @param nodes in the order in which they are drawn
+ * Returns the nodes of the last of `steps`. Nodes that have or were sent the version stay selected; otherwise a version
+ * that crashes nodes would spread through the fleet. Connected, unheld nodes are preferred, as only they yield results.
+ * @param nodes in selection order
  */
 export function stepNodes(nodes: readonly FleetNode[], steps: readonly Step[], version: number): FleetNode[] {
   const drawn = new Set(

@@ -1,16 +1,16 @@
-// Which nodes hear of a higher version now. Only some fetch it at the same time. An agent of an older release switches at once: it
-// hears of the version when the window is open, and never where its owner has to confirm it. Pure.
+// Decides which nodes are sent a higher version now, within the concurrency limit. Older agents switch immediately, so
+// they are sent the version only during a window, and never if confirmation is required. Pure.
 import { installedOn, portionOf, type FleetNode, type Portion } from './step-nodes.ts'
 
 export interface Telling {
   readonly version: number
-  /** Of all nodes that should have the version. */
+  /** Maximum number of concurrent downloads. */
   readonly places: number
-  /** Whether the node would switch no sooner than it may. */
+  /** Whether the node can be sent the version without switching earlier than allowed. */
   readonly mayHear: (node: string) => boolean
-  /** Whether the agent has fetched the version, and waits. */
+  /** Whether the agent has downloaded the version and is waiting to switch. */
   readonly isPrepared: (node: string) => boolean
-  /** Whether the agent has failed to load the version, and leaves its place to another. */
+  /** Whether the agent has failed to load the version, which frees its download slot. */
   readonly hasGivenUp: (node: FleetNode) => boolean
 }
 
@@ -18,7 +18,7 @@ export function placesOf(concurrency: Portion, nodes: number): number {
   return Math.max(1, portionOf(concurrency, nodes, Math.ceil))
 }
 
-/** @param nodes that should have the version */
+/** @param nodes the nodes that should have the version */
 export function toldNodes(nodes: readonly FleetNode[], telling: Telling): ReadonlySet<string> {
   const { version, places, mayHear, isPrepared, hasGivenUp } = telling
   const told = new Set<string>()
@@ -35,7 +35,7 @@ export function toldNodes(nodes: readonly FleetNode[], telling: Telling): Readon
   return told
 }
 
-/** Nodes that may have the candidate without saying so. One that is held and connected says what it has. */
+/** Returns the nodes that may have the candidate without reporting it. Held, connected nodes report reliably. */
 export function nodesEverTold(nodes: readonly FleetNode[], told: ReadonlySet<string>): string[] {
   const mayHave = (node: FleetNode): boolean =>
     (told.has(node.name) || node.wasTold) && !(node.isHeld && node.isConnected)

@@ -1,4 +1,4 @@
-// When nodes may switch to another version: times of day in a time zone, as in `0 2 * * *` for three hours.
+// Maintenance windows in which nodes may switch versions: a cron schedule, a time zone and a duration.
 import { timeAfter, type CronRule } from '#operator/cron.ts'
 
 export interface WindowRule extends CronRule {
@@ -10,7 +10,7 @@ export interface SwitchTime {
   readonly closesMs: number
 }
 
-/** The window that is open, else the next one to open. Undefined when there is none any more, as on 30 February. */
+/** Returns the open window, or else the next one. Undefined if no window will ever open, e.g. on February 30. */
 export function windowAt(rules: readonly WindowRule[], nowMs: number): SwitchTime | undefined {
   const windows = rules.flatMap((rule) => windowOf(rule, nowMs) ?? [])
   const open = windows.filter(({ opensMs }) => opensMs <= nowMs).sort((a, b) => b.closesMs - a.closesMs)
@@ -19,7 +19,7 @@ export function windowAt(rules: readonly WindowRule[], nowMs: number): SwitchTim
 
 function windowOf(rule: WindowRule, nowMs: number): SwitchTime | undefined {
   const durationMs = rule.durationSeconds * 1000
-  // The first that has not closed yet.
+  // Find the first window that has not closed yet.
   const opensMs = timeAfter(rule, nowMs - durationMs)
   return opensMs === undefined ? undefined : { opensMs, closesMs: opensMs + durationMs }
 }

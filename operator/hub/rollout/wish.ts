@@ -1,4 +1,4 @@
-// Which version a node should have, and how it takes over from the one before.
+// The rollout's interface to the rest of the hub: each node's target version and the rules for switching to it.
 import type { RolloutState, SwitchRules } from '#federation/wire/generated/tributary.ts'
 import type { BlobReference } from '#federation/coordinator/store/blobs.ts'
 import type { VersionRecord } from '#federation/coordinator/store/records.ts'
@@ -7,9 +7,9 @@ import type { SwitchTime } from './windows.ts'
 export interface Wish {
   readonly version: VersionRecord
   readonly manifest: BlobReference
-  /** Absent: it takes over at once, and nothing is counted. */
+  /** If absent, the agent switches immediately and reports no counts. */
   readonly handling?: Handling | undefined
-  /** The version that is on its way to other nodes. */
+  /** The candidate that is being rolled out to other nodes. */
   readonly upcoming?: VersionRecord | undefined
 }
 
@@ -19,44 +19,44 @@ export interface Handling {
   readonly shadowPercent: number
   readonly switchTime: SwitchTime | undefined
   readonly confirm: boolean
-  /** The version is on a step. */
+  /** True if the version is a rollout candidate. */
   readonly candidate?: boolean
-  /** Grows with each retry. */
+  /** Increases with each retry. */
   readonly attempt?: number | undefined
 }
 
-/** The decisions of a rollout that the EdgeModel's status records too. */
+/** The rollout results that are also recorded in the EdgeModel's status. */
 export interface RolloutOutcome {
   readonly stable: number
   readonly refused: readonly number[]
 }
 
 export interface RestoredOutcome extends RolloutOutcome {
-  /** The stable version before this one, if the status names it. */
+  /** The previous stable version, if the status has one. */
   readonly previous?: number | undefined
   /** spec.recovery.skipVersions. */
   readonly skipped?: readonly number[]
 }
 
-/** A model's versions in steps. */
+/** The staged rollout of one model's versions. */
 export interface RolloutOfModel {
-  /** The version that campaigns begin from. */
+  /** The version that campaigns start from. */
   readonly base: VersionRecord | undefined
   readonly state: RolloutState | undefined
   /** As persisted; undefined without a rollout. */
   readonly outcome: RolloutOutcome | undefined
-  /** Replaces the persisted progress after the hub lost data. Newer versions pass the steps again. */
+  /** Replaces the persisted progress after the hub lost data. Newer versions are rolled out again. */
   restore(outcome: RestoredOutcome): Promise<void>
   /** Whether a pin or a rejection moves nodes off a version, even one that the hub has lost. */
   isPinnedOrRejected(version: number): boolean
-  /** Undefined before the first version. */
+  /** Returns undefined until the first version is published. */
   wishFor(node: string): Wish | undefined
-  /** Something is new: the plan, a version, or what an agent says. */
+  /** Call when the plan, the versions or an agent's report have changed. */
   poke(): void
   stop(): Promise<void>
 }
 
-/** For the agent: its window counts from the arrival of the message. */
+/** Converts a policy to its wire format. The window is relative to the time at which the agent receives the message. */
 export function switchRules({ switchTime, ...rules }: Handling, nowMs: number): SwitchRules {
   const inSeconds = (timeMs: number): number => Math.max(0, Math.round((timeMs - nowMs) / 1000))
   const window = switchTime && {

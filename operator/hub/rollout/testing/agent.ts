@@ -1,4 +1,4 @@
-// Agents of six nodes that follow a hub, as its rollouts see them.
+// Fake agents on six nodes for rollout tests against a real hub.
 import { verifyManifest } from '#federation/artefact/manifest.ts'
 import type { DesiredModel, ModelPlan } from '#federation/wire/generated/tributary.ts'
 import { agentToken } from '../../testing/fakes.ts'
@@ -11,7 +11,7 @@ export function planWith(rollout: object): ModelPlan {
   return modelPlan({ servingNodes: NODES, rollout: plan })
 }
 
-/** Loads what it is told, as agents of the release do: a lower version only if it was signed later. */
+/** Loads the desired version. Like a real agent, it accepts a lower version only if it was signed later. */
 export class Agent {
   readonly node: string
   version = 0
@@ -21,7 +21,7 @@ export class Agent {
   #digest = ''
   readonly #bad: (version: number) => number
 
-  /** @param bad how many of its 500 answers, by version */
+  /** @param bad returns how many of its 500 predictions are bad for a version */
   constructor(story: Story, node: string, bad: (version: number) => number = () => 0) {
     this.#story = story
     this.node = node

@@ -1,4 +1,4 @@
-// Fleets whose version is exactly as bad as a gate allows, looked at again and again: whoever fails one of them is wrong.
+// Measures false gate failures by repeatedly evaluating simulated fleets whose error rate equals the gate's limit.
 import { Random } from '#training/runtime/random.ts'
 import { judge } from '../gates.ts'
 
@@ -6,17 +6,17 @@ export interface AtTheLimit {
   readonly fleets: number
   readonly looks: number
   readonly nodes: number
-  /** Of each node, from one look to the next. */
+  /** Predictions per node between two evaluations. */
   readonly answers: number
   readonly limit: number
-  /** Whether a node may be up to twice as bad as the limit, and another better for it. */
+  /** If true, each node's error rate is drawn uniformly between 0 and twice the limit. */
   readonly isUneven: boolean
 }
 
 export interface WronglyFailed {
-  /** Fleets whose gate failed at any look. */
+  /** Number of fleets whose gate failed in any evaluation. */
   readonly gates: number
-  /** Fleets of which any node was taken for a failed one at any look. */
+  /** Number of fleets in which any evaluation reported a failed node. */
   readonly nodes: number
 }
 

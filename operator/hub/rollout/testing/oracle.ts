@@ -1,4 +1,4 @@
-// The promises of a rollout, checked against what really happens on the nodes. Shares no code with the planner.
+// Checks the rollout's invariants against what happens on the simulated nodes. Shares no code with the planner.
 
 /** An idle version receives no requests; a lethal one takes its node offline. */
 export type Quality = 'good' | 'unloadable' | 'erroring' | 'idle' | 'lethal'
@@ -29,7 +29,7 @@ export interface Spec {
 export class Oracle {
   readonly qualities = new Map<number, Quality>()
   readonly violations: string[] = []
-  /** How often the checks had something to check. */
+  /** How often each checked situation occurred, to show that the checks are not vacuous. */
   readonly seen = { heldBack: 0, rejections: 0, downgrades: 0, retries: 0 }
   readonly #nodes: readonly SimulatedNode[]
   readonly #passed = new Set<string>()
@@ -72,7 +72,7 @@ export class Oracle {
       if (!this.#rejected.includes(version)) this.seen.rejections++
     }
     for (const version of rejected) this.#received.get(version)?.clear()
-    // A node may still have to leave a version whose rejection a retry has lifted.
+    // Keep old rejections: a node may still be rolling back from a version that has since been retried.
     this.#rejected = [...new Set([...this.#rejected, ...rejected])]
   }
 

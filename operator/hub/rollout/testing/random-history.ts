@@ -1,4 +1,4 @@
-// One random history of a small fleet against the real rollout logic. The oracle sees only what happens on the nodes.
+// Runs a random event sequence on a small fleet against the real rollout logic. The oracle sees only the nodes.
 import { Random } from '#training/runtime/random.ts'
 import { Oracle, type Quality, type SimulatedNode, type Spec } from './oracle.ts'
 import { TestHub } from './test-hub.ts'
@@ -32,7 +32,7 @@ export class RandomHistory {
       this.#pick(this.#events)()
       await this.#pass(this.#pick([1, 30, 120, 700]))
     }
-    // Whatever happened, a good version reaches a healthy fleet.
+    // Liveness check: after any history, a good version must reach a healthy fleet.
     const last = this.#publish('good')
     const stuck = this.#hub.decider.state?.candidate ?? 0
     this.#edit({ version: undefined, retry: undefined, abort: stuck > 0 ? { version: stuck } : undefined })
@@ -82,7 +82,7 @@ export class RandomHistory {
     node.counts.clear()
   }
 
-  /** The cause of the failure was outside the model. Agents keep their counts, as those of release 0.2.0 do. */
+  /** Simulates fixing an external cause of failure. Agents keep their counts, as 0.2.0 agents do. */
   #repairAndRetry(): void {
     const { refused = [], stable = 0, candidate = 0 } = this.#hub.decider.state ?? {}
     const version = refused.at(-1) ?? 0

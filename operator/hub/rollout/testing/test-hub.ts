@@ -1,4 +1,4 @@
-// The hub's rollout of one model, with virtual time and its record in memory.
+// Runs one model's rollout with a virtual clock and in-memory storage.
 import { checkModelPlan, type CheckedModelPlan } from '#federation/coordinator/plan/plans.ts'
 import type { VersionRecord } from '#federation/coordinator/store/records.ts'
 import { ModelPlan, type AnswerCount, type RolloutState } from '#federation/wire/generated/tributary.ts'
@@ -29,7 +29,7 @@ export class TestHub {
   readonly agents = new AgentStates('/unused')
   plan: CheckedModelPlan
   nowMs = 1_000_000
-  /** What is on the disk. */
+  /** The persisted rollout record. */
   stored: RolloutRecord | undefined
   decider: Decider
 
