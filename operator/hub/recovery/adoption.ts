@@ -1,4 +1,4 @@
-// Carries out the decision of lineage.ts for one model.
+// Applies the decision of lineage.ts to one model.
 import { putManifest } from '../manifests.ts'
 import type { Model } from '../model.ts'
 import type { Deletions } from './deletions.ts'
@@ -7,18 +7,18 @@ import { decideLineage, type EarlierRecord, type LineageDecision, type LineageIn
 import { hasTrainedVersions, isDisputed } from './lost-versions.ts'
 import { setStable, type VersionsContext } from './versions.ts'
 
-/** What recovery needs of the hub's models. All but `all` and `run` must be called within `run`. */
+/** The model operations that recovery needs. Call every method except `all` and `run` inside `run`. */
 export interface ModelRegistry {
   all(): Model[]
-  /** Runs one change of the models at a time. */
+  /** Serializes changes to the models. */
   run<T>(change: () => Promise<T>): Promise<T>
-  /** Replaces both by one model with the versions of the earlier and the plan of the later. */
+  /** Merges both into one model that has the versions of `earlier` and the plan of `later`. */
   adopt(earlier: Model, later: Model): Promise<void>
   /** Removes a model from the nodes and the volume, and records its deletion. */
   remove(model: Model): Promise<void>
-  /** Removes a model, and creates an empty one from its plan. */
+  /** Replaces a model with an empty one that has the same plan. */
   reset(model: Model): Promise<void>
-  /** The model's state, and what these nodes should serve, may have changed. */
+  /** Signals that the model's state, or the desired state of these nodes, may have changed. */
   notify(model: Model, nodes: readonly string[]): void
 }
 
@@ -28,12 +28,12 @@ export interface AdoptionContext extends VersionsContext {
 }
 
 interface Candidates {
-  /** The hub's record of another object with this name. */
+  /** The hub's record of another EdgeModel with the same name. */
   readonly earlier: Model | undefined
   readonly onNodes: readonly StoredVersion[]
 }
 
-/** Makes one decision and carries it out. The caller repeats that until the result is `settled`, `wait` or `ask`. */
+/** Makes and applies one decision. The caller repeats until the result is `settled`, `wait` or `ask`. */
 export async function advanceLineage(
   context: AdoptionContext,
   model: Model,
@@ -58,7 +58,7 @@ export async function advanceLineage(
   return decision
 }
 
-/** A dispute is persisted: it must not end because the nodes disconnect. */
+/** Persists an ownership dispute, so that it remains open after the nodes disconnect. */
 function recordDispute(model: Model, onNodes: readonly StoredVersion[], deletions: Deletions): void {
   const { uid, disputedUid } = model.history.record
   if (uid === '' || disputedUid !== undefined) return
@@ -72,7 +72,7 @@ function lineageInput(model: Model, { earlier, onNodes }: Candidates, deletions:
   const { plan, known, admission, trouble } = model
   const { reported, record } = known
   const isDeleted = (uid: string): boolean => deletions.has(uid)
-  // An object that was deleted on purpose and then restored with its status starts again: its versions are gone.
+  // An object that was deliberately deleted and then restored with its status starts over: its versions are gone.
   const status = isDeleted(reported.uid ?? '') ? { uid: undefined, versions: [] } : {}
   const current = onNodes.filter(({ currentOn }) => currentOn.size > 0)
   return {
@@ -109,7 +109,7 @@ async function adoptFromNodes(
   onNodes: readonly StoredVersion[],
 ): Promise<void> {
   const served = onNodes.filter(({ manifest, currentOn }) => manifest.uid === uid && currentOn.size > 0)
-  // Without a status, only the lowest version is known to have reached its nodes for good. Higher ones pass the steps again.
+  // Without a status, only the lowest served version is known to be stable. Higher ones are rolled out again.
   const lowest = Math.min(...served.map(({ manifest }) => manifest.version))
   const awaited = model.history.record.awaited ?? lowest
   model.isFrozen = true
@@ -120,10 +120,10 @@ async function adoptFromNodes(
       await model.replaceVersion({ ...record, manifest, renewed: undefined })
     })
   }
-  // The count of revisions was lost with volume and status. The time is above the count of any backup that may be restored later.
+  // The revision counter was lost with the volume and status. A timestamp exceeds the counter of any backup.
   const revision = Math.max(model.history.record.revision, Math.floor(context.clock.now() / 1000))
   model.history.update({ uid, awaited, revision, disputedUid: undefined })
-  context.logger.info({ ...model.identity, awaited }, 'adopting the versions on the nodes')
+  context.logger.info({ ...model.identity, awaited }, 'adopting model versions stored on nodes')
 }
 
 async function discard(

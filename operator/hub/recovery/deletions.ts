@@ -1,10 +1,12 @@
-// deleted-models.json: the EdgeModels that were deleted on purpose. Without it, the hub could not tell a version on a node that
-// is obsolete from one that the hub has lost.
+// deleted-models.json lists deliberately deleted EdgeModels. The hub uses it to distinguish obsolete versions on a node
+// from versions that the hub has lost.
 import { join } from 'node:path'
 import { z } from 'zod'
 import { readRecord, writeRecord } from '#federation/coordinator/store/files.ts'
 
-/** The oldest are forgotten first. A node that returns with a forgotten model keeps it for the grace period at most. */
+/**
+ * The oldest entries are evicted first. A node that reconnects with such a model keeps it for at most the grace period.
+ */
 const MAXIMUM_DELETIONS = 1_000
 const MAXIMUM_DIGESTS = 50
 
@@ -13,7 +15,7 @@ const Deletion = z.object({
   uid: z.string(),
   /** `<namespace>/<name>`; empty if the hub had no record of the model. */
   key: z.string(),
-  /** Of its newest versions: agents up to 0.2.0 report no UID. */
+  /** Digests of the model's newest versions, because agents up to 0.2.0 report no UID. */
   digests: z.array(z.string()),
 })
 type Deletion = z.infer<typeof Deletion>
@@ -37,7 +39,7 @@ export class Deletions {
     return this.#byUid.has(uid)
   }
 
-  /** @param digest empty: any version of a deleted model with this name */
+  /** @param digest empty matches any version of a deleted model with this name */
   hasVersion(key: string, digest: string): boolean {
     for (const deletion of this.#byUid.values()) {
       if (deletion.key === key && (digest === '' || deletion.digests.includes(digest))) return true
@@ -45,14 +47,14 @@ export class Deletions {
     return false
   }
 
-  /** Takes effect even if it cannot be persisted. */
+  /** Takes effect in memory even if the write fails. */
   async add({ uid, key, digests }: Deletion): Promise<void> {
     this.#byUid.set(uid, { uid, key, digests: digests.slice(-MAXIMUM_DIGESTS) })
     for (const oldest of [...this.#byUid.keys()].slice(0, -MAXIMUM_DELETIONS)) this.#byUid.delete(oldest)
     await this.save()
   }
 
-  /** An object with this UID exists again, as after a restore of etcd. */
+  /** Call when an object with this UID exists again, for example after an etcd restore. */
   async remove(uid: string): Promise<void> {
     if (this.#byUid.delete(uid)) await this.save()
   }

@@ -17,14 +17,14 @@ const list = (inventory: Inventory): unknown[] =>
     .ofModel('city/traffic')
     .map(({ manifest, nodes, currentOn }) => [manifest.version, [...nodes], [...currentOn]])
 
-it('lists only what the key of the hub signed, and counts the rest', () => {
+it('indexes only manifests signed with the hub key and counts the others as ignored', () => {
   const inventory = new Inventory(keys.publicKey)
   const foreign = sign(9, generateKeyPairSync('ed25519').privateKey)
   expect(inventory.set('a', [foreign, Buffer.from('{'), sign(2)])).toBe(2)
   expect(list(inventory)).toEqual([[2, ['a'], ['a']]])
 })
 
-it('forgets a version with the last node that stores it', () => {
+it('removes a version once no node stores it', () => {
   const inventory = new Inventory(keys.publicKey)
   inventory.set('a', [sign(2), sign(1)])
   inventory.set('b', [sign(2)])
@@ -36,7 +36,7 @@ it('forgets a version with the last node that stores it', () => {
   ])
 })
 
-it('asks one node at a time, the next after a timeout, and all again after a pause', () => {
+it('requests an upload from one node at a time, moves on after a timeout, and starts over after a delay', () => {
   let nowMs = 0
   const inventory = new Inventory(keys.publicKey)
   const requests = new UploadRequests({ now: () => nowMs })

@@ -1,5 +1,5 @@
-// The signed versions on the disks of connected nodes. Only manifests that the hub's key signed are listed, so a node cannot
-// invent a version. Nodes share one entry per manifest, which is verified once.
+// Index of the signed versions stored on connected nodes. Only manifests signed with the hub's key are indexed, so a
+// node cannot forge a version. Each manifest is verified once and has one entry for all nodes.
 import type { KeyObject } from 'node:crypto'
 import { EnvelopeError } from '#federation/artefact/dsse.ts'
 import { type ModelVersionManifest, verifyManifest } from '#federation/artefact/manifest.ts'
@@ -18,7 +18,7 @@ export interface StoredVersion {
   readonly currentOn: Set<string>
 }
 
-/** A slash is in neither part. */
+/** Unambiguous, because neither namespaces nor names contain slashes. */
 export function modelKey({ namespace, name }: { namespace: string; name: string }): string {
   return `${namespace}/${name}`
 }
@@ -34,9 +34,9 @@ export class Inventory {
   }
 
   /**
-   * Replaces what a node stores.
-   * @param envelopes the current version of each model before its others
-   * @returns how many were ignored, because they do not verify or are too many
+   * Replaces the list of versions stored on a node.
+   * @param envelopes each model's current version must precede its other versions
+   * @returns the number of envelopes ignored because they fail verification or exceed the limit
    */
   set(node: string, envelopes: readonly Uint8Array[]): number {
     const versions = envelopes.slice(0, MAXIMUM_ENVELOPES).flatMap((envelope) => this.#verify(envelope) ?? [])
@@ -81,7 +81,7 @@ export class Inventory {
     try {
       const manifest = verifyManifest(envelope, [this.#publicKey])
       const key = modelKey(manifest)
-      // A copy: the bytes are a view of the whole message.
+      // Copy the bytes: `envelope` is a view that would keep the whole message in memory.
       const bytes = Uint8Array.from(envelope)
       const version = { key, manifest, envelope: bytes, envelopeDigest }
       const stored = { ...version, nodes: new Set<string>(), currentOn: new Set<string>() }

@@ -1,16 +1,16 @@
-// Decides whose versions an EdgeModel continues. A restore gives an object a new UID; so does deleting it and creating another.
-// Only the hub's record of the deletion tells these apart. Pure.
+// Decides which version history (lineage) an EdgeModel continues. Restoring an object and recreating it both give it a
+// new UID; only the hub's deletion record distinguishes the two cases. Pure.
 import type { ModelHistory } from '#federation/wire/model-history.ts'
 
-/** What must be equal for an automatic adoption. Undefined: unknown. */
+/** The fields that must match for automatic adoption. Undefined means unknown. */
 interface Spec {
   /** spec.source.digest; empty if it is absent. */
   readonly declaredDigest: string
-  /** Of the admitted source file. */
+  /** Digest of the admitted source file. */
   readonly sourceDigest: string | undefined
   /** The data description that is part of each version. */
   readonly data: string
-  /** Of spec.inputs and spec.outputs, which say more than `data`. */
+  /** Digest of spec.inputs and spec.outputs, which contain more than `data`. */
   readonly dataDigest: string | undefined
 }
 
@@ -23,29 +23,29 @@ export interface EarlierRecord extends Spec {
 
 export interface LineageInput extends Spec {
   readonly objectUid: string
-  /** Empty: undecided. */
+  /** The UID that versions are signed for; empty until assigned. */
   readonly uid: string
   readonly hasTrainedVersions: boolean
-  /** Why the source file is not admitted; undefined while it is being read, and afterwards. */
+  /** Why admission of the source file failed; undefined while it is in progress or after it has succeeded. */
   readonly sourceProblem: string | undefined
-  /** Whether the operator has sent a plan to this process: the object exists. */
+  /** True once the operator has sent this process a plan, which proves that the object exists. */
   readonly exists: boolean
   readonly reported: Pick<ModelHistory, 'uid' | 'versions' | 'adopt' | 'discard'>
   readonly earlier: EarlierRecord | undefined
   /** UIDs of the versions that connected nodes serve under this name. */
   readonly uidsOnNodes: readonly string[]
-  /** Of trained versions on nodes that belong to neither this object nor a deleted one. */
+  /** UID of trained versions on nodes that belong to neither this object nor a deleted one. */
   readonly disputedUid: string | undefined
   readonly isDeleted: (uid: string) => boolean
 }
 
 export type LineageDecision =
   | { readonly kind: 'settled' }
-  /** Not enough is known yet. */
+  /** More information is needed before deciding. */
   | { readonly kind: 'wait' }
   | { readonly kind: 'assign'; readonly uid: string }
   | { readonly kind: 'adoptRecord' }
-  /** The versions on the nodes are wanted instead of those that the hub has. */
+  /** Drop the hub's versions in favor of those on the nodes. */
   | { readonly kind: 'dropRecord' }
   | { readonly kind: 'adoptFromNodes'; readonly uid: string }
   | { readonly kind: 'discard'; readonly uid: string }
@@ -62,7 +62,7 @@ export function decideLineage(input: LineageInput): LineageDecision {
 function followAdopt(input: LineageInput): LineageDecision | undefined {
   const { reported, uid, objectUid, isDeleted } = input
   const { adopt } = reported
-  // A field that stayed in Git has no effect once it is carried out, its versions are deleted, or the model has its own.
+  // Ignore a leftover `adopt` field if it was already applied, its versions were deleted, or the model has its own.
   if (adopt === undefined || [uid, objectUid].includes(adopt) || isDeleted(adopt)) return undefined
   if (hasOwnHistory(input, adopt)) return adopt === input.disputedUid ? { kind: 'dropRecord' } : undefined
   return findAdoptable(input, adopt)
@@ -78,12 +78,13 @@ function findAdoptable(input: LineageInput, adopt: string): LineageDecision {
     return earlier.data === input.data
       ? { kind: 'adoptRecord' }
       : reject(
-          'its versions have other inputs or outputs: create the object as it was, or use spec.recovery.discard',
+          'its versions have other inputs or outputs: recreate the object with its original spec, or use spec.recovery.discard',
         )
   }
   if (input.uidsOnNodes.includes(adopt)) return { kind: 'adoptFromNodes', uid: adopt }
   const known = earlier?.uid ?? input.disputedUid
-  const remedy = known === undefined ? 'wait for the nodes, or remove the field' : `did you mean ${known}?`
+  const remedy =
+    known === undefined ? 'wait for the nodes to connect, or remove the field' : `did you mean ${known}?`
   return reject(`neither the hub nor a connected node has versions with this UID: ${remedy}`)
 }
 
@@ -116,13 +117,13 @@ function chooseLineage(input: LineageInput): LineageDecision {
   return compareSources(input, earlier)
 }
 
-/** Whether the object's status describes the earlier record; undefined if it does not tell. */
+/** Whether the object's status refers to the earlier record; undefined if the status is inconclusive. */
 function statusNames(
   { uid, versions }: LineageInput['reported'],
   earlier: EarlierRecord,
 ): boolean | undefined {
   if (uid !== undefined) return uid === earlier.uid
-  // The status of 0.2.0 has no UID.
+  // A status written by release 0.2.0 has no UID.
   const trained = versions.filter(({ version }) => version > 1)
   return trained.length === 0
     ? undefined

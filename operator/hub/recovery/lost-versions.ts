@@ -1,4 +1,4 @@
-// Compares what the hub has of a model with the EdgeModel's status and with the nodes' disks. Pure.
+// Finds lost versions by comparing the hub's record of a model with the EdgeModel's status and the nodes. Pure.
 import { RequestError } from '#federation/coordinator/errors.ts'
 import { ModelHistory } from '#federation/wire/model-history.ts'
 import type { HistoryRecord } from './history-file.ts'
@@ -6,7 +6,7 @@ import type { StoredVersion } from './inventory.ts'
 
 export interface KnownHistory {
   readonly record: Readonly<HistoryRecord>
-  /** What the hub has, oldest first. */
+  /** The versions stored on the hub, oldest first. */
   readonly versions: readonly {
     readonly version: number
     readonly campaign: string
@@ -37,15 +37,15 @@ export function hasTrainedVersions({ versions }: Pick<KnownHistory, 'versions'>)
 }
 
 /**
- * The changes that bring an outdated record up to the status; undefined if the status knows nothing more.
- * @param revision of the record before this process changed anything that the operator has not seen
+ * Returns the changes that update a stale record from the status, or undefined if the status is not ahead.
+ * @param revision the record's revision, excluding changes by this process that the operator has not seen yet
  */
 export function mergeStatus(
   known: KnownHistory,
   { revision, hasRollout }: { revision: number; hasRollout: boolean },
 ): Partial<HistoryRecord> | undefined {
   const { record, reported } = known
-  // The status of an object that was deleted on purpose, or that has since adopted other versions.
+  // Ignore the status of an object that was deliberately deleted or has since adopted other versions.
   if (reported.uid !== undefined && reported.uid !== record.uid) return undefined
   const newest = reported.versions[0]?.version
   const highest = Math.max(reported.highestVersion, newest ?? 0)
@@ -59,38 +59,38 @@ export function mergeStatus(
   }
 }
 
-/** Whether a node's version is one of this model that the hub lacks and wants back. */
+/** Whether a version on a node belongs to this model, is missing on the hub, and should be uploaded. */
 export function isRecoverable(known: KnownHistory, { manifest, currentOn }: StoredVersion): boolean {
   const { record, versions, reported } = known
   const { version, uid, model } = manifest
   if (hasVersion(known, version) || reported.skipVersions.includes(version)) return false
   const listed = record.lost.find((each) => each.version === version)
-  // Release 0.1.0 signed no UID: only the status can vouch for such a version.
+  // Manifests from release 0.1.0 have no UID, so only the status can confirm that such a version belongs here.
   if (listed) return listed.digest === model.digest && (uid ?? record.uid) === record.uid
   if (uid !== record.uid) return false
-  // A higher version that no node serves any more was rolled back.
+  // Skip a higher version that no node serves anymore: it was rolled back.
   return currentOn.size > 0 || version < Math.max(record.awaited ?? 0, versions.at(-1)?.version ?? 0)
 }
 
-/** Whether a node's version may be what this object had before a restore changed its UID. */
+/** Whether a version on a node may have belonged to this object before a restore changed its UID. */
 export function isDisputed(known: KnownHistory, { manifest, currentOn }: StoredVersion): boolean {
   const { record } = known
   const { uid, version, model } = manifest
   if (uid === undefined || uid === record.uid || version === 1 || currentOn.size === 0) return false
-  // A later one proves that the hub's record is from before the object was deleted and created again.
+  // A newer version on a node proves that the hub's record predates the object's deletion and recreation.
   if (hasTrainedVersions(known)) return Date.parse(manifest.created) > (known.versions.at(-1)?.createdMs ?? 0)
   return highestVersion(known) <= 1 || record.lost.some(({ digest }) => digest === model.digest)
 }
 
-/** The numbers of this model's versions on the nodes' disks, ascending. */
+/** This model's version numbers stored on the nodes, ascending. */
 export function versionsOnNodes({ record }: KnownHistory, onNodes: readonly StoredVersion[]): number[] {
   const own = onNodes.filter(({ manifest }) => manifest.uid === record.uid)
   return own.map(({ manifest }) => manifest.version).sort((a, b) => a - b)
 }
 
 /**
- * The version to wait for instead of the awaited one, if the status is from a backup and the nodes have moved on. It is the oldest
- * that they store: newer ones may have been on a step.
+ * Returns a replacement for the awaited version if the status comes from a backup and the nodes are ahead of it. Picks
+ * the oldest newer version on the nodes, because later ones may have been canaries.
  */
 export function replaceOutdatedAwaited(
   known: KnownHistory,

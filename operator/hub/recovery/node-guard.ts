@@ -1,18 +1,18 @@
-// Decides whether a node follows the hub or keeps the version that it has. An agent removes every model that the hub does not
-// list, and accepts any version that was signed later than its own, so a hub that lost data must not simply send what it has. Pure.
+// Decides whether a node follows the hub or keeps its installed version. Agents remove unlisted models and accept any
+// more recently signed version, so a hub that lost data must not blindly send its state. Pure.
 import type { Model } from '../model.ts'
 import type { StoredVersion } from './inventory.ts'
 import { hasVersion, isDisputed, isRecoverable } from './lost-versions.ts'
 
-/** What a node has of one model. */
+/** The installed version of one model on one node. */
 export interface Installed {
   readonly node: string
-  /** 0 if it is unknown, as while the serving process of an older agent restarts. */
+  /** 0 if unknown, for example while the serving process of an older agent restarts. */
   readonly version: number
   readonly digest: string
-  /** Absent: the agent is of a release up to 0.2.0, or the signature does not verify. */
+  /** Undefined if the agent is release 0.2.0 or older, or the signature is invalid. */
   readonly stored: StoredVersion | undefined
-  /** It belongs to an EdgeModel that was deleted on purpose. Costly. */
+  /** Whether the version belongs to a deliberately deleted EdgeModel. Expensive, hence lazy. */
   readonly isDeleted: () => boolean
 }
 
@@ -20,9 +20,9 @@ export interface GuardInput {
   readonly installed: Installed
   /** The hub's model with this name. */
   readonly model: Model | undefined
-  /** The version that the hub would send; undefined: none. */
+  /** The version that the hub would send, if any. */
   readonly wanted: number | undefined
-  /** Whether nodes still keep models that the hub has no record of. */
+  /** During the grace period, nodes keep models that the hub has no record of. */
   readonly isInGracePeriod: boolean
 }
 
@@ -47,7 +47,7 @@ function guardUnknownVersion(model: Model, installed: Installed, wanted: number 
 function guardKnownVersion(model: Model, version: number, wanted: number | undefined): Verdict {
   if (model.isFrozen) return 'keep'
   if (!model.mayBeOutdated || wanted === version) return 'follow'
-  // A failing canary rolls back even while the operator is down.
+  // Roll back a failing canary even while the operator is down.
   if (model.rollout?.outcome?.refused.includes(version) && !model.rejectedAtStart.includes(version))
     return 'follow'
   return model.history.record.orphanedAtMs === undefined ? 'wait' : 'keep'

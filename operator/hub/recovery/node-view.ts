@@ -1,4 +1,4 @@
-// Applies node-guard.ts to everything that one node has, and tracks what its agent reports.
+// Tracks the reports of one node's agent and applies node-guard.ts to each of the node's models.
 import type { Logger } from 'pino'
 import type { ServedModel, UploadRequest } from '#federation/wire/generated/tributary.ts'
 import type { Desired } from '../fleet.ts'
@@ -15,7 +15,7 @@ export interface NodeViewContext {
   readonly logger: Logger
 }
 
-/** An agent that gets it fails to fetch the manifest, and keeps serving what it has. */
+/** Placeholder manifest: the agent fails to fetch it and keeps serving its current version. */
 const UNKNOWN_MANIFEST = { digest: '', size: 0 }
 
 export class NodeView {
@@ -29,7 +29,7 @@ export class NodeView {
     this.#node = node
   }
 
-  /** @returns whether the node has other versions than before */
+  /** @returns whether the node's versions may have changed */
   report(loaded: readonly ServedModel[], envelopes: readonly Uint8Array[] | undefined): boolean {
     const { recovery, logger } = this.#context
     const before = this.#summary
@@ -40,7 +40,7 @@ export class NodeView {
     if (!envelopes) return true
     const ignored = recovery.inventory.set(this.#node, envelopes)
     if (ignored > 0)
-      logger.warn({ node: this.#node, ignored }, 'ignoring stored versions whose signature does not verify')
+      logger.warn({ node: this.#node, ignored }, 'ignoring versions on node with invalid signatures')
     for (const { key } of recovery.inventory.onNode(this.#node)) recovery.poke(key)
     return true
   }
@@ -56,14 +56,14 @@ export class NodeView {
     return this.#context.recovery.uploads.requestFor(this.#node)
   }
 
-  /** The models to send instead of the wanted ones; undefined: send nothing for now. */
+  /** Returns the desired models that are safe to send, or undefined if nothing should be sent yet. */
   guard(wanted: readonly Desired[]): Desired[] | undefined {
     const { recovery } = this.#context
     const models = new Map(wanted.map((model) => [modelKey(model), model]))
     const installed = this.#installed()
     for (const key of models.keys()) {
       const model = recovery.activeModel(key)
-      // No model is better than one that may be the wrong one.
+      // Do not install a model from hub state that may be stale.
       if (!installed.has(key) && (model?.isFrozen || model?.mayBeOutdated)) models.delete(key)
     }
     for (const [key, each] of installed) {
@@ -91,7 +91,7 @@ export class NodeView {
     const keys = new Set([...loaded.keys(), ...onDisk.map(({ key }) => key)])
     const describe = (key: string): Installed => {
       const { version = 0, digest = '' } = loaded.get(key) ?? {}
-      // While the serving process is down nothing is loaded, and the first on the disk is what it will load.
+      // While the serving process is down nothing is loaded; it will load the first stored version.
       const stored = onDisk.find(
         ({ key: other, manifest }) =>
           other === key &&

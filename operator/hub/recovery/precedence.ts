@@ -1,7 +1,7 @@
-// The hub can have several records of one name: a restored volume brings back models that were deleted since. Pure.
+// Ranks records that share a model name. They occur when a restored volume contains models deleted since. Pure.
 import type { Model } from '../model.ts'
 
-/** Ascending: a model with a later plan, else the one whose object existed last, else the one that got further. */
+/** Sorts by ascending precedence: plan order, then how recently the object existed, then the latest version. */
 export function byPrecedence(a: Model, b: Model): number {
   const existedUntil = ({ history }: Model): number => history.record.orphanedAtMs ?? Number.MAX_SAFE_INTEGER
   return (
@@ -11,7 +11,7 @@ export function byPrecedence(a: Model, b: Model): number {
   )
 }
 
-/** The record that a model may continue: one that its object names, or else the last one. */
+/** Finds the record that a model may continue: the one its object refers to, or else the highest-ranked one. */
 export function findEarlier(model: Model, all: readonly Model[]): Model | undefined {
   const records = all.filter((each) => each.key === model.key && each !== model && each.latest)
   const { discard, uid, adopt } = model.known.reported

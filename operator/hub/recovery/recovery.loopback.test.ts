@@ -1,4 +1,4 @@
-// A hub loses data, or its objects get new UIDs. The nodes here install whatever they are sent: `served` shows every mistake.
+// Recovery after the hub loses data or objects get new UIDs. Nodes install anything, so `served` exposes hub errors.
 import { afterEach, describe, expect, it } from 'vitest'
 import { MODEL } from '#federation/coordinator/testing/plans.ts'
 import { digestOf } from '#federation/wire/digest.ts'
@@ -18,8 +18,8 @@ const AT_ONCE = rollout({ steps: [{ nodes: '100%', minReadySeconds: 0 }] })
 const changeSource = (): unknown =>
   fleet.story.test.files.set(MODEL_URI, tinyModel(Float32Array.of(9, 9, 9, 9)))
 
-describe('a hub on an empty volume', () => {
-  it('recovers the versions from the nodes, and numbers the next one above them', async () => {
+describe('recovery from an empty volume', () => {
+  it('recovers versions from the nodes and continues their numbering', async () => {
     fleet = await TestFleet.start()
     const before = (await fleet.state()).versions
     await fleet.restore()
@@ -29,7 +29,7 @@ describe('a hub on an empty volume', () => {
     expect(served()).toEqual(onBoth(1, 2, 3))
   })
 
-  it('needs no source file', async () => {
+  it('recovers without the source file', async () => {
     fleet = await TestFleet.start()
     fleet.story.test.files.clear()
     await fleet.restore()
@@ -38,7 +38,7 @@ describe('a hub on an empty volume', () => {
     expect(served()).toEqual(onBoth(1, 2, 3))
   })
 
-  it('stays stalled while no agent can upload, until a person skips the version', async () => {
+  it('stays stalled while no agent can upload, until the user skips the version', async () => {
     fleet = await TestFleet.start()
     for (const node of fleet.nodes) node.canUpload = false
     await fleet.restore()
@@ -55,26 +55,26 @@ describe('a hub on an empty volume', () => {
     expect(await fleet.train()).toBe(3)
   })
 
-  it('rejects a damaged file and asks another node', async () => {
+  it('rejects a corrupt upload and requests the file from another node', async () => {
     fleet = await TestFleet.start()
     for (const node of fleet.nodes) node.corruptsUploads = true
     await fleet.restore()
     fleet.nodes[1].disconnect()
     await fleet.apply()
-    await fleet.waitFor(/an upload failed \(a: the file is not the one that its manifest signs/)
+    await fleet.waitFor(/an upload failed \(a: the uploaded file does not match its signed manifest/)
     fleet.nodes[1].corruptsUploads = false
     fleet.nodes[1].connect()
     await expect.poll(versions).toEqual([2, 1])
     expect(served()).toEqual(onBoth(1, 2))
   })
 
-  it('rejects an upload that it did not ask for', async () => {
+  it('rejects an unrequested upload', async () => {
     fleet = await TestFleet.start()
     const [node] = fleet.nodes
-    await expect(node.upload(digestOf(node.stored[0]!.envelope))).rejects.toThrow('did not ask')
+    await expect(node.upload(digestOf(node.stored[0]!.envelope))).rejects.toThrow('did not request')
   })
 
-  it('lets a person adopt what only the nodes have of an earlier object', async () => {
+  it('lets the user adopt versions of an earlier object that exist only on the nodes', async () => {
     fleet = await TestFleet.start({}, AT_ONCE)
     await fleet.restore()
     fleet.recreateObject()
@@ -90,11 +90,11 @@ describe('a hub on an empty volume', () => {
   })
 })
 
-describe('a hub on an older backup', () => {
+describe('recovery from an older backup', () => {
   it.each([
     ['without steps', {}],
     ['with steps', AT_ONCE],
-  ])('moves no node back and uses no number twice, %s', async (_name, spec) => {
+  ])('downgrades no node and reuses no version number, %s', async (_name, spec) => {
     fleet = await TestFleet.start({}, spec)
     const backup = await fleet.backUp()
     for (let campaigns = 0; campaigns < 3; campaigns++) await fleet.serve(await fleet.train())
@@ -106,7 +106,7 @@ describe('a hub on an older backup', () => {
     expect(served()).toEqual(onBoth(1, 2, 3, 4, 5, 6))
   })
 
-  it('rolls back to the previous version of the status, not to that of the backup', async () => {
+  it('takes the rollback target from the status, not from the backup', async () => {
     fleet = await TestFleet.start({}, AT_ONCE)
     const backup = await fleet.backUp()
     for (let campaigns = 0; campaigns < 2; campaigns++) await fleet.serve(await fleet.train())
@@ -115,7 +115,7 @@ describe('a hub on an older backup', () => {
     await expect.poll(async () => (await fleet.state()).rollout).toMatchObject({ stable: 4, previous: 3 })
   })
 
-  it('does not carry out a pin that only the backup has', async () => {
+  it('ignores a pin that exists only in the backup', async () => {
     fleet = await TestFleet.start({}, AT_ONCE)
     fleet.spec = rollout({ version: 1 })
     await fleet.apply()
@@ -132,7 +132,7 @@ describe('a hub on an older backup', () => {
     expect(served()).toEqual(before)
   })
 
-  it('leaves a version to an agent that cannot upload it, when the status is as old as the volume', async () => {
+  it('keeps a lost version on agents that cannot upload it when both status and volume are stale', async () => {
     fleet = await TestFleet.start()
     const [backup, status] = [await fleet.backUp(), fleet.history]
     await fleet.serve(await fleet.train())
@@ -147,10 +147,10 @@ describe('a hub on an older backup', () => {
   })
 })
 
-describe('a backup from before an adoption follows the status', () => {
+describe('recovery from a backup that predates an adoption', () => {
   const progress = async () => (await fleet.state()).rollout
 
-  it('that recorded a rejection, whatever the hub decided before the operator connected', async () => {
+  it('applies a rejection from the status over decisions made before the operator connected', async () => {
     fleet = await TestFleet.start({}, AT_ONCE)
     const backup = await fleet.backUp()
     fleet.recreateObject()
@@ -167,7 +167,7 @@ describe('a backup from before an adoption follows the status', () => {
     await expect.poll(progress).toMatchObject({ stable: 2, refused: [3] })
   })
 
-  it('that began again when the versions were adopted from the nodes', async () => {
+  it('prefers a status written after versions were adopted from the nodes', async () => {
     fleet = await TestFleet.start({}, AT_ONCE)
     for (let campaigns = 0; campaigns < 3; campaigns++) await fleet.serve(await fleet.train())
     const backup = await fleet.backUp()
@@ -192,8 +192,8 @@ describe('a backup from before an adoption follows the status', () => {
   })
 })
 
-describe('an object with a new UID', () => {
-  it('adopts the versions of the earlier one, and recovers them after a later loss', async () => {
+describe('an EdgeModel with a new UID', () => {
+  it('adopts the versions of its predecessor and recovers them after a later data loss', async () => {
     fleet = await TestFleet.start({}, AT_ONCE)
     fleet.recreateObject()
     await fleet.applyUntilReady()
@@ -210,19 +210,22 @@ describe('an object with a new UID', () => {
   it.each([
     ['adopt', [2, 1], onBoth(1, 2)],
     ['discard', [1], onBoth(1, 2, 1)],
-  ] as const)('with another source waits for spec.recovery.%s', async (field, expected, expectedServed) => {
-    fleet = await TestFleet.start()
-    changeSource()
-    fleet.recreateObject()
-    await fleet.apply()
-    await fleet.waitFor(/the source file differs/)
-    expect(served()).toEqual(onBoth(1, 2))
-    fleet.history[field] = MODEL
-    await fleet.applyUntilReady()
-    await fleet.serve(expected[0])
-    expect(await versions()).toEqual(expected)
-    expect(served().map((each) => each.filter((version) => version > 0))).toEqual(expectedServed)
-  })
+  ] as const)(
+    'waits for spec.recovery.%s if its source file differs',
+    async (field, expected, expectedServed) => {
+      fleet = await TestFleet.start()
+      changeSource()
+      fleet.recreateObject()
+      await fleet.apply()
+      await fleet.waitFor(/the source file differs/)
+      expect(served()).toEqual(onBoth(1, 2))
+      fleet.history[field] = MODEL
+      await fleet.applyUntilReady()
+      await fleet.serve(expected[0])
+      expect(await versions()).toEqual(expected)
+      expect(served().map((each) => each.filter((version) => version > 0))).toEqual(expectedServed)
+    },
+  )
 
   it('starts from version 1 after a deletion, also on a node that was offline', async () => {
     fleet = await TestFleet.start()
@@ -236,7 +239,7 @@ describe('an object with a new UID', () => {
   })
 })
 
-describe('a volume and an object that are both from a backup', () => {
+describe('recovery when both the volume and the object come from a backup', () => {
   const SOAKING = rollout({ steps: [{ nodes: 1, minReadySeconds: 600 }, { nodes: '100%' }] })
   const restoreWithoutStatus = async (backup: string, spec = fleet.spec): Promise<void> => {
     await fleet.restore(backup)
@@ -245,7 +248,7 @@ describe('a volume and an object that are both from a backup', () => {
     await fleet.apply()
   }
 
-  it('do not bring back a model that was deleted since', async () => {
+  it('does not revive a model that was deleted after the backup', async () => {
     fleet = await TestFleet.start()
     const backup = await fleet.backUp()
     await fleet.control('deleteModel')
@@ -263,7 +266,7 @@ describe('a volume and an object that are both from a backup', () => {
     expect(served()).toEqual(before)
   })
 
-  it('continue the last model of their name, not a deleted one that got further', async () => {
+  it('continues the most recent model of that name, not a deleted one with higher versions', async () => {
     fleet = await TestFleet.start()
     await fleet.serve(await fleet.train())
     const withDeleted = await fleet.backUp()
@@ -290,7 +293,7 @@ describe('a volume and an object that are both from a backup', () => {
     expect(served().map((each) => each.slice(-2))).toEqual(onBoth(1, 2))
   })
 
-  it('let campaigns start from what the nodes serve, while that passes the steps again', async () => {
+  it('starts campaigns from the version that nodes serve while it is rolled out again', async () => {
     fleet = await TestFleet.start({}, AT_ONCE)
     const backup = await fleet.backUp()
     await fleet.serve(await fleet.train())
@@ -301,7 +304,7 @@ describe('a volume and an object that are both from a backup', () => {
     expect(next).toMatchObject({ version: 4, parentDigest: before?.digest })
   })
 
-  it('do not roll back a version that was rejected then, and retried since', async () => {
+  it('does not roll back a version that was rejected before the backup and retried after it', async () => {
     fleet = await TestFleet.start({}, AT_ONCE)
     const ask = async (request: object, version: number): Promise<void> => {
       fleet.spec = rollout({ steps: [{ nodes: '100%', minReadySeconds: 0 }], ...request })
@@ -316,7 +319,7 @@ describe('a volume and an object that are both from a backup', () => {
     expect(served()).toEqual(onBoth(1, 2, 1, 2))
   })
 
-  it('do not wait for a stable version that the nodes have left behind', async () => {
+  it('does not wait for a stable version that the nodes no longer store', async () => {
     fleet = await TestFleet.start()
     const status = fleet.history
     for (let campaigns = 0; campaigns < 2; campaigns++) await fleet.serve(await fleet.train())
@@ -327,7 +330,7 @@ describe('a volume and an object that are both from a backup', () => {
     expect(served()).toEqual(onBoth(1, 2, 3, 4))
   })
 
-  it('forget a pin that has ended, and reuse no number of a version that was rolled back', async () => {
+  it('drops a pin that has since been removed and does not reuse a rolled-back version number', async () => {
     fleet = await TestFleet.start({}, AT_ONCE)
     const pin = async (version: number): Promise<void> => {
       fleet.spec = rollout({ version })
@@ -348,7 +351,7 @@ describe('a volume and an object that are both from a backup', () => {
 })
 
 describe('spec.recovery', () => {
-  it('does no harm to a later object if it stays in Git', async () => {
+  it('has no effect on a later object when left in the manifest', async () => {
     fleet = await TestFleet.start()
     await fleet.control('deleteModel')
     fleet.recreateObject()
@@ -362,7 +365,7 @@ describe('spec.recovery', () => {
     expect(served().map((each) => each.slice(-2))).toEqual(onBoth(1, 3))
   })
 
-  it('skips a version only when the nodes could upload the one before', async () => {
+  it('skips a version only after the nodes have had a chance to upload the previous one', async () => {
     fleet = await TestFleet.start()
     await fleet.serve(await fleet.train())
     await fleet.restore(undefined, { connect: false })
@@ -375,10 +378,10 @@ describe('spec.recovery', () => {
   })
 })
 
-describe('a model without an object', () => {
+describe('a model without an EdgeModel object', () => {
   const GRACE_MS = 3_600_000
 
-  it('leaves the nodes after the grace period, stays on the hub, and returns with its object', async () => {
+  it('is removed from nodes after the grace period and redeployed when its object is restored', async () => {
     let aheadMs = 0
     fleet = await TestFleet.start({ clock: { now: () => Date.now() + aheadMs }, orphanGraceMs: GRACE_MS })
     await fleet.control('orphanModel')

@@ -1,5 +1,5 @@
-// Keeps the hub from acting on data that it has lost. For each model name it compares three sources: the hub's volume, the
-// EdgeModel's status, and the signed versions on the nodes. A model is frozen until they agree.
+// Prevents the hub from acting on stale state after data loss. For each model name it compares three sources: the hub's
+// volume, the EdgeModel's status, and the signed versions on the nodes. A model is frozen until they agree.
 import { createPublicKey } from 'node:crypto'
 import { toRequestError } from '#federation/coordinator/errors.ts'
 import type { Model, PendingRecovery } from '../model.ts'
@@ -20,7 +20,7 @@ import {
 
 export interface RecoveryContext extends AdoptionContext {
   readonly orphanGraceMs: number
-  /** What these nodes should serve or upload may have changed; undefined: all nodes. */
+  /** Signals that the desired models or upload requests of these nodes (default: all) may have changed. */
   readonly updateNodes: (nodes?: readonly string[]) => void
 }
 
@@ -30,11 +30,11 @@ export class Recovery {
   readonly inventory: Inventory
   readonly uploads: UploadRequests
   readonly #context: RecoveryContext
-  /** The model that nodes get under each name. */
+  /** The active model for each name. Only active models are sent to nodes. */
   #active = new Map<string, Model>()
-  /** Names whose reconcile is queued. */
+  /** Model names with a queued reconcile. */
   readonly #queued = new Set<string>()
-  /** Why the last reconcile of a name failed. It is retried with each tick. */
+  /** Last reconcile error by model name. Failed reconciles are retried on every tick. */
   readonly #failures = new Map<string, string>()
   readonly #announced = new WeakMap<Model, { forNodes: string; forOperator: string }>()
   #operatorSeenMs: number | undefined
@@ -48,7 +48,7 @@ export class Recovery {
     this.uploads = new UploadRequests(context.clock)
   }
 
-  /** Whether nodes still keep models that the hub has no record of: their objects may not be restored yet. */
+  /** During the grace period, nodes keep models unknown to the hub, whose objects may not be restored yet. */
   get isInGracePeriod(): boolean {
     return this.#isInGracePeriod
   }
@@ -57,13 +57,13 @@ export class Recovery {
     return this.#active.get(key)
   }
 
-  /** The grace period starts only now: without the operator, the hub cannot learn which models exist. */
+  /** Starts the grace period. Until the operator connects, the hub cannot know which models exist. */
   onOperatorConnected(): void {
     this.#operatorSeenMs ??= this.#context.clock.now()
     this.#tick()
   }
 
-  /** To be called when a model is added, removed or planned. Names are unique in Kubernetes, so the latest plan wins. */
+  /** Call when a model is added, removed or gets a plan. Names are unique in Kubernetes, so the latest plan wins. */
   electActiveModels(): void {
     const models = this.#context.registry.all().sort(byPrecedence)
     this.#active = new Map(models.map((model) => [model.key, model]))
@@ -73,7 +73,7 @@ export class Recovery {
     }
   }
 
-  /** To be called within `registry.run`. */
+  /** Must be called inside `registry.run`. */
   async onPlanApplied(model: Model): Promise<void> {
     this.#operatorSeenMs ??= this.#context.clock.now()
     model.isOrphanConfirmed = false
@@ -84,14 +84,14 @@ export class Recovery {
     await this.reconcile(model.key)
   }
 
-  /** To be called within `registry.run`. */
+  /** Must be called inside `registry.run`. */
   async onOrphaned(model: Model): Promise<void> {
     const { clock, logger, orphanGraceMs, updateNodes } = this.#context
     const { orphanedAtMs = clock.now(), isRetired } = model.history.record
     if (!model.isOrphanConfirmed && !isRetired)
       logger.warn(
         { ...model.identity, orphanGraceMs },
-        'model has no EdgeModel; nodes keep it for the grace period',
+        'model has no EdgeModel; keeping it on nodes for the grace period',
       )
     model.isOrphanConfirmed = true
     model.planSerial = 0
@@ -115,7 +115,7 @@ export class Recovery {
     this.#context.registry.run(reconcile).catch(() => undefined)
   }
 
-  /** To be called within `registry.run`. */
+  /** Must be called inside `registry.run`. */
   async reconcile(key: string): Promise<void> {
     try {
       await this.#reconcile(key)
@@ -132,7 +132,7 @@ export class Recovery {
     }
   }
 
-  /** The file must be in the blob store. */
+  /** The model file must already be in the blob store. */
   async addUploadedVersion(stored: StoredVersion): Promise<void> {
     await this.#context.registry.run(async () => {
       const model = this.#active.get(stored.key)
@@ -187,7 +187,7 @@ export class Recovery {
     await this.#finish(model, { isFrozen: pending !== undefined, pending })
   }
 
-  /** Older versions that nodes still store come first: one of them is the version to roll back to. */
+  /** Waits for nodes to upload their older versions before skipping, because one of those is the rollback target. */
   #maySkip(model: Model, awaited: number): boolean {
     if (!model.known.reported.skipVersions.includes(awaited)) return false
     const hasReports =
@@ -213,7 +213,7 @@ export class Recovery {
     await model.history.save()
   }
 
-  /** Newest first. */
+  /** Lost versions that nodes can upload, newest first. */
   #recoverable(model: Model): StoredVersion[] {
     if (model.history.record.uid === '' || !model.isActive) return []
     const stored = this.inventory.ofModel(model.key).filter((each) => isRecoverable(model.known, each))
@@ -263,12 +263,9 @@ export class Recovery {
     }
     for (const model of registry.all()) {
       const { orphanedAtMs, isRetired } = model.history.record
-      // Only when the operator has confirmed it to this process: the object may have been restored meanwhile.
+      // Retire only orphans that the operator confirmed to this process: the object may have been restored since.
       if (isRetired || !model.isOrphanConfirmed || !isOver(orphanedAtMs)) continue
-      logger.warn(
-        model.identity,
-        'grace period is over: removing a model without an EdgeModel from the nodes',
-      )
+      logger.warn(model.identity, 'grace period expired; removing orphaned model from nodes')
       model.history.update({ isRetired: true })
       this.electActiveModels()
       updateNodes()

@@ -1,12 +1,12 @@
-// Asks nodes for lost versions. Thousands of nodes store the same file, so one node is asked at a time; when it fails or does not
-// start in time, the next one is.
+// Schedules uploads of lost versions. Thousands of nodes may store the same file, so it is requested from one node at a
+// time. If that upload fails or does not start in time, the next node is tried.
 import type { Clock } from '#federation/coordinator/clock.ts'
 import type { UploadRequest } from '#federation/wire/generated/tributary.ts'
 import type { StoredVersion } from './inventory.ts'
 
 const MAXIMUM_CONCURRENT = 4
 const START_TIMEOUT_MS = 30_000
-/** After all nodes have failed, before the first is asked again. */
+/** Delay before starting over once all nodes have failed. */
 const RETRY_PAUSE_MS = 30_000
 
 interface Request {
@@ -22,7 +22,7 @@ interface Attempts {
   failedAtMs: number
 }
 
-/** Several manifests can sign the same version. */
+/** Keyed by version number, because one version can have several signed manifests. */
 const versionKey = ({ key, manifest }: StoredVersion): string => `${key}/${manifest.version}`
 
 export class UploadRequests {
@@ -36,7 +36,7 @@ export class UploadRequests {
   }
 
   /**
-   * @param wanted the most urgent first
+   * @param wanted the versions to upload, most urgent first
    * @returns the nodes that have a new request
    */
   schedule(wanted: readonly StoredVersion[]): string[] {
@@ -60,7 +60,7 @@ export class UploadRequests {
     return request && { manifestDigest: request.version.envelopeDigest, serial: request.serial }
   }
 
-  /** The version that the node may upload now; undefined if it was not asked for it. */
+  /** Marks the node's upload as started and returns its version, or undefined if that upload was not requested. */
   start(node: string, envelopeDigest: string): StoredVersion | undefined {
     const request = this.#byNode.get(node)
     if (request?.version.envelopeDigest !== envelopeDigest || request.deadlineMs === Infinity)

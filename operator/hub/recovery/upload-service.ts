@@ -1,5 +1,5 @@
-// Receives a lost version from an agent. The hub accepts only the file that it asked this node for, and only with the size and
-// digest that the manifest signs.
+// gRPC service that receives lost versions from agents. It accepts only the file requested from that node, and only if
+// its size and digest match the signed manifest.
 import type { ServerReadableStream } from '@grpc/grpc-js'
 import { RequestError, toRequestError } from '#federation/coordinator/errors.ts'
 import { answerOnce, messagesOf, type CallContext } from '#federation/coordinator/server/grpc.ts'
@@ -14,7 +14,7 @@ export interface UploadContext extends CallContext {
   readonly agentUsername: string
   readonly blobs: BlobStore
   readonly recovery: Recovery
-  /** How long an upload may stand still. */
+  /** Idle timeout of an upload. */
   readonly idleMs: number
 }
 
@@ -32,7 +32,7 @@ export function recoveryService(context: UploadContext): RecoveryServer {
         const first = await next()
         const version = first && recovery.uploads.start(node, first.manifestDigest)
         if (!version)
-          throw new RequestError('conflict', 'UploadNotRequested', 'the hub did not ask for this version')
+          throw new RequestError('conflict', 'UploadNotRequested', 'the hub did not request this version')
         try {
           await storeVersion(context, version, { first, next })
           recovery.finishUpload(node)
@@ -68,7 +68,7 @@ async function storeVersion(
   const mismatch = new RequestError(
     'invalid',
     'DigestMismatch',
-    'the file is not the one that its manifest signs',
+    'the uploaded file does not match its signed manifest',
   )
   let release = (): void => undefined
   const verify = (blob: BlobReference): void => {
@@ -80,7 +80,7 @@ async function storeVersion(
       let size = 0
       for (let piece: VersionPiece | undefined = first; piece; piece = await next()) {
         size += piece.bytes.byteLength
-        // Empty pieces could keep an upload open without end.
+        // Reject empty chunks, which could keep an upload open indefinitely.
         if (size > expected.size || piece.bytes.byteLength === 0) throw mismatch
         await write(piece.bytes)
       }

@@ -1,4 +1,4 @@
-// Brings the versions of one model in line with its status: restores what can be restored, and reports what is still missing.
+// Reconciles one model's versions with its status: restores what it can and reports what is still missing.
 import type { Logger } from 'pino'
 import type { Clock } from '#federation/coordinator/clock.ts'
 import type { VersionRecord } from '#federation/coordinator/store/records.ts'
@@ -41,7 +41,7 @@ export async function applyStatus({ logger }: VersionsContext, model: Model): Pr
   model.confirmedRevision = history.record.revision
 }
 
-/** Nodes can be ahead of both the volume and the status. */
+/** Updates the history from the nodes, which can be ahead of both the volume and the status. */
 export async function applyNodes(model: Model, onNodes: readonly StoredVersion[]): Promise<void> {
   await liftDoubtfulRejections(model, onNodes)
   const awaited = replaceOutdatedAwaited(model.known, onNodes)
@@ -49,12 +49,12 @@ export async function applyNodes(model: Model, onNodes: readonly StoredVersion[]
     await setStable(model, awaited, model.known.reported.refused)
     model.history.update({ awaited })
   }
-  // Also versions that were rolled back and are not recovered: their numbers are taken.
+  // Include rolled-back versions that will not be recovered, so that their numbers are not reused.
   const highest = Math.max(highestVersion(model.known), versionsOnNodes(model.known, onNodes).at(-1) ?? 0)
   if (model.latest) model.history.update({ highest })
 }
 
-/** A recovered version that all connected nodes serve, or have passed, while it goes through the steps again. */
+/** Finds a recovered version that is being rolled out again although all connected nodes serve it or a newer one. */
 export function findServedAhead(model: Model, onNodes: readonly StoredVersion[]): VersionRecord | undefined {
   const { known, base, rollout } = model
   const [lowest = 0] = versionsOnNodes(
@@ -68,7 +68,7 @@ export function findServedAhead(model: Model, onNodes: readonly StoredVersion[])
 
 export async function setStable(model: Model, stable: number, refused: readonly number[]): Promise<void> {
   if (!model.plan.rollout) return
-  // No decision may start from the old progress while the new one is written. The caller's reconcile unfreezes.
+  // Freeze so that no decision uses the old progress during the write. The caller's reconcile unfreezes the model.
   model.isFrozen = true
   model.restores += 1
   const { reported } = model.known
@@ -76,7 +76,7 @@ export async function setStable(model: Model, stable: number, refused: readonly 
   await model.rollout?.restore({ stable, refused, previous, skipped: reported.skipVersions })
 }
 
-/** Without a status, nothing shows that the adopted record is current: a pin that it remembers may have ended long ago. */
+/** Restarts the rollout if no status confirms the adopted record, whose pin may have been removed long ago. */
 export async function restartSteps(model: Model): Promise<void> {
   const outcome = model.rollout?.outcome
   if (!outcome || model.known.reported.uid !== undefined) return
@@ -84,7 +84,7 @@ export async function restartSteps(model: Model): Promise<void> {
   model.history.update({ doubtfulRejections: outcome.refused.filter((version) => version > outcome.stable) })
 }
 
-/** A rejected version that nodes serve after a restore passes the steps again, instead of being rolled back at once. */
+/** Clears unconfirmed rejections of versions that nodes serve, so that they are rolled out again, not rolled back. */
 async function liftDoubtfulRejections(model: Model, onNodes: readonly StoredVersion[]): Promise<void> {
   const { doubtfulRejections = [] } = model.history.record
   const served = onNodes.filter(({ currentOn }) => currentOn.size > 0).map(({ manifest }) => manifest.version)
@@ -96,7 +96,7 @@ async function liftDoubtfulRejections(model: Model, onNodes: readonly StoredVers
   model.history.update({ doubtfulRejections: doubtfulRejections.filter(isKept) })
 }
 
-/** Publishes the source file as version 1, unless the status says that version 1 was another file. */
+/** Publishes the source file as version 1, unless the status lists a different digest for version 1. */
 export async function publishSource(context: VersionsContext, model: Model): Promise<void> {
   const { source, lost } = model.history.record
   if (!source || hasVersion(model, 1)) return
@@ -109,7 +109,7 @@ export async function publishSource(context: VersionsContext, model: Model): Pro
   })
 }
 
-/** Keeps the node's envelope, so that agents see the manifest that they already have. */
+/** Adds an uploaded version. Reuses the node's envelope, so that agents see an unchanged manifest. */
 export async function addStoredVersion(
   context: VersionsContext,
   model: Model,
@@ -126,10 +126,10 @@ export async function addStoredVersion(
     recovered: [...(model.history.record.recovered ?? []), version].slice(-MAXIMUM_RECOVERED),
   })
   const { namespace, name } = model.plan
-  context.logger.info({ namespace, name, version }, 'recovered a version from a node')
+  context.logger.info({ namespace, name, version }, 'recovered lost version from node')
 }
 
-/** The awaited version is given up: the newest one before it that was not rejected becomes stable. */
+/** Abandons the awaited version. The newest earlier version that was not rejected becomes stable. */
 export async function skipAwaited(context: VersionsContext, model: Model, awaited: number): Promise<void> {
   const { source } = model.history.record
   const refused = [...new Set([...model.known.reported.refused, awaited])]
@@ -144,7 +144,7 @@ export async function skipAwaited(context: VersionsContext, model: Model, awaite
   context.logger.warn({ namespace, name, skipped: awaited, stable: stable.version }, 'skipped a lost version')
 }
 
-/** Updates what the record derives from the versions and the rollout. */
+/** Recomputes the history fields that derive from the versions and the rollout. */
 export async function updateHistory(model: Model): Promise<void> {
   const { history, known, latest } = model
   const { lost, awaited, revision, fingerprint } = history.record
@@ -158,14 +158,14 @@ export async function updateHistory(model: Model): Promise<void> {
     ...(now !== fingerprint && { fingerprint: now, revision: revision + 1 }),
   })
   if (model.isConfirmed) model.confirmedRevision = history.record.revision
-  // Versions that were recovered need no source file, which may be long gone.
+  // A model with recovered versions is ready even without its source file, which may no longer exist.
   if (latest && model.admission?.outcome !== 'Ready' && (latest.campaign !== '' || !history.record.source)) {
     const { parameterCount } = known.reported
     await model.saveAdmission({ outcome: 'Ready', reason: '', message: '', parameterCount })
   }
 }
 
-/** Why the model must wait; undefined if no version that matters is missing. */
+/** Returns the status message for a lost version, or undefined if no required version is missing. */
 export function describeLoss(
   model: Model,
   recoverable: readonly StoredVersion[],
@@ -176,15 +176,15 @@ export function describeLoss(
   })
   const missing = model.history.record.awaited ?? newer?.manifest.version
   if (missing === undefined) return undefined
-  const finding = `the hub has lost version ${missing}; nodes keep serving what they have`
+  const finding = `the hub has lost version ${missing}; nodes keep serving their current version`
   const remedy = `restore the hub's volume, or add ${missing} to spec.recovery.skipVersions to roll back`
   const stored = recoverable.find(({ manifest }) => manifest.version === missing)
   if (!stored) {
     const why =
-      'no connected agent can upload it (that needs an agent newer than 0.2.0 and the same signing key)'
+      'no connected agent can upload it (this requires an agent newer than 0.2.0 and the same signing key)'
     const isSkipped = model.known.reported.skipVersions.includes(missing)
-    return `${finding}; ${isSkipped ? 'it is skipped once an agent has connected and the hub has an older version or the source file' : `${why}: wait for one, ${remedy}`}`
+    return `${finding}; ${isSkipped ? 'it will be skipped once an agent has connected and the hub has an older version or the source file' : `${why}: wait for such an agent, ${remedy}`}`
   }
   const failure = lastFailure(stored)
-  return `${finding}; ${failure === undefined ? 'an agent is uploading it' : `an upload failed (${failure}) and is retried; or ${remedy}`}`
+  return `${finding}; ${failure === undefined ? 'an agent is uploading it' : `an upload failed (${failure}); wait for the retry, ${remedy}`}`
 }

@@ -1,4 +1,4 @@
-// A hub with two nodes and an operator, whose volume can be emptied or restored.
+// Test fixture: a hub with two nodes and a fake operator. The hub's volume can be wiped or restored from a backup.
 import { randomUUID } from 'node:crypto'
 import { cp, mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -28,12 +28,12 @@ interface Stored {
   readonly file: Buffer
 }
 
-/** Installs whatever the hub sends, so that only the hub's own guards protect it. Stores two versions, as agents do. */
+/** Installs anything the hub sends, so only the hub's guards protect it. Stores two versions, like a real agent. */
 export class TestNode {
-  /** Every version that it has served, in order; 0: none. */
+  /** Every version served so far, in order; 0 means none. */
   readonly served: number[] = []
   stored: Stored[] = []
-  /** False: an agent of 0.2.0. */
+  /** Set to false to simulate a 0.2.0 agent. */
   canUpload = true
   corruptsUploads = false
   messages = 0
@@ -121,7 +121,7 @@ export class TestNode {
 export class TestFleet {
   readonly story: Story
   readonly nodes: readonly [TestNode, TestNode]
-  /** Of the EdgeModel. */
+  /** UID of the EdgeModel. */
   uid = MODEL
   spec: Partial<ModelPlan> = {}
   /** The EdgeModel's status and spec.recovery. */
@@ -134,7 +134,7 @@ export class TestFleet {
     this.nodes = [new TestNode(story, 'a'), new TestNode(story, 'b')]
   }
 
-  /** Both nodes serve version 2. */
+  /** Starts a fleet and waits until both nodes serve version 2. */
   static async start(options: Partial<HubOptions> = {}, spec: Partial<ModelPlan> = {}): Promise<TestFleet> {
     const fleet = new TestFleet(await Story.begin(options))
     fleet.spec = spec
@@ -204,7 +204,7 @@ export class TestFleet {
     await this.apply()
   }
 
-  /** Runs a campaign of one round, and returns the number of its version. */
+  /** Runs a one-round campaign and returns the published version number. */
   async train(): Promise<number> {
     const { story } = this
     const { control, participation } = story.clients
@@ -228,7 +228,7 @@ export class TestFleet {
     return (await call<PublishRequest, ModelVersion>(publish, request, operatorToken)).version
   }
 
-  /** The object comes back from Git or Velero: with a new UID and no status. */
+  /** Simulates a restore from Git or Velero: the object has a new UID and no status. */
   recreateObject(): void {
     this.uid = randomUUID()
     this.history = {}
@@ -242,7 +242,7 @@ export class TestFleet {
     return backup
   }
 
-  /** The nodes reconnect before the operator does. @param backup absent: an empty volume */
+  /** Restores `backup`, or an empty volume if omitted. The nodes reconnect before the operator does. */
   async restore(backup?: string, { connect } = { connect: true }): Promise<void> {
     await this.#restart(async (volume) => {
       await rm(volume, { recursive: true })
