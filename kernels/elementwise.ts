@@ -1,30 +1,30 @@
-// Programs that compute vectors element by element, in one pass over memory: a block of each vector passes all
-// instructions while it is in the nearest cache. Each instruction rounds to float32. So every implementation gives the
-// same bits, which are also those of ONNX Runtime's operators.
+// Interpreter for fused elementwise programs. It makes one pass over memory: all instructions run on one block while it
+// is in the L1 cache. Each instruction rounds to float32, so every implementation is bit-identical to the others and to
+// ONNX Runtime's operators.
 
-/** What an instruction does with its operands; the number stands for it in a program's code. */
+/** Supported operations. The array index is the opcode. */
 export const OPERATIONS = ['Add', 'Sub', 'Mul', 'Div', 'Sqrt', 'Relu', 'Sign', 'Copy'] as const
 export type Operation = (typeof OPERATIONS)[number]
 
-/** Numbers of an instruction: operation, result, left operand, right operand. */
+/** Words per instruction: opcode, result, left operand, right operand. */
 export const INSTRUCTION = 4
-/** Elements of a vector that go through the program together. */
+/** Number of elements processed per block. */
 const BLOCK = 2048
 
 export interface ElementwiseProgram {
-  /** Vectors of equal length that the program reads and changes. */
+  /** Number of equal-length vectors that the program reads and updates. */
   readonly vectors: number
-  /** Intermediate results that are alive together. */
+  /** Number of intermediate results that are live at the same time. */
   readonly registers: number
   readonly scalars: number
   /**
-   * INSTRUCTION numbers for each instruction. Operands from 0 on are vectors, then registers. A scalar is -1 minus its
-   * index, and is never a result. Operations with one operand repeat it.
+   * Four words per instruction. Non-negative operands index the vectors, then the registers. Scalar i is encoded as -1
+   * - i and cannot be a result. Unary operations repeat their operand.
    */
   readonly code: Int32Array
 }
 
-/** Runs the program on all elements of the vectors, from `Kernels.runElementwise`, which says more. */
+/** TypeScript implementation of `Kernels.runElementwise`. */
 export function runElementwise(
   program: ElementwiseProgram,
   scalars: Float32Array,
@@ -53,7 +53,7 @@ interface Operands {
   readonly count: number
 }
 
-/* eslint-disable @typescript-eslint/no-non-null-assertion -- within the block; a check would cost as much as the sum */
+/* eslint-disable @typescript-eslint/no-non-null-assertion -- indices are in range; checks would double the cost */
 function apply(operation: Operation, into: Float32Array, { left, right, count }: Operands): void {
   switch (operation) {
     case 'Add':
@@ -93,4 +93,4 @@ function applyToOne(
       break
   }
 }
-/* eslint-enable @typescript-eslint/no-non-null-assertion -- to the end of the loops */
+/* eslint-enable @typescript-eslint/no-non-null-assertion -- end of the hot loops */

@@ -1,5 +1,5 @@
-// What every implementation of the kernels must compute, bit for bit: worked examples, and random inputs against plain
-// loops that follow the words of kernels.ts. Each implementation's test calls testKernels.
+// Bit-exact conformance tests for kernel implementations: worked examples, plus random inputs compared with naive loops
+// that follow the specification in kernels.ts. Each implementation's test file calls testKernels.
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { type ElementwiseProgram, INSTRUCTION, OPERATIONS } from './elementwise.ts'
@@ -8,13 +8,13 @@ import { GRAM_BLOCK, medianRange, type Kernels } from './kernels.ts'
 const f32 = (...values: number[]): Float32Array => Float32Array.from(values)
 const f64 = (...values: number[]): Float64Array => Float64Array.from(values)
 
-/** Equal bits, so that +0 and −0 differ. */
+/** Bitwise equality, so +0 and −0 differ. */
 export function sameBits(a: ArrayBufferView, b: ArrayBufferView): boolean {
   const bytes = (v: ArrayBufferView): Buffer => Buffer.from(v.buffer, v.byteOffset, v.byteLength)
   return bytes(a).equals(bytes(b))
 }
 
-/** Values that a careless order of additions, a flush of denormals or a contracted product gets wrong. */
+/** Values that expose a wrong summation order, flushed denormals or a fused multiply-add. */
 const value = fc.oneof(
   fc.float({ noNaN: true, noDefaultInfinity: true }),
   fc.constantFrom(0, -0, 1, -1, 1e-45, -1e-45, 3.4e38, -3.4e38, 1e-30, 16777216, 0.1).map(Math.fround),
@@ -44,7 +44,7 @@ function mean(values: readonly number[]): number {
 }
 
 export function testKernels(name: string, kernels: Kernels): void {
-  describe(`kernels of ${name}`, () => {
+  describe(`kernels (${name})`, () => {
     testAccumulate(kernels)
     testGram(kernels)
     testSorted(kernels)
@@ -56,21 +56,21 @@ export function testKernels(name: string, kernels: Kernels): void {
 
 function testAccumulate(kernels: Kernels): void {
   describe('accumulate', () => {
-    it('adds each update times its weight to what is there', () => {
+    it('adds each weighted update to the existing sums', () => {
       const sums = f64(10, 0, -1)
       kernels.accumulate(sums, [f32(1, 2, 3), f32(4, 5, 6)], f64(2, 0.5))
       expect([...sums]).toEqual([14, 6.5, 8])
     })
 
-    it('rounds the product before it adds', () => {
-      // 0.1f · 3 rounded to float64, minus the same rounded product, is 0; a fused multiply-add leaves the rounding error.
+    it('rounds the product before adding it', () => {
+      // A rounded product minus itself is 0. A fused multiply-add would leave the rounding error.
       const sums = f64(0)
       const product = 0.7 * Math.fround(0.1)
       kernels.accumulate(sums, [f32(1), f32(0.1)], f64(-product, 0.7))
       expect([...sums]).toEqual([0])
     })
 
-    it('adds in the order of the updates, for every number, length and weight', () => {
+    it('sums the updates in order for any count, length and weights', () => {
       fc.assert(
         fc.property(
           updatesOf(20),
@@ -89,7 +89,7 @@ function testAccumulate(kernels: Kernels): void {
       )
     })
 
-    it('takes slices that start anywhere in a buffer', () => {
+    it('accepts subarrays at any buffer offset', () => {
       const buffer = f32(9, 1, 2, 3, 9)
       const sums = f64(7, 0, 0, 0, 7)
       kernels.accumulate(sums.subarray(1, 4), [buffer.subarray(1, 4)], f64(1))
@@ -118,13 +118,13 @@ function wantedProduct(a: Float32Array, b: Float32Array): number {
 
 function testGram(kernels: Kernels): void {
   describe('addGram', () => {
-    it('adds all inner products to what is there', () => {
+    it('adds all inner products to the existing matrix', () => {
       const gram = f64(0, 100, 100, 0)
       kernels.addGram(gram, [f32(1, 2, 3), f32(-1, 0, 5)])
       expect([...gram]).toEqual([14, 114, 114, 26])
     })
 
-    it('adds in the order that kernels.ts says', () => {
+    it('sums in the order specified in kernels.ts', () => {
       fc.assert(
         fc.property(updatesOf(11), (input) => {
           const n = input.updates.length
@@ -136,7 +136,7 @@ function testGram(kernels: Kernels): void {
       )
     })
 
-    it('does so beyond a block, and gives the same bits when called block by block', () => {
+    it('gives identical results for a multi-block input and for one call per block', () => {
       const length = 2 * GRAM_BLOCK + 77
       const wave = (k: number): Float32Array =>
         Float32Array.from({ length }, (_, i) => Math.sin(i * (k + 1)) * 10 ** ((i % 9) - 4))
@@ -159,17 +159,17 @@ function testGram(kernels: Kernels): void {
 function testSorted(kernels: Kernels): void {
   describe('sortedMean', () => {
     it.each([
-      { name: 'the median of an odd number', range: medianRange(3), want: [2, 0] },
-      { name: 'the least', range: { lo: 0, hi: 1 }, want: [1, -7] },
-      { name: 'the mean of all', range: { lo: 0, hi: 3 }, want: [4, -2] },
-      { name: 'the mean of the upper two', range: { lo: 1, hi: 3 }, want: [5.5, 0.5] },
-    ])('gives $name', ({ range, want }) => {
+      { name: 'the median of an odd number of values', range: medianRange(3), want: [2, 0] },
+      { name: 'the minimum', range: { lo: 0, hi: 1 }, want: [1, -7] },
+      { name: 'the mean of all values', range: { lo: 0, hi: 3 }, want: [4, -2] },
+      { name: 'the mean of the two largest values', range: { lo: 1, hi: 3 }, want: [5.5, 0.5] },
+    ])('returns $name', ({ range, want }) => {
       const out = new Float32Array(2)
       kernels.sortedMean(out, [f32(9, 1), f32(1, 0), f32(2, -7)], range)
       expect([...out]).toEqual(want)
     })
 
-    it('agrees with sorting, adding and dividing in float64, for every number of updates and every range', () => {
+    it('matches a naive float64 implementation for any number of updates and any range', () => {
       fc.assert(
         fc.property(updatesOf(40), fc.nat(39), fc.nat(39), (input, a, b) => {
           const n = input.updates.length
@@ -189,11 +189,21 @@ function testSorted(kernels: Kernels): void {
 
   describe('meanAroundMedian', () => {
     it.each([
-      { name: 'leaves out the farthest', values: [0, 1, 2, 3, 100], count: 3, want: 2 },
-      { name: 'leaves out the upper one of two that are as far', values: [0, 2, 4], count: 2, want: 1 },
-      { name: 'takes the middle of an even number as the median', values: [0, 1, 3, 9], count: 2, want: 2 },
-      { name: 'takes all', values: [5, 1, 3], count: 3, want: 3 },
-      { name: 'takes one', values: [5, 1, 3], count: 1, want: 3 },
+      { name: 'drops the value farthest from the median', values: [0, 1, 2, 3, 100], count: 3, want: 2 },
+      { name: 'drops the larger of two equidistant values', values: [0, 2, 4], count: 2, want: 1 },
+      {
+        name: 'uses the mean of the two middle values as the median of an even count',
+        values: [0, 1, 3, 9],
+        count: 2,
+        want: 2,
+      },
+      {
+        name: 'averages all values when count equals the number of updates',
+        values: [5, 1, 3],
+        count: 3,
+        want: 3,
+      },
+      { name: 'returns the median when count is 1', values: [5, 1, 3], count: 1, want: 3 },
     ])('$name', ({ values, count, want }) => {
       const out = new Float32Array(1)
       kernels.meanAroundMedian(
@@ -204,7 +214,7 @@ function testSorted(kernels: Kernels): void {
       expect([...out]).toEqual([want])
     })
 
-    it('agrees with leaving out one end after the other, for every number of updates and every count', () => {
+    it('matches a naive implementation for any number of updates and any count', () => {
       fc.assert(
         fc.property(updatesOf(40), fc.nat(39), (input, a) => {
           const n = input.updates.length
@@ -231,13 +241,13 @@ function testSorted(kernels: Kernels): void {
 
 function testSquares(kernels: Kernels): void {
   describe('addSquares', () => {
-    it('adds each square to the lane of its position', () => {
+    it('adds each square to the lane for its position', () => {
       const lanes = new Float64Array(8).fill(1)
       kernels.addSquares(lanes, new Uint8Array(f32(2, 3, 4).buffer), 7)
       expect([...lanes]).toEqual([10, 17, 1, 1, 1, 1, 1, 5])
     })
 
-    it('gives the same bits for every way to cut the values, aligned or not', () => {
+    it('gives identical results for any chunking and alignment', () => {
       const values = fc.array(value, { maxLength: 60 })
       const cuts = fc.array(fc.integer({ min: 0, max: 20 }), { minLength: 1, maxLength: 20 })
       fc.assert(
@@ -257,7 +267,7 @@ function testSquares(kernels: Kernels): void {
       )
     })
 
-    it.each([Number.NaN, Infinity, -Infinity])('makes %d visible', (one) => {
+    it.each([Number.NaN, Infinity, -Infinity])('makes the lane non-finite when a value is %d', (one) => {
       const lanes = new Float64Array(8)
       kernels.addSquares(lanes, new Uint8Array(f32(1, one, 3).buffer), 0)
       expect(Number.isFinite(lanes[1])).toBe(false)
@@ -265,13 +275,13 @@ function testSquares(kernels: Kernels): void {
   })
 }
 
-/** Operand places: three vectors, two registers, two scalars. */
+/** Operand slots: three vectors, two registers, two scalars. */
 const operand = fc.integer({ min: -2, max: 4 })
 const instruction = fc.tuple(fc.nat(OPERATIONS.length - 1), fc.nat(4), operand, operand)
 
 function testElementwise(kernels: Kernels): void {
   describe('runElementwise', () => {
-    // After sums[0] += the first vector, the square root of it all; the second vector keeps its values.
+    // Computes first = sqrt((first + second) * scalar) and leaves the second vector unchanged.
     const program: ElementwiseProgram = {
       vectors: 2,
       registers: 1,
@@ -286,13 +296,13 @@ function testElementwise(kernels: Kernels): void {
       expect([...second]).toEqual([7, 6, 15])
     })
 
-    it('does what each operation says, instruction by instruction, rounded to float32', () => {
+    it('computes every operation correctly and rounds to float32 after each instruction', () => {
       const programs = fc.array(instruction, { minLength: 1, maxLength: 12 })
       fc.assert(
         fc.property(programs, fc.array(fc.tuple(value, value, value), { maxLength: 9 }), (code, rows) => {
           const vectors = [0, 1, 2].map((k) => Float32Array.from(rows, (row) => row[k]!))
           const scalars = f32(0.1, -3)
-          // A register starts as 0 here and with what was left in it elsewhere: each is written first.
+          // Initialize the registers, because some implementations do not zero them.
           const starts = [3, 4].map((register) => [OPERATIONS.indexOf('Copy'), register, -1, -1])
           const numbers = Int32Array.from([...starts, ...code].flat())
           const want = rows.map((row) => oneElement(numbers, [...row], scalars))
@@ -303,7 +313,7 @@ function testElementwise(kernels: Kernels): void {
     })
 
     it.each([1, 511, 2049, 70_000, 200_001])(
-      'treats %d elements alike, on any number of threads',
+      'gives identical results for %d elements with any number of threads',
       (length) => {
         const run = (threads: number): Float32Array => {
           const vectors = [1, 2].map((k) => Float32Array.from({ length }, (_, i) => Math.cos(i * k) + 1))
@@ -342,13 +352,13 @@ function oneElement(code: Int32Array, vectors: number[], scalars: Float32Array):
 
 function testMean(kernels: Kernels): void {
   describe('addMean', () => {
-    it('divides, adds, and rounds to float32 last', () => {
+    it('rounds to float32 only after dividing and adding', () => {
       const out = new Float32Array(3)
       kernels.addMean(out, f32(1, 0.1, 16777216), { sums: f64(3, 0.3, 1.5), divisor: 3 })
       expect([...out]).toEqual([2, Math.fround(Math.fround(0.1) + 0.3 / 3), 16777216])
     })
 
-    it('does so for every value and length', () => {
+    it('matches a naive implementation for any values and length', () => {
       const values = fc.array(fc.tuple(value, fc.double({ noNaN: true, min: -1e30, max: 1e30 })), {
         maxLength: 70,
       })
@@ -364,7 +374,7 @@ function testMean(kernels: Kernels): void {
       )
     })
 
-    it('shows a quotient that overflows', () => {
+    it('returns Infinity when the result overflows float32', () => {
       const out = new Float32Array(1)
       kernels.addMean(out, f32(3e38), { sums: f64(3e38), divisor: 1 })
       expect([...out]).toEqual([Infinity])

@@ -11,22 +11,22 @@ await ensureAddon()
 const loaded = loadKernels()
 const { kernels } = loaded
 const compiled = compiledKernels()
-for (const one of compiled) testKernels(`the add-on for ${one.variant}`, one)
+for (const one of compiled) testKernels(`native, ${one.variant}`, one)
 
-it('the add-on is what was tested', () => {
+it('loads the native add-on', () => {
   expect(loaded).toMatchObject({
     native: true,
     description: expect.stringMatching(/^compiled for /) as string,
   })
 })
 
-it('without the add-on the kernels in TypeScript serve, and why is said', () => {
+it('falls back to TypeScript and reports the reason when the add-on is missing', () => {
   const fallback = loadKernels('./native/missing.node')
   expect(fallback).toMatchObject({ native: false, kernels: referenceKernels })
   expect(fallback.description).toContain('missing.node')
 })
 
-describe('the add-on agrees with TypeScript', () => {
+describe('native kernels', () => {
   const wave = (k: number, length: number): Float32Array =>
     Float32Array.from({ length }, (_, i) => Math.sin(i * (k + 1)) * 10 ** ((i % 9) - 4))
   const updates = (n: number, length: number): Float32Array[] =>
@@ -36,7 +36,7 @@ describe('the add-on agrees with TypeScript', () => {
     { n: 8, length: 10_000 },
     { n: 33, length: 5_003 },
     { n: 100, length: 1_025 },
-  ])('on $n updates of $length values', ({ n, length }) => {
+  ])('match the TypeScript kernels on $n updates of $length values', ({ n, length }) => {
     const rows = updates(n, length)
     const weights = Float64Array.from(rows, (_, k) => 1 / (k + 3))
     const results = [...compiled, referenceKernels].map((one) => {
@@ -57,7 +57,7 @@ describe('the add-on agrees with TypeScript', () => {
   })
 })
 
-describe('the add-on refuses', () => {
+describe('native argument validation', () => {
   const row = Float32Array.of(1, 2)
   it.each([
     {
@@ -71,12 +71,12 @@ describe('the add-on refuses', () => {
       said: 'fewer weights',
     },
     {
-      name: 'updates that are no float32 values',
+      name: 'updates that are not Float32Arrays',
       call: () => kernels.accumulate(new Float64Array(2), [new Float64Array(2) as never], Float64Array.of(1)),
       said: 'not a typed array',
     },
     {
-      name: 'a matrix of another size',
+      name: 'a Gram matrix of the wrong size',
       call: () => kernels.addGram(new Float64Array(3), [row, row]),
       said: 'each pair',
     },
@@ -86,29 +86,29 @@ describe('the add-on refuses', () => {
       said: 'range',
     },
     {
-      name: 'a range beyond the updates',
+      name: 'a range that exceeds the number of updates',
       call: () => kernels.sortedMean(new Float32Array(2), [row], { lo: 0, hi: 2 }),
       said: 'range',
     },
     {
-      name: 'a count beyond the updates',
+      name: 'a count that exceeds the number of updates',
       call: () => kernels.meanAroundMedian(new Float32Array(2), [row], 2),
       said: 'count',
     },
     {
-      name: 'a count that is no number',
+      name: 'a count of NaN',
       call: () => kernels.meanAroundMedian(new Float32Array(2), [row], Number.NaN),
-      said: 'whole number',
+      said: 'non-negative integer',
     },
     ...[
       { name: 'vectors of different lengths', vectors: [row, Float32Array.of(1)], said: 'same length' },
-      { name: 'an operation that there is not', code: [8, 0, 0, 0], said: 'operation' },
-      { name: 'a result that is a scalar', code: [0, -1, 0, 0], said: 'result has no place' },
-      { name: 'a result beyond the registers', code: [0, 3, 0, 0], said: 'result has no place' },
-      { name: 'an operand beyond the registers', code: [0, 0, 3, 0], said: 'operand has no place' },
-      { name: 'an operand beyond the scalars', code: [0, 0, 0, -2], said: 'operand has no place' },
-      { name: 'half an instruction', code: [0, 0], said: 'list of instructions' },
-      { name: 'no thread', threads: 0, said: 'threads' },
+      { name: 'an unknown operation', code: [8, 0, 0, 0], said: 'operation' },
+      { name: 'a scalar as a result', code: [0, -1, 0, 0], said: 'result index is out of range' },
+      { name: 'an out-of-range result index', code: [0, 3, 0, 0], said: 'result index is out of range' },
+      { name: 'an out-of-range register operand', code: [0, 0, 3, 0], said: 'operand index is out of range' },
+      { name: 'an out-of-range scalar operand', code: [0, 0, 0, -2], said: 'operand index is out of range' },
+      { name: 'a truncated instruction', code: [0, 0], said: 'incomplete instruction' },
+      { name: 'zero threads', threads: 0, said: 'threads' },
     ].map(({ name, said, code = [0, 0, 0, 0], vectors = [row, row], threads = 1 }) => ({
       name: `a program with ${name}`,
       said,
@@ -123,16 +123,16 @@ describe('the add-on refuses', () => {
       said: 'base or the sums are shorter',
     },
     {
-      name: 'bytes that are no whole values',
+      name: 'a byte count that is not a multiple of 4',
       call: () => kernels.addSquares(new Float64Array(8), new Uint8Array(5), 0),
-      said: 'whole float32',
+      said: 'complete float32',
     },
-  ])('$name', ({ call, said }) => {
+  ])('rejects $name', ({ call, said }) => {
     expect(call).toThrow(said)
   })
 })
 
-describe('files', () => {
+describe('native file kernels', () => {
   let directory: string
   const files: FileHandle[] = []
   const length = 20_011
@@ -154,11 +154,11 @@ describe('files', () => {
   const descriptors = (): Int32Array => Int32Array.from(files, (file) => file.fd)
 
   it.each([
-    { name: 'from the start', start: 0, count: length, room: 3 * length },
+    { name: 'whole files', start: 0, count: length, room: 3 * length },
     { name: 'a slice, one file at a time', start: 501, count: 8_193, room: 8_193 },
-    { name: 'a slice, with room for all files and more', start: 501, count: 100, room: 100_000 },
-    { name: 'nothing', start: 0, count: 0, room: 0 },
-  ])('are added up with the bits of reading and accumulating: $name', async ({ start, count, room }) => {
+    { name: 'a slice, with a buffer larger than all files', start: 501, count: 100, room: 100_000 },
+    { name: 'an empty slice', start: 0, count: 0, room: 0 },
+  ])('accumulateFiles matches in-memory accumulation: $name', async ({ start, count, room }) => {
     const want = new Float64Array(count).fill(3)
     referenceKernels.accumulate(
       want,
@@ -171,7 +171,7 @@ describe('files', () => {
     expect(sameBits(got, want)).toBe(true)
   })
 
-  it('are read into rows', async () => {
+  it('readFiles reads one row per file', async () => {
     const got = new Float32Array(11 * 700)
     await kernels.readFiles?.(got, descriptors(), 4 * 501)
     for (const [k, row] of rows.entries()) {
@@ -179,20 +179,20 @@ describe('files', () => {
     }
   })
 
-  it('that end early are named', async () => {
+  it('reports which file is too short', async () => {
     const list = { descriptors: descriptors(), weights, offset: 4 }
     const adding = kernels.accumulateFiles?.(new Float64Array(length), list, new Float32Array(length))
-    await expect(adding).rejects.toThrow('update 0 ends before')
+    await expect(adding).rejects.toThrow('update 0 is truncated')
     const reading = kernels.readFiles?.(new Float32Array(11 * length), descriptors(), 4)
-    await expect(reading).rejects.toThrow('update 0 ends before')
+    await expect(reading).rejects.toThrow('update 0 is truncated')
   })
 
-  it('that cannot be read are named', async () => {
+  it('reports which file cannot be read', async () => {
     const list = { descriptors: Int32Array.of(files[0]!.fd, -1), weights, offset: 0 }
     const adding = kernels.accumulateFiles?.(new Float64Array(1), list, new Float32Array(1))
-    await expect(adding).rejects.toThrow('update 1 cannot be read: ')
+    await expect(adding).rejects.toThrow('failed to read update 1: ')
     const reading = kernels.readFiles?.(new Float32Array(2), list.descriptors, 0)
-    await expect(reading).rejects.toThrow('update 1 cannot be read: ')
+    await expect(reading).rejects.toThrow('failed to read update 1: ')
   })
 
   it.each([
@@ -217,11 +217,11 @@ describe('files', () => {
       said: 'fewer weights than files',
     },
     {
-      name: 'rows that are not as long for each file',
+      name: 'an output length that is not a multiple of the file count',
       call: async () => kernels.readFiles?.(new Float32Array(12), descriptors(), 0),
-      said: 'not as long',
+      said: 'not a multiple',
     },
-  ])('are not touched for $name', async ({ call, said }) => {
+  ])('rejects $name', async ({ call, said }) => {
     await expect(call()).rejects.toThrow(said)
   })
 })

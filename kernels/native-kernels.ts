@@ -1,14 +1,14 @@
-// Loads the compiled kernels (native/) if this machine has them. Otherwise reference-kernels.ts serves, with the same
-// bits. `description` says which.
+// Loads the native kernels (native/) if they are available on this machine, and otherwise falls back to the
+// bit-identical TypeScript kernels in reference-kernels.ts.
 import { createRequire } from 'node:module'
 import type { Kernels } from './kernels.ts'
 import { referenceKernels } from './reference-kernels.ts'
 
 export interface LoadedKernels {
   readonly kernels: Kernels
-  /** For a log line: the instruction set that is used, or why the slower kernels serve. */
+  /** For logging: the instruction set in use, or the reason for the TypeScript fallback. */
   readonly description: string
-  /** False when the kernels in TypeScript serve. */
+  /** False when the TypeScript fallback is in use. */
   readonly native: boolean
 }
 
@@ -17,42 +17,42 @@ export interface CompiledKernels extends Required<Kernels> {
   readonly variant: string
 }
 
-/** Beside this file in the checkout, beside the program in a bundle. */
+/** Relative to this file in a checkout, and to the bundle in a release. */
 const ADDON = `./native/kernels-${process.arch}.node`
 
-/** Everything that runs on this processor, the fastest first. Throws when there is no add-on for it. */
+/** Returns the variants that this CPU supports, fastest first. Throws if the add-on is missing. */
 export function compiledKernels(path: string = ADDON): readonly CompiledKernels[] {
   const addon = createRequire(import.meta.url)(path) as { variants: readonly CompiledKernels[] }
   return addon.variants
 }
 
-/** Bounds the private memory that this process may reserve, for good. Throws when there is no add-on. */
+/** Irreversibly limits the private memory of this process (RLIMIT_DATA). Throws if the add-on is missing. */
 export function limitData(bytes: number): void {
   const addon = createRequire(import.meta.url)(ADDON) as { limitData: (bytes: number) => void }
   addon.limitData(bytes)
 }
 
-/** Returns memory that was freed to the kernel. Does nothing when there is no add-on; the images have it. */
+/** Returns freed memory to the OS. No-op without the add-on; the container images include it. */
 export function trimMemory(): void {
   try {
     const addon = createRequire(import.meta.url)(ADDON) as { trimMemory: () => void }
     addon.trimMemory()
   } catch {
-    // The memory stays with the allocator, which reuses it.
+    // The allocator keeps the memory and reuses it.
   }
 }
 
-/** The fastest kernels that this machine can run. */
+/** Loads the fastest kernels that this machine can run. */
 export function loadKernels(path: string = ADDON): LoadedKernels {
   try {
     const [fastest] = compiledKernels(path)
     if (fastest) return { kernels: fastest, description: `compiled for ${fastest.variant}`, native: true }
-    return inTypeScript('the add-on is for other processors')
+    return inTypeScript('the add-on does not support this CPU')
   } catch (error) {
     return inTypeScript(error instanceof Error ? (error.message.split('\n')[0] ?? '') : String(error))
   }
 }
 
 function inTypeScript(reason: string): LoadedKernels {
-  return { kernels: referenceKernels, description: `TypeScript, because: ${reason}`, native: false }
+  return { kernels: referenceKernels, description: `TypeScript fallback: ${reason}`, native: false }
 }

@@ -1,4 +1,4 @@
-// The kernels in plain TypeScript: they run everywhere, and say in code what another implementation must compute.
+// Portable TypeScript kernels. They also serve as the reference for other implementations.
 import { runElementwise } from './elementwise.ts'
 import {
   GRAM_BLOCK,
@@ -74,7 +74,7 @@ function meanAroundMedian(out: Float32Array, updates: readonly Float32Array[], c
   })
 }
 
-/** The mean as float64. */
+/** Computes the mean in float64. */
 function meanOf(sorted: Float32Array, lo: number, hi: number): number {
   let sum = 0
   for (let at = lo; at < hi; at++) sum += sorted[at] as number

@@ -1,5 +1,5 @@
-// The add-on: hands typed arrays of JavaScript to the kernels, after checking that they are what the kernels take, and
-// adds up whole files on threads of Node's pool. Every call either does its work or throws; nothing is kept between calls.
+// Node-API entry point. Validates JavaScript arguments and passes the typed arrays to the kernels. File and decoding
+// jobs run on the libuv thread pool. Every call either completes or throws; no state is kept between calls.
 #include <stdlib.h>
 #include <string.h>
 
@@ -10,7 +10,7 @@
 #include "limits.h"
 #include "programs.h"
 
-static bool runs_here(const kernel_table *kernels) {
+static bool is_supported(const kernel_table *kernels) {
 #if defined(__x86_64__)
   __builtin_cpu_init();
   bool avx2 = __builtin_cpu_supports("avx2") && __builtin_cpu_supports("fma") && __builtin_cpu_supports("bmi2");
@@ -28,8 +28,9 @@ typedef struct {
   uint32_t count;
 } row_list;
 
-// Updates of at least `length` values each; the caller frees `rows`. False after throwing.
-static bool take_rows(napi_env env, napi_value list, size_t length, row_list *taken) {
+// Reads an array of updates with at least `length` values each. The caller frees `rows`. Throws and returns false on
+// error.
+static bool get_rows(napi_env env, napi_value list, size_t length, row_list *taken) {
   *taken = (row_list){NULL, 0};
   if (napi_get_array_length(env, list, &taken->count) != napi_ok) {
     napi_throw_type_error(env, NULL, "updates is not an array");
@@ -44,9 +45,9 @@ static bool take_rows(napi_env env, napi_value list, size_t length, row_list *ta
     napi_value row;
     void *data;
     size_t found;
-    if (napi_get_element(env, list, k, &row) != napi_ok || !elements(env, row, napi_float32_array, &data, &found)) goto failed;
+    if (napi_get_element(env, list, k, &row) != napi_ok || !get_array(env, row, napi_float32_array, &data, &found)) goto failed;
     if (found < length) {
-      refuse(env, "an update is shorter than the others");
+      throw_range(env, "an update is shorter than the others");
       goto failed;
     }
     taken->rows[k] = data;
@@ -63,13 +64,13 @@ static napi_value accumulate(napi_env env, napi_callback_info info) {
   void *sums, *weights;
   size_t length, weight_count;
   row_list updates;
-  const kernel_table *kernels = take_arguments(env, info, 3, arguments);
-  if (!kernels || !elements(env, arguments[0], napi_float64_array, &sums, &length) ||
-      !elements(env, arguments[2], napi_float64_array, &weights, &weight_count) ||
-      !take_rows(env, arguments[1], length, &updates)) {
+  const kernel_table *kernels = get_arguments(env, info, 3, arguments);
+  if (!kernels || !get_array(env, arguments[0], napi_float64_array, &sums, &length) ||
+      !get_array(env, arguments[2], napi_float64_array, &weights, &weight_count) ||
+      !get_rows(env, arguments[1], length, &updates)) {
     return NULL;
   }
-  if (weight_count < updates.count) refuse(env, "there are fewer weights than updates");
+  if (weight_count < updates.count) throw_range(env, "there are fewer weights than updates");
   else kernels->accumulate(sums, updates.rows, weights, updates.count, length);
   free(updates.rows);
   return NULL;
@@ -82,16 +83,16 @@ static napi_value add_gram(napi_env env, napi_callback_info info) {
   size_t entries, length = 0;
   uint32_t count = 0;
   row_list updates;
-  const kernel_table *kernels = take_arguments(env, info, 2, arguments);
-  if (!kernels || !elements(env, arguments[0], napi_float64_array, &gram, &entries)) return NULL;
+  const kernel_table *kernels = get_arguments(env, info, 2, arguments);
+  if (!kernels || !get_array(env, arguments[0], napi_float64_array, &gram, &entries)) return NULL;
   if (napi_get_array_length(env, arguments[1], &count) == napi_ok && count > 0) {
     if (napi_get_element(env, arguments[1], 0, &first) != napi_ok ||
-        !elements(env, first, napi_float32_array, &data, &length)) {
+        !get_array(env, first, napi_float32_array, &data, &length)) {
       return NULL;
     }
   }
-  if (!take_rows(env, arguments[1], length, &updates)) return NULL;
-  if (entries != (size_t)updates.count * updates.count) refuse(env, "the matrix has not one entry for each pair of updates");
+  if (!get_rows(env, arguments[1], length, &updates)) return NULL;
+  if (entries != (size_t)updates.count * updates.count) throw_range(env, "the matrix must have one entry for each pair of updates");
   else if (kernels->add_gram(gram, updates.rows, updates.count, length) != 0) napi_throw_error(env, NULL, "out of memory");
   free(updates.rows);
   return NULL;
@@ -103,16 +104,16 @@ static napi_value sorted_mean(napi_env env, napi_callback_info info) {
   void *out;
   size_t length, lo, hi;
   row_list updates;
-  const kernel_table *kernels = take_arguments(env, info, 3, arguments);
-  if (!kernels || !elements(env, arguments[0], napi_float32_array, &out, &length)) return NULL;
+  const kernel_table *kernels = get_arguments(env, info, 3, arguments);
+  if (!kernels || !get_array(env, arguments[0], napi_float32_array, &out, &length)) return NULL;
   if (napi_get_named_property(env, arguments[2], "lo", &lo_value) != napi_ok ||
       napi_get_named_property(env, arguments[2], "hi", &hi_value) != napi_ok) {
-    napi_throw_type_error(env, NULL, "the range has no lo and hi");
+    napi_throw_type_error(env, NULL, "the range must have lo and hi");
     return NULL;
   }
-  if (!take_size(env, lo_value, &lo) || !take_size(env, hi_value, &hi)) return NULL;
-  if (!take_rows(env, arguments[1], length, &updates)) return NULL;
-  if (lo >= hi || hi > updates.count) refuse(env, "the range is not within the number of updates");
+  if (!get_size(env, lo_value, &lo) || !get_size(env, hi_value, &hi)) return NULL;
+  if (!get_rows(env, arguments[1], length, &updates)) return NULL;
+  if (lo >= hi || hi > updates.count) throw_range(env, "the range is empty or exceeds the number of updates");
   else if (kernels->sorted_mean(out, updates.rows, updates.count, length, lo, hi) != 0) napi_throw_error(env, NULL, "out of memory");
   free(updates.rows);
   return NULL;
@@ -124,28 +125,28 @@ static napi_value mean_around_median(napi_env env, napi_callback_info info) {
   void *out;
   size_t length, nearest;
   row_list updates;
-  const kernel_table *kernels = take_arguments(env, info, 3, arguments);
-  if (!kernels || !elements(env, arguments[0], napi_float32_array, &out, &length) ||
-      !take_size(env, arguments[2], &nearest) || !take_rows(env, arguments[1], length, &updates)) {
+  const kernel_table *kernels = get_arguments(env, info, 3, arguments);
+  if (!kernels || !get_array(env, arguments[0], napi_float32_array, &out, &length) ||
+      !get_size(env, arguments[2], &nearest) || !get_rows(env, arguments[1], length, &updates)) {
     return NULL;
   }
-  if (nearest == 0 || nearest > updates.count) refuse(env, "the count is not within the number of updates");
+  if (nearest == 0 || nearest > updates.count) throw_range(env, "the count is 0 or exceeds the number of updates");
   else if (kernels->mean_around_median(out, updates.rows, updates.count, length, nearest) != 0) napi_throw_error(env, NULL, "out of memory");
   free(updates.rows);
   return NULL;
 }
 
-// addSquares(lanes, bytes, position): bytes hold whole float32 values, wherever they begin.
+// addSquares(lanes, bytes, position): `bytes` holds complete float32 values and may be unaligned.
 static napi_value add_squares(napi_env env, napi_callback_info info) {
   napi_value arguments[3];
   void *lanes, *bytes;
   size_t lane_count, byte_count, position;
-  const kernel_table *kernels = take_arguments(env, info, 3, arguments);
-  if (!kernels || !elements(env, arguments[0], napi_float64_array, &lanes, &lane_count) ||
-      !elements(env, arguments[1], napi_uint8_array, &bytes, &byte_count) || !take_size(env, arguments[2], &position)) {
+  const kernel_table *kernels = get_arguments(env, info, 3, arguments);
+  if (!kernels || !get_array(env, arguments[0], napi_float64_array, &lanes, &lane_count) ||
+      !get_array(env, arguments[1], napi_uint8_array, &bytes, &byte_count) || !get_size(env, arguments[2], &position)) {
     return NULL;
   }
-  if (lane_count != LANES || byte_count % 4 != 0) return refuse(env, "addSquares takes 8 lanes and whole float32 values");
+  if (lane_count != LANES || byte_count % 4 != 0) return throw_range(env, "addSquares takes 8 lanes and complete float32 values");
   kernels->add_squares(lanes, bytes, byte_count / 4, position);
   return NULL;
 }
@@ -156,19 +157,19 @@ static napi_value add_mean(napi_env env, napi_callback_info info) {
   void *out, *base, *sums;
   size_t length, base_length, sum_count;
   double divisor;
-  const kernel_table *kernels = take_arguments(env, info, 3, arguments);
-  if (!kernels || !elements(env, arguments[0], napi_float32_array, &out, &length) ||
-      !elements(env, arguments[1], napi_float32_array, &base, &base_length)) {
+  const kernel_table *kernels = get_arguments(env, info, 3, arguments);
+  if (!kernels || !get_array(env, arguments[0], napi_float32_array, &out, &length) ||
+      !get_array(env, arguments[1], napi_float32_array, &base, &base_length)) {
     return NULL;
   }
   if (napi_get_named_property(env, arguments[2], "sums", &sums_value) != napi_ok ||
       napi_get_named_property(env, arguments[2], "divisor", &divisor_value) != napi_ok ||
       napi_get_value_double(env, divisor_value, &divisor) != napi_ok) {
-    napi_throw_type_error(env, NULL, "the mean has no sums and divisor");
+    napi_throw_type_error(env, NULL, "the mean must have sums and divisor");
     return NULL;
   }
-  if (!elements(env, sums_value, napi_float64_array, &sums, &sum_count)) return NULL;
-  if (base_length < length || sum_count < length) return refuse(env, "the base or the sums are shorter than the output");
+  if (!get_array(env, sums_value, napi_float64_array, &sums, &sum_count)) return NULL;
+  if (base_length < length || sum_count < length) return throw_range(env, "the base or the sums are shorter than the output");
   kernels->add_mean(out, base, sums, divisor, length);
   return NULL;
 }
@@ -198,7 +199,7 @@ static napi_value kernels_object(napi_env env, const kernel_table *kernels) {
   return object;
 }
 
-// Exports the variants that run on this processor, the fastest first.
+// Exports the variants that this CPU supports, fastest first.
 NAPI_MODULE_INIT() {
   static const kernel_table *const tables[] = {
 #if defined(__x86_64__)
@@ -209,7 +210,7 @@ NAPI_MODULE_INIT() {
   uint32_t found = 0;
   napi_create_array(env, &variants);
   for (size_t i = 0; i < sizeof tables / sizeof *tables; i++) {
-    if (runs_here(tables[i])) napi_set_element(env, variants, found++, kernels_object(env, tables[i]));
+    if (is_supported(tables[i])) napi_set_element(env, variants, found++, kernels_object(env, tables[i]));
   }
   napi_set_named_property(env, exports, "variants", variants);
   add_function(env, exports, "limitData", limit_data, NULL);

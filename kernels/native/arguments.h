@@ -1,4 +1,4 @@
-// Arguments from JavaScript: each function gives what was asked for, or throws and gives nothing.
+// Helpers that validate and unpack JavaScript arguments. On failure they throw and return false or NULL.
 #ifndef TRIBUTARY_ARGUMENTS_H
 #define TRIBUTARY_ARGUMENTS_H
 
@@ -11,14 +11,14 @@
 #include "kernels.h"
 
 // Throws a RangeError.
-napi_value refuse(napi_env env, const char *message);
+napi_value throw_range(napi_env env, const char *message);
 
-// The elements of a typed array of this type; false, having thrown, for anything else.
-bool elements(napi_env env, napi_value value, napi_typedarray_type wanted, void **data, size_t *length);
+// Gets the data and length of a typed array of type `wanted`. Throws and returns false for any other value.
+bool get_array(napi_env env, napi_value value, napi_typedarray_type wanted, void **data, size_t *length);
 
-// The kernels that a function was exported with, and its arguments; NULL after throwing.
-const kernel_table *take_arguments(napi_env env, napi_callback_info info, size_t wanted, napi_value *arguments);
+// Gets the call's arguments and returns the kernel table bound to the function. Throws and returns NULL on error.
+const kernel_table *get_arguments(napi_env env, napi_callback_info info, size_t wanted, napi_value *arguments);
 
-bool take_size(napi_env env, napi_value value, size_t *size);
+bool get_size(napi_env env, napi_value value, size_t *size);
 
 #endif

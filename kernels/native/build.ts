@@ -1,5 +1,5 @@
-// Compiles the add-on with the merging kernels. Run by itself it does so for this machine, and only when a source is newer
-// than what was built; on other systems than Linux the kernels in TypeScript serve.
+// Builds the native add-on. When run as a script, it builds for this machine if the add-on is out of date. Only Linux
+// is supported; other systems use the TypeScript kernels.
 import { execFile } from 'node:child_process'
 import { mkdir, readdir, rename, rm, stat } from 'node:fs/promises'
 import path from 'node:path'
@@ -9,15 +9,15 @@ const sourceFolder = import.meta.dirname
 const headers = path.resolve(sourceFolder, '../../node_modules/node-api-headers/include')
 const timeout = 120_000
 
-/** As Node.js calls them. */
+/** Values of `process.arch`. */
 type Architecture = 'x64' | 'arm64'
 
-/** As native-kernels.ts looks for it. */
+/** The file name that native-kernels.ts loads. */
 export function addonName(architecture: Architecture): string {
   return `kernels-${architecture}.node`
 }
 
-// Sums must have the bits of the TypeScript kernels: a product and its addition are rounded one after the other.
+// -ffp-contract=off disables fused multiply-add, which keeps sums bit-identical to the TypeScript kernels.
 const always = [
   '-std=c11',
   '-O3',
@@ -40,7 +40,7 @@ const common = [
   'network',
   'programs',
 ]
-/** Compiled for each variant. */
+/** Sources that are compiled once per instruction set. */
 const arithmetic = ['kernels', 'elementwise', 'decoding']
 
 interface Variant {
@@ -91,7 +91,7 @@ export async function buildAddon(
   }
 }
 
-/** Builds this machine's add-on unless it is newer than everything that it is made of. */
+/** Builds the add-on for this machine unless it is newer than all its sources. */
 export async function ensureAddon(): Promise<void> {
   const architecture = process.arch
   if (process.platform !== 'linux' || (architecture !== 'x64' && architecture !== 'arm64')) return

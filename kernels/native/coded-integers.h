@@ -1,5 +1,5 @@
-// Integers of an update as they are coded (../../federation/tensors/integers.ts, rans.ts, bits.ts): tokens of range coding, and bits that are
-// stored as they are. For decoding.c, which is compiled once for each instruction set.
+// Entropy decoding of an update's integers (see federation/codecs): rANS-coded tokens plus raw bits. Included by
+// decoding.c, which is compiled once per instruction set.
 #ifndef TRIBUTARY_CODED_INTEGERS_H
 #define TRIBUTARY_CODED_INTEGERS_H
 
@@ -15,30 +15,30 @@
 #define LOWEST_STATE (1u << 23)
 #define DIRECT_TOKENS 48
 #define FIRST_SHIFTED_CLASS 14
-// The class of integers that are 0 and take no bits.
+// Magnitude class of integers that are always 0 and use no bits.
 #define ZERO_CLASS 57
 #define UNLIKELY(condition) __builtin_expect(condition, 0)
-// So that sums of a few sizes are sizes, too.
-#define LARGEST_SIZE ((size_t)1 << 48)
+// Small enough that adding a few sizes cannot overflow size_t.
+#define MAX_SIZE ((size_t)1 << 48)
 
 INLINE bool is_size(double number) {
-  return number >= 0 && number <= (double)LARGEST_SIZE;
+  return number >= 0 && number <= (double)MAX_SIZE;
 }
 
-// Fills tables without tokens.
+// Marks the slots of an empty table.
 #define NO_TOKEN 127
 
 typedef struct {
-  // The token of each slot.
+  // Maps each slot to its token.
   uint8_t tokens[TOTAL];
-  // Of each token: its frequency, and in the lower half its first slot.
+  // Per token: the frequency in the upper 16 bits, the first slot in the lower 16.
   uint32_t ranges[NO_TOKEN + 1];
 } token_table;
 
-// The last table has one token, which changes nothing.
+// The extra last table has a single token of probability 1, so decoding it consumes no input.
 typedef struct {
   token_table tables[TABLES + 1];
-  // How the integers of each class are coded.
+  // Token table and raw bit count for each magnitude class.
   const token_table *table_of[ZERO_CLASS + 1];
   uint8_t stored_bits[ZERO_CLASS + 1];
 } coding;
@@ -72,10 +72,10 @@ static bool fill_coding(coding *into, const uint16_t *frequencies) {
   return true;
 }
 
-// The two streams of a block: bytes of tokens, and bits that are stored as they are.
+// Each block has two streams: rANS-coded tokens and raw bits.
 typedef struct {
   const uint8_t *at, *end;
-  // From LOWEST_STATE to before LOWEST_STATE * 256, always.
+  // Invariant: LOWEST_STATE <= state < LOWEST_STATE * 256.
   uint32_t state;
 } token_stream;
 
@@ -103,19 +103,19 @@ static bool open_block(const coded_blocks *blocks, size_t index, token_stream *t
   return state >= LOWEST_STATE && state < LOWEST_STATE << 8;
 }
 
-static bool are_used_up(const token_stream *tokens, const bit_stream *bits) {
+static bool are_consumed(const token_stream *tokens, const bit_stream *bits) {
   uint64_t used = (bits->position + 7) / 8;
   if (tokens->at != tokens->end || tokens->state != LOWEST_STATE || 8 * used != bits->end) return false;
   return bits->position % 8 == 0 || bits->bytes[used - 1] >> bits->position % 8 == 0;
 }
 
-// Integers between two checks of whether a stream has ended. At 2 bytes and 53 bits each they stay within SPARE_BYTES.
+// Integers decoded between end-of-stream checks. Each uses at most 2 bytes and 53 bits, so over-reads fit SPARE_BYTES.
 #define UNCHECKED 64
 
-INLINE uint8_t take_token(token_stream *from, const token_table *table) {
+INLINE uint8_t decode_token(token_stream *from, const token_table *table) {
   uint32_t slot = from->state & (TOTAL - 1), token = table->tokens[slot], range = table->ranges[token];
   uint32_t state = (range >> 16) * (from->state >> PROBABILITY_BITS) + slot - (range & 0xffff);
-  // It is 2^11 at least, so that up to two bytes bring it back to LOWEST_STATE.
+  // The state is at least 2^11, so renormalizing it to LOWEST_STATE needs at most two bytes.
   uint32_t missing = ((uint32_t)__builtin_clz(state) - 1) & 24;
   uint32_t next = (uint32_t)from->at[0] << 8 | from->at[1];
   from->state = (uint32_t)(((uint64_t)state << 16 | next) >> (16 - missing));
@@ -123,8 +123,8 @@ INLINE uint8_t take_token(token_stream *from, const token_table *table) {
   return (uint8_t)token;
 }
 
-// The number that the token and its stored bits stand for.
-INLINE uint32_t take_number(bit_stream *from, uint32_t token, uint32_t stored_bits) {
+// Combines a token with its raw bits into the coded number.
+INLINE uint32_t decode_number(bit_stream *from, uint32_t token, uint32_t stored_bits) {
   uint64_t stored;
   memcpy(&stored, from->bytes + from->position / 8, sizeof stored);
   stored >>= from->position % 8;

@@ -1,4 +1,4 @@
-// Decoding of updates, done on threads of Node's pool: promises of whether the bytes were a valid encoding.
+// Decodes updates on the libuv thread pool. Each function returns a promise for whether the encoding was valid.
 #ifndef TRIBUTARY_DECODE_JOBS_H
 #define TRIBUTARY_DECODE_JOBS_H
 

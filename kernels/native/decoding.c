@@ -1,5 +1,5 @@
-// See decoding.h. Compiled once for each instruction set, as kernels.c. Decodes a few blocks at a time: a token waits
-// for the one before it in its own block only.
+// See decoding.h. Compiled once per instruction set. Interleaves several blocks to hide latency, because each token
+// depends only on the previous token of the same block.
 #include "decoding.h"
 
 #include <stdlib.h>
@@ -8,7 +8,7 @@
 #include "dequantizing.h"
 #include "kernels.h"
 
-#define AT_A_TIME 4
+#define INTERLEAVE 4
 
 typedef struct {
   size_t count;
@@ -19,17 +19,17 @@ typedef struct {
 
 typedef struct {
   coding how;
-  block blocks[AT_A_TIME];
+  block blocks[INTERLEAVE];
   coded_numbers numbers;
 } workspace;
 
-// Takes tokens [first, end) of each block. False if the bytes end before. Callers pass a constant `count`.
-INLINE bool take_some(block *blocks, size_t count, const coding *how, size_t first, size_t end) {
-  token_stream own[AT_A_TIME];
+// Decodes tokens [first, end) of each block. Returns false on truncated input. `count` must be a constant.
+INLINE bool decode_token_range(block *blocks, size_t count, const coding *how, size_t first, size_t end) {
+  token_stream own[INTERLEAVE];
   for (size_t k = 0; k < count; k++) own[k] = blocks[k].tokens;
   for (size_t i = first; i < end;) {
-    for (size_t stop = lesser(i + UNCHECKED, end); i < stop; i++) {
-      for (size_t k = 0; k < count; k++) blocks[k].taken[i] = take_token(own + k, how->table_of[blocks[k].classes[i]]);
+    for (size_t stop = min_size(i + UNCHECKED, end); i < stop; i++) {
+      for (size_t k = 0; k < count; k++) blocks[k].taken[i] = decode_token(own + k, how->table_of[blocks[k].classes[i]]);
     }
     for (size_t k = 0; k < count; k++) {
       if (own[k].at > own[k].end) return false;
@@ -40,26 +40,26 @@ INLINE bool take_some(block *blocks, size_t count, const coding *how, size_t fir
 }
 
 // Only the last block may have fewer integers than the others.
-static bool take_tokens(block *blocks, size_t count, const coding *how) {
+static bool decode_tokens(block *blocks, size_t count, const coding *how) {
   size_t all = blocks[count - 1].count;
   bool taken = false;
   switch (count) {
-    case 1: return take_some(blocks, 1, how, 0, all);
-    case 2: taken = take_some(blocks, 2, how, 0, all); break;
-    case 3: taken = take_some(blocks, 3, how, 0, all); break;
-    case AT_A_TIME: taken = take_some(blocks, AT_A_TIME, how, 0, all);
+    case 1: return decode_token_range(blocks, 1, how, 0, all);
+    case 2: taken = decode_token_range(blocks, 2, how, 0, all); break;
+    case 3: taken = decode_token_range(blocks, 3, how, 0, all); break;
+    case INTERLEAVE: taken = decode_token_range(blocks, INTERLEAVE, how, 0, all);
   }
-  for (size_t k = 0; taken && k < count; k++) taken = take_some(blocks + k, 1, how, all, blocks[k].count);
+  for (size_t k = 0; taken && k < count; k++) taken = decode_token_range(blocks + k, 1, how, all, blocks[k].count);
   return taken;
 }
 
-static bool take_numbers(block *one, const coding *how, uint32_t *numbers) {
+static bool decode_numbers(block *one, const coding *how, uint32_t *numbers) {
   bit_stream own = one->bits;
   for (size_t i = 0; i < one->count;) {
     uint8_t largest = 0;
-    for (size_t stop = lesser(i + UNCHECKED, one->count); i < stop; i++) {
+    for (size_t stop = min_size(i + UNCHECKED, one->count); i < stop; i++) {
       largest = one->taken[i] > largest ? one->taken[i] : largest;
-      numbers[i] = take_number(&own, one->taken[i], how->stored_bits[one->classes[i]]);
+      numbers[i] = decode_number(&own, one->taken[i], how->stored_bits[one->classes[i]]);
     }
     if (largest == NO_TOKEN || own.position > own.end) return false;
   }
@@ -67,52 +67,52 @@ static bool take_numbers(block *one, const coding *how, uint32_t *numbers) {
   return true;
 }
 
-static bool decode_some(workspace *work, const coded_blocks *coded, const coded_meaning *meaning, size_t start, float *into, size_t length) {
+static bool decode_blocks(workspace *work, const coded_blocks *coded, const quant_params *params, size_t start, float *into, size_t length) {
   part classified = {0}, filled = {0};
   block *blocks = work->blocks;
   if (!fill_coding(&work->how, coded->frequencies)) return false;
   for (size_t done = 0, index = 0; done < length;) {
     size_t count = 0;
-    for (size_t ahead = done; count < AT_A_TIME && ahead < length; ahead += blocks[count++].count) {
-      blocks[count].count = lesser(length - ahead, BLOCK_LENGTH);
-      if (!classify(meaning, &classified, start + ahead, blocks[count].count, blocks[count].classes)) return false;
+    for (size_t ahead = done; count < INTERLEAVE && ahead < length; ahead += blocks[count++].count) {
+      blocks[count].count = min_size(length - ahead, BLOCK_LENGTH);
+      if (!classify(params, &classified, start + ahead, blocks[count].count, blocks[count].classes)) return false;
       if (!open_block(coded, index++, &blocks[count].tokens, &blocks[count].bits)) return false;
     }
-    if (!take_tokens(blocks, count, &work->how)) return false;
+    if (!decode_tokens(blocks, count, &work->how)) return false;
     for (size_t k = 0; k < count; done += blocks[k++].count) {
       dequantized values = {start + done, blocks[k].count, blocks[k].classes, work->numbers, into + done};
-      if (!take_numbers(blocks + k, &work->how, work->numbers) || !are_used_up(&blocks[k].tokens, &blocks[k].bits)) return false;
-      if (!fill_values(&values, meaning, &filled)) return false;
+      if (!decode_numbers(blocks + k, &work->how, work->numbers) || !are_consumed(&blocks[k].tokens, &blocks[k].bits)) return false;
+      if (!fill_values(&values, params, &filled)) return false;
     }
   }
   return true;
 }
 
-int DECODE_VALUES(VARIANT)(const coded_blocks *blocks, const coded_meaning *meaning, size_t start, float *into, size_t length) {
+int DECODE_VALUES(VARIANT)(const coded_blocks *blocks, const quant_params *params, size_t start, float *into, size_t length) {
   workspace *work = malloc(sizeof *work);
-  if (!work) return DECODING_WITHOUT_MEMORY;
-  bool decoded = decode_some(work, blocks, meaning, start, into, length);
+  if (!work) return DECODING_OUT_OF_MEMORY;
+  bool decoded = decode_blocks(work, blocks, params, start, into, length);
   free(work);
-  return decoded ? DECODED : DECODING_REFUSED;
+  return decoded ? DECODED : DECODING_INVALID;
 }
 
-static bool decode_alike(workspace *work, const coded_blocks *coded, uint8_t class, int32_t *into, size_t length) {
+static bool decode_single_class(workspace *work, const coded_blocks *coded, uint8_t class, int32_t *into, size_t length) {
   block *one = work->blocks;
   if (class > ZERO_CLASS || !fill_coding(&work->how, coded->frequencies)) return false;
   if (!open_block(coded, 0, &one->tokens, &one->bits)) return false;
   memset(one->classes, class, sizeof one->classes);
   for (size_t done = 0; done < length; done += one->count) {
-    one->count = lesser(length - done, BLOCK_LENGTH);
-    if (!take_tokens(one, 1, &work->how) || !take_numbers(one, &work->how, work->numbers)) return false;
-    for (size_t i = 0; i < one->count; i++) into[done + i] = integer_of(work->numbers[i]);
+    one->count = min_size(length - done, BLOCK_LENGTH);
+    if (!decode_tokens(one, 1, &work->how) || !decode_numbers(one, &work->how, work->numbers)) return false;
+    for (size_t i = 0; i < one->count; i++) into[done + i] = zigzag_decode(work->numbers[i]);
   }
-  return are_used_up(&one->tokens, &one->bits);
+  return are_consumed(&one->tokens, &one->bits);
 }
 
 int DECODE_INTEGERS(VARIANT)(const coded_blocks *blocks, uint8_t class, int32_t *into, size_t length) {
   workspace *work = malloc(sizeof *work);
-  if (!work) return DECODING_WITHOUT_MEMORY;
-  bool decoded = decode_alike(work, blocks, class, into, length);
+  if (!work) return DECODING_OUT_OF_MEMORY;
+  bool decoded = decode_single_class(work, blocks, class, into, length);
   free(work);
-  return decoded ? DECODED : DECODING_REFUSED;
+  return decoded ? DECODED : DECODING_INVALID;
 }

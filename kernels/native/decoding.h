@@ -1,35 +1,35 @@
-// Decodes updates of small integers (../../federation/tensors/quantized.ts) to the very bits of the decoder in TypeScript. The bytes are a
-// stranger's: whatever they are, nothing outside of the given arrays is read or written. What is not a valid encoding gives
-// DECODING_REFUSED, and the decoder in TypeScript then says why.
+// Decodes quantized updates, bit-identical to the TypeScript decoder in federation/codecs. The input is untrusted, and
+// no input causes an access outside the given arrays. An invalid encoding returns DECODING_INVALID; the caller then
+// runs the TypeScript decoder to get an error message.
 #ifndef TRIBUTARY_DECODING_H
 #define TRIBUTARY_DECODING_H
 
 #include <stddef.h>
 #include <stdint.h>
 
-// Values that are coded together, tables of frequencies, tokens of a table (../../federation/tensors/container.ts, integers.ts).
+// Values per block, number of frequency tables, and tokens per table. Must match federation/codecs.
 #define BLOCK_LENGTH 16384
 #define TABLES 16
 #define TOKENS 80
-// Bytes that may be read behind the last block (../kernels.ts).
+// Padding after the last block that the decoder may over-read (see ../kernels.ts).
 #define SPARE_BYTES 512
 
-enum { DECODED, DECODING_REFUSED, DECODING_WITHOUT_MEMORY };
+enum { DECODED, DECODING_INVALID, DECODING_OUT_OF_MEMORY };
 
-// Blocks of bytes that follow one another; block k ends at ends[k].
+// Consecutive encoded blocks. Block k ends at ends[k].
 typedef struct {
   const uint8_t *bytes;
   size_t byte_count;
   const double *ends;
   size_t count;
-  // TOKENS of each of TABLES.
+  // TABLES * TOKENS entries.
   const uint16_t *frequencies;
 } coded_blocks;
 
 // Fields of a matrix (../kernels.ts).
 enum { MATRIX_OFFSET, MATRIX_ROWS, MATRIX_COLUMNS, MATRIX_RANK, MATRIX_STEP, MATRIX_LEVELS, MATRIX_NUMBERS, MATRIX_FIELDS };
 
-// What the integers of an update stand for.
+// Parameters for dequantizing an update (CodedUpdate in ../kernels.ts).
 typedef struct {
   const double *matrices;
   size_t matrix_count;
@@ -40,6 +40,6 @@ typedef struct {
   const float *exact;
   size_t exact_count;
   uint32_t seed;
-} coded_meaning;
+} quant_params;
 
 #endif

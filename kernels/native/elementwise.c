@@ -1,5 +1,5 @@
-// See ../elementwise.ts. Compiled once for each instruction set, as kernels.c is. A block of every vector passes through all
-// instructions while it is in the nearest cache; the scalars are blocks too, so that each operation is one loop.
+// See ../elementwise.ts. Compiled once per instruction set. All instructions run on one block while it is in the L1
+// cache. Scalars are broadcast to blocks, so that each operation is a single loop.
 #include "kernels.h"
 
 #include <math.h>
@@ -8,7 +8,7 @@
 
 #define BLOCK 512
 
-// A result may be one of its operands, but an element never depends on another one.
+// The result may alias an operand, but elements are independent, so the loop is safe to vectorize.
 #define EACH(result)                      \
   _Pragma("GCC ivdep")                    \
   for (size_t i = 0; i < count; i++) {    \
@@ -31,7 +31,7 @@ static void apply(int32_t operation, float *into, const float *left, const float
   }
 }
 
-// Where an operand's block begins: vectors advance with `start`, registers and scalars stay.
+// Returns an operand's block. Vector blocks advance with `start`; registers and scalars have fixed scratch blocks.
 static float *place(const elementwise_job *job, float *scratch, int32_t operand, size_t start) {
   if (operand < 0) return scratch + (job->registers + (size_t)(-1 - operand)) * BLOCK;
   size_t index = (size_t)operand;
@@ -49,7 +49,7 @@ int ELEMENTWISE(VARIANT)(const elementwise_job *job, size_t start, size_t end) {
   for (; start < end; start += BLOCK) {
     size_t count = end - start < BLOCK ? end - start : BLOCK;
     for (size_t at = 0; at < job->instructions; at++) {
-      const int32_t *one = job->code + INSTRUCTION * at;
+      const int32_t *one = job->code + INSTRUCTION_WORDS * at;
       apply(one[0], place(job, scratch, one[1], start), place(job, scratch, one[2], start), place(job, scratch, one[3], start), count);
     }
   }

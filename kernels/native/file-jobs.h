@@ -1,4 +1,4 @@
-// Work on files, done on threads of Node's pool: promises for JavaScript.
+// File kernels that run on the libuv thread pool and return promises.
 #ifndef TRIBUTARY_FILE_JOBS_H
 #define TRIBUTARY_FILE_JOBS_H
 

@@ -1,5 +1,5 @@
-// Reads float32 files, and adds them up, without a detour through JavaScript: the same piece of a few files at a time is read
-// into a buffer that stays in the cache, and added from there.
+// Reads and sums float32 files without going through JavaScript. The same slice of several files is read into a
+// cache-sized buffer and accumulated from there.
 #ifndef TRIBUTARY_FILES_H
 #define TRIBUTARY_FILES_H
 
@@ -11,26 +11,26 @@
 typedef struct {
   const int32_t *files;
   size_t count;
-  // Byte in each file at which the first value lies.
+  // Byte offset of the first value in each file.
   size_t offset;
 } file_list;
 
 typedef struct {
-  enum { FILES_READ, FILE_ENDS_EARLY, FILE_UNREADABLE } kind;
+  enum { FILES_READ, FILE_TRUNCATED, FILE_UNREADABLE } kind;
   size_t file;
   int error;
 } file_failure;
 
-// Row k of `rows`, `length` values long, becomes the values of file k.
+// Reads `length` values of file k into row k of `rows`.
 file_failure read_files(float *rows, size_t length, const file_list *list);
 
 typedef struct {
   double *sums;
   size_t length;
   const double *weights;
-  // Holds `room` values, at least `length`.
+  // Holds `capacity` values, which must be at least `length`.
   float *buffer;
-  size_t room;
+  size_t capacity;
 } file_sum;
 
 // sums[i] += weights[k] * value i of file k, k ascending.

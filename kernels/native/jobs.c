@@ -1,4 +1,4 @@
-// See jobs.h. References keep the arrays of a job alive until its promise is settled.
+// See jobs.h. References keep a job's arrays from being garbage-collected until its promise settles.
 #include "jobs.h"
 
 #include <stdlib.h>
@@ -13,12 +13,12 @@ static void run_job(napi_env env, void *data) {
 static void end_job(napi_env env, napi_status status, void *data) {
   pool_job *ended = data;
   napi_value outcome, message;
-  if (status != napi_ok) strcpy(ended->trouble, "the work was cancelled");
-  if (ended->trouble[0] == 0) {
+  if (status != napi_ok) strcpy(ended->error_message, "the job was canceled");
+  if (ended->error_message[0] == 0) {
     napi_get_boolean(env, ended->outcome, &outcome);
     napi_resolve_deferred(env, ended->deferred, outcome);
   } else {
-    napi_create_string_utf8(env, ended->trouble, NAPI_AUTO_LENGTH, &message);
+    napi_create_string_utf8(env, ended->error_message, NAPI_AUTO_LENGTH, &message);
     napi_create_error(env, NULL, message, &outcome);
     napi_reject_deferred(env, ended->deferred, outcome);
   }
@@ -30,7 +30,7 @@ static void end_job(napi_env env, napi_status status, void *data) {
 napi_value queue_job(napi_env env, const pool_job *wanted, size_t size, const napi_value *arrays, size_t array_count) {
   napi_value promise, name;
   pool_job *queued = malloc(size);
-  if (!queued) return refuse(env, "out of memory");
+  if (!queued) return throw_range(env, "out of memory");
   memcpy(queued, wanted, size);
   queued->array_count = array_count;
   for (size_t k = 0; k < array_count; k++) napi_create_reference(env, arrays[k], 1, &queued->arrays[k]);

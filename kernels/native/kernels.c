@@ -1,6 +1,6 @@
-// The arithmetic of merging. Sums are float64 in the order of ../kernels.ts, and the compiler fuses nothing
-// (-ffp-contract=off), so every variant gives the same bits. Products of two float32 values are exact in float64: they
-// are fused with sums by hand, which rounds the same.
+// Aggregation kernels. Sums are float64 in the order specified in ../kernels.ts, and -ffp-contract=off prevents
+// implicit FMA, so all variants are bit-identical. Explicit FMA is used only for products of two float32 values, which
+// are exact in float64 and therefore round the same way.
 #include "kernels.h"
 #include "sorting.h"
 #include "vectors.h"
@@ -8,8 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-// The sums of a tile stay in the second-level cache while all updates pass by. Shorter tiles would end the streams in which
-// processors read ahead.
+// A tile of sums stays in the L2 cache while all updates are added. Smaller tiles would defeat hardware prefetching.
 #define SUM_TILE 16384
 #define FUSED 8
 
@@ -17,9 +16,9 @@
 INLINE void accumulate_fused(double *sums, const float *const *updates, const double *weights, size_t count, size_t length) {
   size_t i = 0;
   for (; i + WIDTH <= length; i += WIDTH) {
-    doubles sum = *(loose_doubles *)(sums + i);
-    for (size_t k = 0; k < count; k++) sum += weights[k] * widened(updates[k] + i);
-    *(loose_doubles *)(sums + i) = sum;
+    doubles sum = *(unaligned_doubles *)(sums + i);
+    for (size_t k = 0; k < count; k++) sum += weights[k] * widen(updates[k] + i);
+    *(unaligned_doubles *)(sums + i) = sum;
   }
   for (; i < length; i++) {
     for (size_t k = 0; k < count; k++) sums[i] += weights[k] * (double)updates[k][i];
@@ -51,19 +50,19 @@ static void accumulate(double *sums, const float *const *updates, const double *
   }
 }
 
-INLINE double added_up(const double *lanes) {
+INLINE double sum_lanes(const double *lanes) {
   return ((lanes[0] + lanes[4]) + (lanes[2] + lanes[6])) + ((lanes[1] + lanes[5]) + (lanes[3] + lanes[7]));
 }
 
-// TILE x TILE inner products at once: each value is loaded and widened once for TILE products.
+// Computes TILE x TILE inner products at once, so each value is loaded and widen once per TILE products.
 INLINE void gram_tile(double lanes[TILE][TILE][LANES], const float *const *a, const float *const *b) {
   for (size_t half = 0; half < LANES; half += WIDTH) {
     doubles sums[TILE][TILE] = {0};
     for (size_t i = half; i < GRAM_BLOCK; i += LANES) {
       doubles columns[TILE];
-      for (int l = 0; l < TILE; l++) columns[l] = widened(b[l] + i);
+      for (int l = 0; l < TILE; l++) columns[l] = widen(b[l] + i);
       for (int k = 0; k < TILE; k++) {
-        doubles row = widened(a[k] + i);
+        doubles row = widen(a[k] + i);
         for (int l = 0; l < TILE; l++) sums[k][l] = FUSED_PRODUCT(row, columns[l], sums[k][l]);
       }
     }
@@ -73,7 +72,7 @@ INLINE void gram_tile(double lanes[TILE][TILE][LANES], const float *const *a, co
   }
 }
 
-// A whole block. Tiles at the edge repeat the last row and drop what they computed for it.
+// Processes a full block. Edge tiles are padded by repeating the last row, and the padded results are discarded.
 static void gram_block(double *gram, const float *const *rows, size_t count) {
   for (size_t k = 0; k < count; k += TILE) {
     for (size_t l = 0; l <= k; l += TILE) {
@@ -85,19 +84,19 @@ static void gram_block(double *gram, const float *const *rows, size_t count) {
       }
       gram_tile(lanes, a, b);
       for (size_t i = 0; i < TILE && k + i < count; i++) {
-        for (size_t j = 0; j < TILE && l + j <= k + i; j++) gram[(k + i) * count + l + j] += added_up(lanes[i][j]);
+        for (size_t j = 0; j < TILE && l + j <= k + i; j++) gram[(k + i) * count + l + j] += sum_lanes(lanes[i][j]);
       }
     }
   }
 }
 
-// The last block, shorter than the others.
+// Processes the final, partial block.
 static void gram_rest(double *gram, const float *const *rows, size_t count, size_t length) {
   for (size_t k = 0; k < count; k++) {
     for (size_t l = 0; l <= k; l++) {
       double lanes[LANES] = {0};
       for (size_t i = 0; i < length; i++) lanes[i % LANES] += (double)rows[k][i] * (double)rows[l][i];
-      gram[k * count + l] += added_up(lanes);
+      gram[k * count + l] += sum_lanes(lanes);
     }
   }
 }
@@ -132,7 +131,7 @@ static void add_squares(double *lanes, const unsigned char *values, size_t lengt
   memcpy(sums, lanes, sizeof sums);
   for (; i + LANES <= length; i += LANES) {
     for (int part = 0; part < LANES / WIDTH; part++) {
-      doubles wide = widened(values + 4 * (i + (size_t)part * WIDTH));
+      doubles wide = widen(values + 4 * (i + (size_t)part * WIDTH));
       sums[part] = FUSED_PRODUCT(wide, wide, sums[part]);
     }
   }
@@ -141,7 +140,7 @@ static void add_squares(double *lanes, const unsigned char *values, size_t lengt
 }
 
 int ELEMENTWISE(VARIANT)(const elementwise_job *job, size_t start, size_t end);
-int DECODE_VALUES(VARIANT)(const coded_blocks *blocks, const coded_meaning *meaning, size_t start, float *into, size_t length);
+int DECODE_VALUES(VARIANT)(const coded_blocks *blocks, const quant_params *params, size_t start, float *into, size_t length);
 int DECODE_INTEGERS(VARIANT)(const coded_blocks *blocks, uint8_t class, int32_t *into, size_t length);
 
 static void add_mean(float *out, const float *base, const double *sums, double divisor, size_t length) {

@@ -33,7 +33,7 @@ static int sort_all(network *made, size_t inputs) {
   return 0;
 }
 
-// Walks backwards, knowing which rows are still read, and keeps what they need.
+// Walks the network backwards and keeps only the comparators that affect rows [lo, hi).
 static int prune(network *made, size_t inputs, size_t lo, size_t hi) {
   unsigned char *needed = calloc(inputs ? inputs : 1, 1);
   if (!needed) return -1;

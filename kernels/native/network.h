@@ -1,5 +1,5 @@
-// Batcher's odd-even merge sort for any number of inputs, pruned to the outputs that somebody reads: a comparator none
-// of whose outputs is needed falls away, and one of which only one is needed writes only that one.
+// Batcher's odd-even merge sorting network for any number of inputs, pruned to the requested outputs. Comparators whose
+// results are unused are removed, and those with one used result write only that result.
 #ifndef TRIBUTARY_NETWORK_H
 #define TRIBUTARY_NETWORK_H
 
@@ -18,7 +18,8 @@ typedef struct {
   size_t length;
 } network;
 
-// Sorts `inputs` rows as far as rows lo to hi - 1 need it. 0, or -1 when memory is missing; free(comparators) ends it.
+// Builds a network that sorts rows [lo, hi) into place. Returns 0, or -1 if out of memory. The caller frees
+// `comparators`.
 int make_network(network *made, size_t inputs, size_t lo, size_t hi);
 
 #endif

@@ -1,4 +1,4 @@
-// Elementwise programs as the add-on takes them from JavaScript: what they refer to is checked before anything runs.
+// JavaScript binding for elementwise programs. All operands are validated before the program runs.
 #ifndef TRIBUTARY_PROGRAMS_H
 #define TRIBUTARY_PROGRAMS_H
 

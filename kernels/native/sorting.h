@@ -1,4 +1,4 @@
-// Means of sorted values, coordinate by coordinate: the part of kernels.c that sorts, compiled with each of its variants.
+// Coordinate-wise means of sorted values. Included by kernels.c, so it is compiled once per instruction set.
 #ifndef TRIBUTARY_SORTING_H
 #define TRIBUTARY_SORTING_H
 
@@ -7,7 +7,7 @@
 #include "network.h"
 #include "vectors.h"
 
-// Values are finite. Of two zeros a comparator may write one twice: sums start at +0, so that the sign of a zero is lost.
+// Values are finite. A comparator may turn (+0, -0) into two equal zeros, which is harmless because sums start at +0.
 #define COLUMNS 64
 #define CACHE_LINE 64
 #define STEPS (COLUMNS * sizeof(float) / sizeof(floats))
@@ -17,7 +17,7 @@ typedef union {
   float values[COLUMNS];
 } row;
 
-// More streams than a processor reads ahead in: what the next columns need is asked for before these are sorted.
+// Prefetches the next columns explicitly, because there are more streams than the hardware prefetcher tracks.
 static void load_columns(row *rows, const float *const *updates, size_t count, size_t start, size_t length) {
   size_t left = length - start;
   for (size_t k = 0; k < count; k++) {
@@ -39,13 +39,13 @@ static void sort_columns(row *rows, const network *sorting) {
     if (one.writes == (WRITES_LOW | WRITES_HIGH)) {
       for (size_t i = 0; i < STEPS; i++) {
         floats a = low->steps[i], b = high->steps[i];
-        low->steps[i] = LESSER(a, b);
-        high->steps[i] = GREATER(a, b);
+        low->steps[i] = VECTOR_MIN(a, b);
+        high->steps[i] = VECTOR_MAX(a, b);
       }
     } else if (one.writes == WRITES_LOW) {
-      for (size_t i = 0; i < STEPS; i++) low->steps[i] = LESSER(low->steps[i], high->steps[i]);
+      for (size_t i = 0; i < STEPS; i++) low->steps[i] = VECTOR_MIN(low->steps[i], high->steps[i]);
     } else {
-      for (size_t i = 0; i < STEPS; i++) high->steps[i] = GREATER(low->steps[i], high->steps[i]);
+      for (size_t i = 0; i < STEPS; i++) high->steps[i] = VECTOR_MAX(low->steps[i], high->steps[i]);
     }
   }
 }
@@ -53,7 +53,7 @@ static void sort_columns(row *rows, const network *sorting) {
 static void mean_of_rows(double *means, const row *rows, size_t lo, size_t hi) {
   for (size_t i = 0; i < COLUMNS; i += WIDTH) {
     doubles sums = {0};
-    for (size_t k = lo; k < hi; k++) sums += widened(rows[k].values + i);
+    for (size_t k = lo; k < hi; k++) sums += widen(rows[k].values + i);
     sums /= (double)(hi - lo);
     memcpy(means + i, &sums, sizeof sums);
   }
@@ -92,8 +92,8 @@ static int sorted_mean(float *out, const float *const *updates, size_t count, si
   return 0;
 }
 
-// The nearest values of a sorted column stand together. The window moves up while the value that it would lose is
-// farther from the median than the one that it would gain; a tie keeps the smaller value.
+// The values nearest to the median form a contiguous window of the sorted column. The window slides up while its lowest
+// value is farther from the median than the next value above it. A tie keeps the smaller value.
 static void mean_of_windows(double *means, const row *rows, size_t count, size_t nearest) {
   double medians[COLUMNS], sums[COLUMNS] = {0};
   int64_t first[COLUMNS] = {0};
