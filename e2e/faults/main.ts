@@ -1,4 +1,4 @@
-// `make faults`: breaks things on purpose and writes docs/reliability.md; bench/report/measure.ts has the options.
+// `make faults`: runs the fault-injection suites and writes docs/reliability.md. Options: bench/report/measure.ts.
 import { measurePage } from '#bench/report/measure.ts'
 import { RELIABILITY } from './reliability.ts'
 

@@ -1,8 +1,7 @@
 /*
- * A part of the fault campaigns that needs a whole cluster: one of its own, with Tributary and the digits' data on it, gone afterwards.
- *
- *   node e2e/faults/<part>/main.ts [--keep] [--out FILE]
- *     --keep    leave the cluster up
+ * Runs a fault suite on a dedicated cluster with Tributary and the digits data installed, then deletes the cluster.
+ * Usage: node e2e/faults/<suite>/main.ts [--keep] [--out FILE]
+ * --keep leaves the cluster running.
  */
 import { Command } from 'commander'
 import { report, type Row } from '#bench/rows.ts'
@@ -12,15 +11,15 @@ import { EXAMPLE } from '#e2e/product/campaign-namespace.ts'
 import { placeData } from '#e2e/product/example.ts'
 import { clusterDown, clusterUp, productUp, type ClusterChoice } from '#e2e/product/up.ts'
 
-/** @param install brings Tributary onto the cluster; today's unless given */
+/** @param install installs Tributary on the cluster; defaults to the current version */
 export async function onCluster(
   choice: ClusterChoice,
   play: (cluster: Cluster, progress: Progress) => Promise<{ rows: Row[] }>,
   install = productUp,
 ): Promise<void> {
   const program = new Command(choice.name)
-    .option('--keep', 'leave the cluster up')
-    .option('--out <file>', 'where the rows are written')
+    .option('--keep', 'leave the cluster running')
+    .option('--out <file>', 'write the result rows to this file')
     .action(async ({ keep }: { keep?: true }) => {
       const progress = progressTo({
         isTTY: process.stderr.isTTY,

@@ -1,4 +1,4 @@
-// What docs/reliability.md says of each part of the fault campaigns.
+// The description of each fault suite in docs/reliability.md.
 import type { Page } from '#bench/report/page.ts'
 
 export const RELIABILITY: Page = {

@@ -1,5 +1,5 @@
-// `node e2e/storm/main.ts`: the long form of two stories. One campaign in peace, many under kills at random moments: all must end,
-// with the same bits, and leave nothing. Then everything is restarted and nobody may write for five minutes.
+// `node e2e/storm/main.ts`: runs one baseline campaign and many with random kills. All must finish with the same digest
+// and clean up. Then restarts everything and checks that nothing is written for five minutes.
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Command } from 'commander'
 import { progressTo } from '#e2e/cluster/progress.ts'
@@ -12,13 +12,13 @@ import { clusterUp, productUp } from '#e2e/product/up.ts'
 
 const IDLE_MINUTES = 5
 
-/** After a restart, statuses settle before the silence is measured. */
+/** Time for statuses to settle after a restart, before idle writes are counted. */
 const SETTLE_MS = 20_000
 
 const program = new Command('storm')
-  .option('--campaigns <number>', 'campaigns under kills', '20')
-  .option('--kills <number>', 'kills in each, at most', '5')
-  .option('--seed <number>', 'seed of the first; the others count up', '1')
+  .option('--campaigns <number>', 'number of campaigns to run with kills', '20')
+  .option('--kills <number>', 'maximum number of kills per campaign', '5')
+  .option('--seed <number>', 'seed of the first campaign; incremented for each further one', '1')
   .action(async (flags: { campaigns: string; kills: string; seed: string }) => {
     const progress = progressTo({
       isTTY: false,
@@ -42,7 +42,7 @@ async function storm(
   first: { seed: number; kills: number },
 ): Promise<number> {
   const want = await undisturbed(cluster, 'storm-calm')
-  say(`in peace: ${want.digest}`)
+  say(`baseline digest: ${want.digest}`)
   let wrong = 0
   for (let index = 0; index < campaigns; index++) {
     const seed = first.seed + index
@@ -50,7 +50,7 @@ async function storm(
     if (!verdict.right) wrong++
     say(`campaign ${index + 1} of ${campaigns}, seed ${seed}: ${verdict.text}`)
   }
-  say(`${campaigns - wrong} of ${campaigns} campaigns under kills ended with the same bits and left nothing`)
+  say(`${campaigns - wrong} of ${campaigns} campaigns with kills matched the baseline digest and cleaned up`)
   return wrong
 }
 
@@ -60,13 +60,13 @@ async function oneStorm(
   want: string,
 ): Promise<{ right: boolean; text: string }> {
   try {
-    // New pods: Kubernetes makes one that crashed several times wait for minutes, which would only be waiting here.
+    // Recreate the pods, so that CrashLoopBackOff from earlier kills does not slow down this campaign.
     await restartEverything(cluster)
     const { digest, killed } = await disturbed(cluster, `storm-${storm.seed}`, storm)
     const right = digest === want
     return {
       right,
-      text: `${right ? 'same bits' : `OTHER BITS ${digest}`}; killed ${killed.join(', ') || 'nothing'}`,
+      text: `${right ? 'digest matches' : `DIGEST MISMATCH ${digest}`}; killed ${killed.join(', ') || 'nothing'}`,
     }
   } catch (error) {
     return { right: false, text: `FAILED: ${error instanceof Error ? error.message : String(error)}` }
@@ -79,7 +79,7 @@ async function idle(cluster: Cluster): Promise<number> {
   const before = (await operatorWrites(cluster)).length
   await sleep(IDLE_MINUTES * 60_000)
   const writes = (await operatorWrites(cluster)).slice(before)
-  say(`${writes.length} writes in ${IDLE_MINUTES} idle minutes after a restart of everything`)
+  say(`${writes.length} writes in ${IDLE_MINUTES} idle minutes after restarting all components`)
   for (const write of writes) say(`  ${write}`)
   return writes.length
 }

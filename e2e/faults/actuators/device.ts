@@ -1,12 +1,12 @@
-// A device with its own MQTT connection: it sends a level, obeys commands, and remembers when its state changed.
+// A simulated MQTT device: publishes a level, applies commands, and records when its state changes.
 import { type MqttClient, connect } from 'mqtt'
 
 export interface DeviceOptions {
   readonly name: string
   readonly address: string
-  /** The broker queues commands for it while it is away. */
+  /** Uses a persistent session, so the broker queues commands while the device is offline. */
   readonly isPersistent: boolean
-  /** It keeps readings while it is away, and sends them when it is back. */
+  /** Buffers readings while offline and sends them after reconnecting. */
   readonly hasBacklog: boolean
   readonly reconnectMs: number
 }
@@ -15,9 +15,9 @@ export const READING_MS = 500
 
 export class Device {
   readonly changes: { readonly atMs: number; readonly state: string }[] = []
-  /** Undefined: it sends nothing. */
+  /** The value to publish; undefined stops publishing. */
   level: number | undefined = 9
-  /** When it last subscribed, and last sent a reading. */
+  /** Times of the last subscription and the last published reading. */
   connectedMs = 0
   sentMs = 0
   readonly #options: DeviceOptions

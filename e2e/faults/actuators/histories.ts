@@ -1,4 +1,4 @@
-// Seeded histories of outages. The devices of one plant share the outages of its broker and collector; each has its own levels and outages.
+// Runs seeded outage sequences. Devices share broker and collector outages, and also disconnect individually.
 import { setTimeout as delay } from 'node:timers/promises'
 
 import { Dice } from '../ledger/dice.ts'
@@ -9,22 +9,22 @@ export interface Storm {
   readonly seed: number
   readonly devices: number
   readonly stormMs: number
-  /** How long devices are watched after all have their state. */
+  /** How long to keep observing after all devices have reached their expected state. */
   readonly watchMs: number
 }
 
 export interface History {
   readonly demanded: string
   readonly state: string | undefined
-  /** From when device and collector were both back and the state was demanded, until the device's last change. */
+  /** Time to the device's last state change, from when it and the collector were online and the input was final. */
   readonly settleMs: number
   readonly changes: number
-  /** Changes within the hold, except to the fail-safe. */
+  /** Number of state changes within the hold time, not counting changes to the fail-safe state. */
   readonly early: number
 }
 
 const PATIENCE_MS = 60_000
-/** Long enough to lose readings: a shorter outage cannot be seen without acknowledgements from the device. */
+/** Long enough to lose readings. Without device acknowledgments, a shorter outage is undetectable. */
 const SHORTEST_OUTAGE_MS = 3 * READING_MS
 
 export async function runHistories({ seed, devices: count, stormMs, watchMs }: Storm): Promise<History[]> {
@@ -45,7 +45,7 @@ export async function runHistories({ seed, devices: count, stormMs, watchMs }: S
   try {
     await plant.startCollector()
     await waitUntil(areSettled)
-    // A restarted collector knows only the devices whose rows are on the disk.
+    // A restarted collector only knows devices whose rows were persisted, so wait for a flush.
     await delay(2_000)
     const [backMs, ...decidedMs] = await Promise.all([
       disturbPlant(plant, dice.fork('plant'), stormMs),
@@ -75,7 +75,7 @@ function judge({ changes, state }: Device, startMs: number, failSafe: string): O
   return { state, settleMs, changes: changes.length, early: early.length }
 }
 
-/** Returns when the collector worked again after the last outage. */
+/** Kills and restarts broker and collector at random. Returns the time of the collector's last recovery. */
 async function disturbPlant(plant: Plant, dice: Dice, stormMs: number): Promise<number> {
   for (let leftMs = stormMs; leftMs > 0;) {
     const [calmMs, awayMs] = [dice.between(0.1, 0.4) * stormMs, dice.between(0.05, 0.25) * stormMs]
@@ -92,10 +92,10 @@ async function disturbPlant(plant: Plant, dice: Dice, stormMs: number): Promise<
   return performance.now()
 }
 
-/** Returns when the device took its last level. Some are away just then, and some fall silent. */
+/** Changes the level and disconnects at random; may end by going silent. Returns the time of the last level change. */
 async function disturbDevice(device: Device, dice: Dice, stormMs: number): Promise<number> {
   const flip = () => (device.level = Number(dice.pick({ 0: 2, 5: 1, 9: 2 })))
-  // Longer than the plant's storm, whose restarts take time too.
+  // Runs longer than the broker and collector outages, because their restarts take extra time.
   for (let leftMs = dice.between(1, 2) * stormMs; leftMs > 0;) {
     const isAway = dice.chance(0.3)
     const ms = isAway ? SHORTEST_OUTAGE_MS + dice.between(0, 0.25) * stormMs : dice.between(300, 3_000)
@@ -115,7 +115,7 @@ async function disturbDevice(device: Device, dice: Dice, stormMs: number): Promi
   return decidedMs
 }
 
-/** Gives up silently: the histories then show what is wrong. */
+/** Times out without throwing, so that the returned histories show what went wrong. */
 async function waitUntil(isDone: () => boolean): Promise<void> {
   const endMs = performance.now() + PATIENCE_MS
   while (!isDone() && performance.now() < endMs) await delay(100)

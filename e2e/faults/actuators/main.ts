@@ -1,7 +1,6 @@
 /*
- * Switches devices through outages of device, broker and collector, and judges what each device received.
- *
- *   node e2e/faults/actuators/main.ts [--out FILE]
+ * Drives actuators during device, broker and collector outages, and checks the commands that each device received.
+ * Usage: node e2e/faults/actuators/main.ts [--out FILE]
  */
 import { report, row } from '#bench/rows.ts'
 

@@ -1,4 +1,4 @@
-// Mosquitto and a collector as processes of their own. The agent is a stand-in whose model answers its input.
+// Runs Mosquitto and a collector as separate processes, with a fake agent whose model echoes its input.
 import { once } from 'node:events'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { type Server, createServer } from 'node:http'
@@ -15,7 +15,7 @@ import type { EdgeProcess } from '#edge-agent/testing/edge-process.ts'
 import { TestHub } from '#federation/wire/testing/test-hub.ts'
 
 export const HOLD_SECONDS = 2
-/** Longer than a change can wait for a returning device: the hold, 2 s for the broker's queue, and up to 3 s for its backlog. */
+/** Exceeds the longest command delay after a reconnect: hold time + 2 s (broker queue) + 3 s (device backlog). */
 export const REPEAT_SECONDS = 8
 export const FAIL_SAFE_SECONDS = 4
 
@@ -82,7 +82,7 @@ export class Plant {
     await this.#collector?.kill('SIGKILL')
   }
 
-  /** Resolves when the collector receives and sends again, which the plain answers show without any hold. */
+  /** Resolves once the collector relays a probe message. Uses the `answers` actuator, which has no hold time. */
   async waitForCollector(): Promise<void> {
     const client = await connectAsync(this.address)
     const probing = setInterval(() => {

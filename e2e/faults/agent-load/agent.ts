@@ -1,4 +1,4 @@
-// A real agent process in a control group with the chart's memory limit, and a scripted hub that it follows.
+// Runs a real agent process in a cgroup with the chart's memory limit, connected to a scripted hub.
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
@@ -38,7 +38,7 @@ export class LimitedAgent {
     this.#distribution = distribution
   }
 
-  /** Needs root. */
+  /** Requires root. */
   static async start(): Promise<LimitedAgent> {
     const folder = await mkdtemp(join(tmpdir(), 'tributary-agent-load-'))
     const agent = new LimitedAgent(await lastingPort(), folder, await ScriptedDistribution.start())
@@ -50,7 +50,7 @@ export class LimitedAgent {
     return this.#process?.exitCode === null && this.#process.signalCode === null
   }
 
-  /** Everything that the hub has received. */
+  /** All model reports that the hub has received. */
   get reports(): ServedModel[] {
     return this.#distribution.reports.flatMap(({ models }) => models)
   }
@@ -69,12 +69,12 @@ export class LimitedAgent {
     await waitFor({ what: 'the agent to load its models', timeoutMs: 180_000 }, async () =>
       Promise.resolve(versions.every(isLoaded) || !this.isRunning || undefined),
     ).catch((cause: unknown) => {
-      throw new Error(`the agent has not loaded its models: ${this.#log}`, { cause })
+      throw new Error(`agent failed to load its models: ${this.#log}`, { cause })
     })
-    if (!this.isRunning) throw new Error(`the agent has exited: ${this.#log}`)
+    if (!this.isRunning) throw new Error(`agent exited: ${this.#log}`)
   }
 
-  /** The most that the kernel has charged to the control group; undefined before Linux 5.19 with cgroup v2. */
+  /** Peak memory usage of the cgroup. Undefined with cgroup v2 before Linux 5.19. */
   async peakMebibytes(): Promise<number | undefined> {
     const procs = await limitMemory(this.#cgroup, LIMIT_MIB * 2 ** 20)
     const read = async (file: string) =>
@@ -115,7 +115,7 @@ export class LimitedAgent {
       String(this.port),
     ]
     const hub = { TRIBUTARY_HUB_ADDRESS: formatHubAddress(endpoint), TRIBUTARY_HUB_CA: endpoint.authority }
-    // Node.js sizes its heap when it starts, so it has to start inside the group.
+    // Node.js sizes its heap at startup, so the process must start inside the cgroup.
     this.#process = spawn('/bin/sh', ['-c', 'echo $$ > "$0" && exec "$@"', procs, ...command], {
       env: { ...SIGNING, ...COMPILED_ONCE, ...hub },
       stdio: ['ignore', 'pipe', 'pipe'],

@@ -1,4 +1,4 @@
-// The requests that once crashed an agent or rolled its model back, and large valid ones that it has to go on answering.
+// Requests that once crashed an agent or triggered a rollback, and large valid requests that must keep working.
 import { once } from 'node:events'
 import { setTimeout as delay } from 'node:timers/promises'
 import { gzipSync } from 'node:zlib'
@@ -10,10 +10,10 @@ const PIXELS = 784
 
 export interface Case {
   readonly name: string
-  /** Outcomes that are right. */
+  /** Acceptable outcomes, such as HTTP status codes. */
   readonly allowed: readonly string[]
   readonly run: (port: number) => Promise<string[]>
-  /** Waits for a timeout, and is left out of the short form. */
+  /** The case waits for a timeout, so the short test run skips it. */
   readonly isSlow?: boolean
 }
 
@@ -27,7 +27,7 @@ function repeated(element: string, count: number): string {
   return `${element},`.repeat(count).slice(0, -1)
 }
 
-/** A valid request of just below this size. */
+/** Builds a valid request of just under `bytes` bytes. */
 function imagesOf(bytes: number, pixel: string): Payload {
   const images = Math.floor((bytes - 100) / (PIXELS * (pixel.length + 1)))
   return { body: withData(images, repeated(pixel, images * PIXELS)) }
@@ -40,7 +40,7 @@ const gzipped = (body: string | Uint8Array): Payload => ({
   headers: { 'Content-Encoding': 'gzip' },
 })
 
-/** The payload is built when it is first needed. */
+/** A case that sends `count` concurrent requests. The payload is built lazily. */
 function sending(name: string, allowed: readonly string[], build: () => Payload, count = 1): Case {
   let payload: Payload | undefined
   const one = async (port: number) => await send(port, (payload ??= build()))
@@ -51,7 +51,7 @@ function sending(name: string, allowed: readonly string[], build: () => Payload,
   }
 }
 
-/** The outcome is that of a good request while the others stall. */
+/** A case that stalls `count` connections and reports the outcome of one valid request sent meanwhile. */
 function stalling(name: string, count: number, parts: () => (string | Uint8Array)[]): Case {
   const run = async (port: number) => {
     const sockets = await stall(port, count, parts())

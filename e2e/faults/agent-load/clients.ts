@@ -1,4 +1,4 @@
-// Clients of an agent on loopback: those that send whole requests, and those that stall.
+// Loopback HTTP clients for an agent: `send` makes a complete request, `stall` leaves requests unfinished.
 import { once } from 'node:events'
 import { Agent, type IncomingMessage, request } from 'node:http'
 import { connect, type Socket } from 'node:net'
@@ -12,15 +12,15 @@ const CONNECT_AT_ONCE = 250
 export interface Payload {
   readonly body: string | Uint8Array
   readonly headers?: Record<string, string>
-  /** Of the model digits unless given. */
+  /** Defaults to the inference route of the digits model. */
   readonly path?: string
 }
 
 const INFER = '/v2/models/city.digits/infer'
-/** A new connection for each request, on which the client asks for keep-alive as most do. */
+/** Opens a new connection per request, but still requests keep-alive, as most clients do. */
 const ONE_USE = { agent: new Agent(), headers: { Connection: 'keep-alive' } }
 
-/** The status, or the code of the connection's error. */
+/** Returns the HTTP status, or the error code if the connection fails. */
 export async function send(port: number, { body, headers, path = INFER }: Payload): Promise<string> {
   const outgoing = request({
     ...{ host: HOST, port, path, method: 'POST', agent: ONE_USE.agent },
@@ -41,7 +41,7 @@ export function headOf(contentLength: number): string {
   return `POST ${INFER} HTTP/1.1\r\nHost: agent\r\nContent-Length: ${contentLength}\r\n\r\n`
 }
 
-/** Opens connections that send these parts and nothing more. The caller destroys them. */
+/** Opens `count` connections that send `parts` and then stall. The caller must destroy the sockets. */
 export async function stall(
   port: number,
   count: number,

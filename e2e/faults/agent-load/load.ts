@@ -1,4 +1,4 @@
-// Sends every case to an agent once, then mixed traffic for a while, with a well-behaved client beside it all the time.
+// Sends each case to an agent once, then mixed traffic. A well-behaved client keeps sending requests throughout.
 import { readFile } from 'node:fs/promises'
 import { setTimeout as delay } from 'node:timers/promises'
 
@@ -13,7 +13,7 @@ const CASE_PAUSE_MS = 3_000
 const DIGITS = new URL('../../../examples/digits/model.onnx', import.meta.url)
 
 export interface LoadOptions {
-  /** Of mixed traffic. With 0, whatever waits for a timeout is left out, too. */
+  /** Duration of the mixed traffic. 0 also skips the cases that wait for a timeout. */
   readonly seconds: number
   readonly print?: (line: string) => void
 }
@@ -23,7 +23,7 @@ export interface LoadResult {
   readonly outcomes: Record<string, Record<string, number>>
   readonly wrongOutcomes: string[]
   readonly isRunning: boolean
-  /** Failures and bad errorRate counts that the hub received: either could roll a version back. */
+  /** Failures and errorRate counts reported to the hub. Either could trigger a rollback. */
   readonly evidence: string[]
   readonly peakMebibytes: number | undefined
 }
@@ -79,7 +79,7 @@ export async function loadAgent({ seconds, print = () => {} }: LoadOptions): Pro
       await Promise.all([run(FULL_QUEUE), agent.serve(withSlow(2))])
       await mix(run, seconds)
     }
-    // Counts are reported at once when another version is loaded.
+    // Loading a new version makes the agent report its counts immediately.
     await agent.serve([{ ...digits, version: 3 }])
     ending.abort()
     await asking
@@ -97,7 +97,7 @@ export async function loadAgent({ seconds, print = () => {} }: LoadOptions): Pro
   }
 }
 
-/** Two cases at a time. The pairs change with each cycle. */
+/** Runs two cases at a time, with different pairs in each cycle. */
 async function mix(run: (each: Case) => Promise<void>, seconds: number): Promise<void> {
   const end = performance.now() + seconds * 1000
   for (let turn = 0; performance.now() < end; turn++) {

@@ -1,7 +1,7 @@
 /*
- * An agent in a control group of 512 MiB takes malformed, oversized and stalled requests, alone and then mixed for ten minutes. Needs root.
- *
- *   node e2e/faults/agent-load/main.ts [--out FILE]
+ * Sends malformed, oversized and stalled requests to an agent in a 512 MiB cgroup: one case at a time, then mixed for
+ * ten minutes. Requires root.
+ * Usage: node e2e/faults/agent-load/main.ts [--out FILE]
  */
 import { report, row } from '#bench/rows.ts'
 

@@ -1,11 +1,11 @@
-// A device sends with QoS 1 as fast as the broker accepts. The broker has its default limits, so it drops what the collector
-// acknowledges too slowly.
+// Publishes QoS 1 messages as fast as the broker accepts them. With its default limits, the broker drops messages if
+// the collector acknowledges too slowly.
 import { setTimeout as delay } from 'node:timers/promises'
 
 import { CollectorStage } from '#edge-agent/testing/collector-stage.ts'
 
 const BURST = 1_000
-/** Without a new row for so long, the rest is lost. */
+/** If no new row is stored for this long, the remaining messages count as lost. */
 const QUIET_MS = 10_000
 
 export async function sendBursts(sent: number): Promise<{ sent: number; stored: number; perSecond: number }> {

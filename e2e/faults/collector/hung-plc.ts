@@ -1,5 +1,5 @@
-// Freezes asyncua under a real collector and agent, and measures the rows stored afterwards and the delay of the fail-safe. Before that,
-// it counts the steps in which a short pulse is found.
+// Freezes an asyncua server that a real collector reads, then measures spurious rows and the fail-safe delay. Before
+// freezing, counts the sampling steps in which a short pulse is detected.
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -18,15 +18,15 @@ import { lastingPort } from '#federation/wire/testing/lasting-port.ts'
 import { describedModel } from '#training/data/described-model.ts'
 import { modelBytes, node, x } from '#training/testdata/models.ts'
 
-/** Each is a sensor of one constant value, and an actuator that it switches on. */
+/** Each case is a sensor with a constant value, and an actuator that this value switches on. */
 const CASES = [
   { name: 'on-change', stepSeconds: undefined, afterSeconds: 5 },
   { name: 'short-steps', stepSeconds: 1, afterSeconds: 5 },
   { name: 'long-steps', stepSeconds: 10, afterSeconds: 15 },
 ]
-/** When the server is frozen, after the beginning of a long step. */
+/** Offsets into a 10 s sampling step at which the server is frozen. */
 const PHASES_MS = [1_700, 5_300, 9_900]
-/** At least: until every unfinished step has closed. */
+/** Minimum freeze duration: long enough for every open sampling step to close. */
 const FROZEN_MS = 18_000
 const PULSES = 20
 const PULSE_STEP_MS = 2_000
@@ -35,7 +35,7 @@ const WAIT_MS = 120_000
 interface Stage {
   readonly folder: string
   readonly plc: AsyncuaPlc
-  /** What the devices received, with Unix times. */
+  /** Messages that the devices received, with Unix timestamps. */
   readonly received: { readonly topic: string; readonly payload: string; readonly atMs: number }[]
 }
 
@@ -134,7 +134,7 @@ async function countPulses({ plc, folder }: Stage): Promise<number> {
     .length
 }
 
-/** The delay counts from the freeze plus afterSeconds. It is negative for a fail-safe that comes earlier. */
+/** Freezes and resumes the PLC. `lateMs` is measured from the freeze plus afterSeconds, so it can be negative. */
 async function freeze(stage: Stage, phaseMs: number): Promise<{ rows: number; lateMs: number[] }> {
   const { plc, folder, received } = stage
   await delay(10_000 - ((Date.now() - phaseMs) % 10_000))
@@ -150,7 +150,7 @@ async function freeze(stage: Stage, phaseMs: number): Promise<{ rows: number; la
       ({ time }) => Number(time) > frozenMs && Number(time) + stepSeconds * 1000 < thawedMs,
     ),
   )
-  // The last change to the fail-safe: a late row may have switched the device on again.
+  // Use the last switch to the fail-safe state, because a late row may have switched the device on again.
   const lateMs = CASES.map(({ name, afterSeconds }) => {
     const own = received.filter(({ topic, atMs }) => topic === name && atMs <= thawedMs)
     const safe = own[own.findLastIndex(({ payload }) => payload !== 'safe') + 1]

@@ -1,22 +1,22 @@
-// Kills a collector at random moments while a device counts, and judges what is on the disk: each number at most once, in order, and all that
-// was there before.
+// Kills a collector at random times while a device publishes a counter. Checks that the stored values are unique and in
+// order, and that no persisted value is lost.
 import { setTimeout as delay } from 'node:timers/promises'
 
 import type { CollectorStage } from '#edge-agent/testing/collector-stage.ts'
 
 export interface Kills {
   kills: number
-  /** Numbers that were on the disk and are not any more. */
+  /** Values that were on disk before a kill and missing after it. */
   lost: number
   doubled: number
-  /** Numbers that are missing between others that one process heard. */
+  /** Gaps in the sequence stored by a single collector process. */
   gaps: number
-  /** The most that the newest number on the disk was older than the kill. */
+  /** Maximum age of the newest persisted value at the time of a kill. */
   longestLossMs: number
 }
 
 const BETWEEN_MS = 5
-/** Over two commits. */
+/** Spans two database commits. */
 const LONGEST_LIFE_MS = 2_500
 
 export async function killCollectors(stage: CollectorStage, wanted: number): Promise<Kills> {
@@ -37,7 +37,7 @@ export async function killCollectors(stage: CollectorStage, wanted: number): Pro
       const killedMs = performance.now()
       await collector.kill('SIGKILL')
       const after = stage.counts()
-      // The persistent session may still hold a message from the moment of the last kill. QoS 0 messages after it are not queued.
+      // The persistent session may redeliver a message from the previous kill. Later QoS 0 messages are not queued.
       const own = after.slice(kept.length).filter((number) => number >= firstNumber)
       found.kills += 1
       found.lost += before.filter((number, place) => after[place] !== number).length

@@ -1,4 +1,4 @@
-// More messages than a collector is made for: what it holds, and whether it accounts for each of them.
+// Overloads a collector, measures its memory, and checks that it accounts for every message.
 import { readFile } from 'node:fs/promises'
 import { setTimeout as delay } from 'node:timers/promises'
 
@@ -6,19 +6,19 @@ import type { CollectorStage } from '#edge-agent/testing/collector-stage.ts'
 
 export interface Load {
   readonly sent: number
-  /** In the report to the hub: stored, refused, late and dropped. */
+  /** Messages counted in the report to the hub: stored, rejected, late or dropped. */
   readonly accounted: number
   readonly dropped: number
-  /** On the disk. */
+  /** Rows on disk. */
   readonly stored: number
-  /** The most that the process held. */
+  /** Peak resident memory of the process. */
   readonly megabytes: number
 }
 
 const TICK_MS = 10
 const LONGEST_WAIT_MS = 150_000
 
-/** @param payload of a message, by its number */
+/** @param payload builds the payload of the n-th message */
 export async function loadCollector(
   stage: CollectorStage,
   { perSecond, seconds, payload }: { perSecond: number; seconds: number; payload: (n: number) => string },
@@ -32,7 +32,7 @@ export async function loadCollector(
     while (sent < due) stage.device.publish('plant/press/count', payload(++sent))
     await delay(TICK_MS)
   }
-  // Reports come each minute.
+  // The collector reports to the hub once a minute.
   const endMs = performance.now() + LONGEST_WAIT_MS
   while (stage.heard < sent && performance.now() < endMs) await delay(TICK_MS)
   const status = await readFile(`/proc/${collector.pid}/status`, 'utf8')

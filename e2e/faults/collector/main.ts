@@ -1,8 +1,7 @@
 /*
- * Kills and restarts collectors, sends one ten times the messages that it is made for, and then messages that are no readings.
- * Last, it freezes a collector's OPC UA server.
- *
- *   node e2e/faults/collector/main.ts [--out FILE]
+ * Kills and restarts collectors, sends ten times the rated message load, sends invalid messages, and finally freezes a
+ * collector's OPC UA server.
+ * Usage: node e2e/faults/collector/main.ts [--out FILE]
  */
 import { report, row } from '#bench/rows.ts'
 import { CollectorStage } from '#edge-agent/testing/collector-stage.ts'

@@ -1,7 +1,6 @@
 /*
- * How often chance alone fails a version: 1,000 fleets exactly at the limit of a gate, each looked at 500 times.
- *
- *   node e2e/faults/gates/main.ts [--out FILE]
+ * Measures the false-failure rate of rollout gates: 1,000 fleets exactly at the threshold, evaluated 500 times each.
+ * Usage: node e2e/faults/gates/main.ts [--out FILE]
  */
 import { report, row } from '#bench/rows.ts'
 import { failAtTheLimit } from '#operator/hub/rollout/testing/at-the-limit.ts'

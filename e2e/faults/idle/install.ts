@@ -1,5 +1,5 @@
-// The whole install without a cluster around it: the chart's objects on an API server that stands alone, the operator and
-// the hub as the processes that they are in their pods, with those pods' accounts and rights, and no controllers beside.
+// Installs Tributary without a full cluster: applies the chart to a standalone API server and runs operator and hub as
+// local processes with their pods' service accounts. No Kubernetes controllers run.
 import { spawn } from 'node:child_process'
 import type { ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
@@ -17,23 +17,23 @@ const PARTS = ['operator', 'hub'] as const
 export type Part = (typeof PARTS)[number]
 
 export interface InstallOptions {
-  /** The operator speaks to this port instead of the hub's own: whoever listens there passes it on. */
+  /** Makes the operator connect to this port instead of the hub's. The caller runs a proxy there. */
   readonly operatorsHubPort?: number
-  /** What is started instead of a part's own command: the same one with a profiler, or below a limit. */
+  /** Wraps a component's command, for example to add a profiler or a memory limit. */
   readonly launched?: (part: Part, command: readonly string[]) => readonly string[]
 }
 
 export interface Install {
-  /** Where edge nodes reach the hub. */
+  /** The hub address for edge nodes. */
   readonly hub: { readonly host: string; readonly port: number; readonly authority: string }
-  /** What the hub shows to its clients, PEM. */
+  /** The hub's TLS key and certificate, as PEM. */
   readonly hubTls: { readonly key: string; readonly cert: string }
-  /** Ports that answer `/readyz` and `/metrics`. */
+  /** Ports that serve `/readyz` and `/metrics`. */
   readonly healthPorts: Readonly<Record<Part, number>>
   pidOf(part: Part): number
-  /** Kills the part without warning and starts it again. */
+  /** Kills the component with SIGKILL and restarts it. */
   restart(part: Part): Promise<void>
-  /** What has ended that should not have. */
+  /** Returns the components that exited unexpectedly. */
   ended(): Part[]
   stop(): Promise<void>
 }
@@ -69,7 +69,7 @@ export async function startInstall(
   const children: Partial<Record<Part, ChildProcess>> = {}
   const begin = (part: Part): void => {
     const command = launched(part, [process.execPath, ENTRY, part])
-    // The kernel ends it when this process dies, however it dies.
+    // --pdeathsig makes the kernel kill the child when this process exits for any reason.
     children[part] = spawn('setpriv', ['--pdeathsig', 'KILL', ...command], {
       env: environments[part],
       stdio: ['ignore', 'inherit', 'inherit'],
@@ -144,7 +144,7 @@ async function sharedEnvironment(server: ApiServer, account: string): Promise<Re
   }
 }
 
-/** The operator makes the Secrets before anything else; the hub finds them as files. */
+/** Waits for the operator to create a Secret and writes its keys as files, as a volume mount would. */
 async function secretInFolder(place: Place, name: string, folder: string): Promise<Record<string, string>> {
   const data = await waitFor({ what: `Secret ${name}`, timeoutMs: 60_000 }, async () => {
     const text = await place.kubectl(['get', 'secret', name, `--namespace=${NAMESPACE}`, '--output=json'])

@@ -1,7 +1,7 @@
 /*
- * A complete install with objects in every state that stays for long, and nothing happens: how often does it write?
- *
- *   node e2e/faults/idle/main.ts [--out FILE] [--minutes N]    N minutes of watching (10)
+ * Counts the API writes of an idle installation that has objects in every long-lived state.
+ * Usage: node e2e/faults/idle/main.ts [--out FILE] [--minutes N]
+ * --minutes sets how long to watch (default 10).
  */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -23,7 +23,7 @@ const { values } = parseArgs({
 })
 const minutes = Number(values.minutes)
 
-/** Nothing was written for this long: the idle time begins. */
+/** The measurement starts after this long without a write. */
 const SETTLED_MS = 40_000
 
 const server = await startApiServer()
@@ -57,7 +57,7 @@ async function watchIdle(api: ApiServer, running: Install): Promise<void> {
     isRestarted = true
   }
   const ended = running.ended()
-  if (ended.length > 0) throw new Error(`${ended.join(' and ')} ended during the idle time`)
+  if (ended.length > 0) throw new Error(`${ended.join(' and ')} exited while idle`)
   const writes = (await operatorWrites(api)).slice(before)
   await phases(kubectl, { running: 'Training', waiting: 'Waiting', suspended: 'Suspended', failed: 'Failed' })
   report({
@@ -71,11 +71,11 @@ async function watchIdle(api: ApiServer, running: Install): Promise<void> {
   })
 }
 
-/** How many writes there were when nothing had followed for a while. */
+/** Waits until writes stop, and returns the number of writes so far. */
 async function settled(api: ApiServer): Promise<number> {
   let count = (await operatorWrites(api)).length
   let since = performance.now()
-  return waitFor({ what: 'no write any more', timeoutMs: 300_000, intervalMs: 2_000 }, async () => {
+  return waitFor({ what: 'writes to stop', timeoutMs: 300_000, intervalMs: 2_000 }, async () => {
     const now = (await operatorWrites(api)).length
     if (now !== count) since = performance.now()
     count = now
@@ -100,17 +100,17 @@ async function phases(run: Kubectl, wanted: Record<string, string>): Promise<voi
       items.map(({ metadata, status }) => [metadata.name, status?.phase ?? '']),
     )
     for (const [name, phase] of Object.entries(wanted))
-      if (found[name] !== phase) throw new Error(`${name} is ${found[name] ?? 'not there'}`)
+      if (found[name] !== phase) throw new Error(`${name} is ${found[name] ?? 'missing'}`)
     return true
   })
 }
 
-/** As their kubelets would say. */
+/** Sets the pods' phase to Running, as their kubelets would. */
 async function makePodsRun(run: Kubectl): Promise<void> {
   await waitFor({ what: 'three pods', timeoutMs: 60_000 }, async () => {
     const text = await run(['get', 'pods', '--namespace=city', '--output=name'])
     const names = text.split('\n').filter((line) => line !== '')
-    if (names.length !== NODES.length) throw new Error(`there are ${names.length}`)
+    if (names.length !== NODES.length) throw new Error(`found ${names.length} pods`)
     for (const name of names) {
       const patch = JSON.stringify({ status: { phase: 'Running' } })
       await run([

@@ -1,11 +1,11 @@
-// What lies in the cluster while nothing happens. Pure.
+// Builds the Kubernetes objects for the idle test.
 import { API_VERSION } from '#crds/names.ts'
 
 export const NODES = ['edge-1', 'edge-2', 'edge-3'] as const
 
 const NAMESPACE = 'city'
 
-/** The status that a kubelet writes again and again; only the heartbeat moves. */
+/** The node status that a kubelet writes periodically. Only the heartbeat time changes. */
 export function heartbeat(at: string): object {
   const lastTransitionTime = '2026-01-01T00:00:00Z'
   return {

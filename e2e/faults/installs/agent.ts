@@ -1,4 +1,4 @@
-// An agent on a folder, without a port: its installer with what the disk holds. The hub is a folder of blobs.
+// Builds an agent's installer on a state directory, without an HTTP server. A directory of blobs replaces the hub.
 import { copyFile, mkdir } from 'node:fs/promises'
 import { join } from 'node:path'
 
@@ -17,9 +17,9 @@ import { digestHex } from '#federation/wire/digest.ts'
 const ENTRY = new URL('../../../edge-agent/agent/thread.ts', import.meta.url)
 
 export interface AgentFolders {
-  /** Of the agent. */
+  /** The agent's state directory. */
   readonly state: string
-  /** Of the hub: files by digest. */
+  /** Stands in for the hub: files named by digest. */
   readonly blobs: string
 }
 

@@ -1,5 +1,5 @@
-// Installs what is wanted, and kills its own process at one operation that changes the disk: before it, or while it is under way.
-//   node install-and-die.ts <JSON of DyingInstall>
+// Installs the desired models and kills its own process before or during a chosen file system operation.
+// Usage: node install-and-die.ts <CrashingInstall as JSON>
 import { createPublicKey } from 'node:crypto'
 import promises from 'node:fs/promises'
 import { syncBuiltinESMExports } from 'node:module'
@@ -38,7 +38,7 @@ const { agentOn } = await import('./agent.ts')
 const { installModels } = await import('#edge-agent/agent/installer.ts')
 const { restoreModels } = await import('#edge-agent/agent/restoring.ts')
 
-// Nobody asks this process: whoever looks at the disk afterwards loads the models.
+// This process serves no requests, so a stub thread is enough. The parent loads the models afterwards.
 const thread = {
   alive: true,
   retire: async () => Promise.resolve(),
@@ -50,5 +50,5 @@ const agent = agentOn(folders, [createPublicKey(publicKey)], async () =>
 await restoreModels(agent)
 isCounting = true
 await installModels(agent, wanted, new AbortController().signal)
-// The last operations may be over before the kill comes.
+// Exit only if the chosen operation was never reached. Otherwise wait for the pending SIGKILL.
 if (steps < step) process.exit()

@@ -1,9 +1,9 @@
-// A short form of what `node e2e/faults/installs/main.ts` does at every operation.
+// A short version of `node e2e/faults/installs/main.ts`, which kills at every operation.
 import { expect, it } from 'vitest'
 
 import { findingAt, killInstalls } from './installs.ts'
 
-it('an agent that is killed while it installs a version answers with the old one or the new one', async () => {
+it('an agent killed during an install serves either the old or the new version after a restart', async () => {
   const points = await killInstalls({ every: 12, kinds: ['a version that waited'] })
   expect(points.length).toBeGreaterThanOrEqual(4)
   expect(points.filter(findingAt)).toEqual([])

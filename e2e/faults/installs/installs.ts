@@ -1,5 +1,5 @@
-// Kills an agent at operations on the disk while it installs a version, goes back to the one before, or lets one take over that waited.
-// After each kill it is started again, and has to answer with a whole version: the old one or the new one.
+// Kills an agent at file system operations while it installs, rolls back or activates a staged version. After each
+// restart, the agent must serve either the old or the new version, intact.
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { cp, mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises'
@@ -35,12 +35,12 @@ export interface Point {
   readonly kind: Kind
   readonly step: number
   readonly isUnderWay: boolean
-  /** Version that answers after the start, and the one after another try. */
+  /** The version served after the restart (`answers`) and after retrying the install (`later`). */
   readonly answers: number | undefined
   readonly later: number | undefined
 }
 
-/** Kills at every n-th operation. @param onPoint hears of each as soon as it is judged */
+/** Kills the agent at every n-th operation. @param onPoint called with each result as soon as it is available */
 export async function killInstalls(
   { every, kinds }: { every: number; kinds: readonly Kind[] },
   onPoint: (point: Point) => void = () => undefined,
@@ -64,7 +64,7 @@ export async function killInstalls(
   }
 }
 
-/** Before the operation, and while it is under way. None when the installation has fewer operations. */
+/** Kills once before and once during operation `step`. Returns nothing if the install has fewer operations. */
 async function killTwice({ folders, wanted }: Node, step: number): Promise<Omit<Point, 'kind'>[]> {
   const ends = [false, true].map((isUnderWay) => ({ step, isUnderWay }))
   const judged = await Promise.all(ends.map(async (end) => await killOnce(folders, wanted, end)))
@@ -76,7 +76,7 @@ interface Node {
   readonly wanted: WantedModel
 }
 
-/** A node that has versions 1 and 2, and what it should serve next. */
+/** Sets up a node with versions 1 and 2 installed, and returns the version to install next. */
 async function prepare(root: string, kind: Kind): Promise<Node> {
   const folders = { state: join(root, 'state'), blobs: join(root, 'blobs') }
   await mkdir(folders.blobs, { recursive: true })
@@ -97,7 +97,7 @@ async function prepare(root: string, kind: Kind): Promise<Node> {
   return { folders, wanted }
 }
 
-/** Undefined when the installation ended before that operation. */
+/** Returns undefined if the install finished before reaching the operation. */
 async function killOnce(
   { state, blobs }: AgentFolders,
   wanted: WantedModel,
@@ -123,7 +123,7 @@ async function killOnce(
   }
 }
 
-/** The factor of a version is its number. */
+/** Returns the served version. Each test model multiplies its input by its version number. */
 async function versionAnswering({ catalogue }: InstallerContext): Promise<number | undefined> {
   const input = { name: 'x', type: 'float32', shape: [1, 3], data: Float32Array.of(1, 1, 1) } as const
   const outputs = await catalogue.serving(TRAFFIC)?.thread.run([input], [])
@@ -135,9 +135,9 @@ async function stop({ catalogue, firstMinutes }: InstallerContext): Promise<void
   for (const { thread } of catalogue.all()) await thread.terminate()
 }
 
-/** What is wrong at a point; undefined when all is well. */
+/** Describes the failure at a kill point, or returns undefined if there is none. */
 export function findingAt({ kind, answers, later }: Point): string | undefined {
   const { before, after } = KINDS[kind]
-  if (answers !== before && answers !== after) return `version ${answers} answers after the start`
-  return later === after ? undefined : `version ${later} answers after another try`
+  if (answers !== before && answers !== after) return `serves version ${answers} after the restart`
+  return later === after ? undefined : `serves version ${later} after retrying the install`
 }

@@ -1,7 +1,6 @@
 /*
- * Kills an agent at every operation on the disk of an installation, before it and while it is under way.
- *
- *   node e2e/faults/installs/main.ts [--out FILE]
+ * Kills an agent before and during every file system operation of a model install.
+ * Usage: node e2e/faults/installs/main.ts [--out FILE]
  */
 import { report, row } from '#bench/rows.ts'
 

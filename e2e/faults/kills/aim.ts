@@ -1,16 +1,14 @@
-/*
- * When a victim dies that does not do it itself (testing/assassin.ts).
- */
+/* Triggers that kill the victim from outside. For kills at a disk operation, see testing/crash-hook.ts. */
 import type { RoundOnDisk } from './round-on-disk.ts'
 import type { Victim } from './victim.ts'
 
 export interface Aim {
-  /** The moment, for people. */
+  /** Human-readable description of when the kill happens. */
   readonly words: string
   readonly cancel: () => void
 }
 
-/** How often the disk is looked at. */
+/** Interval for polling the disk. */
 const LOOK_MS = 5
 
 export function afterTime({ process }: Victim, ms: number): Aim {
@@ -18,10 +16,10 @@ export function afterTime({ process }: Victim, ms: number): Aim {
   return { words: `after ${ms.toFixed(0)} ms`, cancel: () => clearTimeout(timer) }
 }
 
-/** As soon as it has accepted an update of this round. */
+/** Kills the victim as soon as it has accepted an update in this round. */
 export function onceAccepted({ process }: Victim, round: RoundOnDisk): Aim {
   const timer = setInterval(() => {
     if (round.accepted().length > 0) process.strike()
   }, LOOK_MS)
-  return { words: 'once it has accepted an update', cancel: () => clearInterval(timer) }
+  return { words: 'after accepting an update', cancel: () => clearInterval(timer) }
 }

@@ -1,19 +1,19 @@
-// What a campaign is whose processes are killed.
+// Settings of a kill test.
 import type { BackoffOptions } from '#federation/wire/backoff.ts'
 import type { VictimName } from './victim.ts'
 
 export interface KillSettings {
   readonly seed: string
   readonly participants: number
-  /** 0: everybody belongs to the hub. */
+  /** Number of edge controllers. With 0, all participants connect directly to the hub. */
   readonly controllers: number
-  /** Who dies; of the controllers it is always the same one. */
+  /** The process to kill. `controller` always means the first zone's edge controller. */
   readonly victim: VictimName
-  /** Rounds in which it dies. */
+  /** Number of kills, one per round. */
   readonly points: number
-  /** It dies as soon as it has accepted an update of the round, and not when chance says. */
+  /** Kill the victim as soon as it accepts an update, instead of at a random point. */
   readonly onceAccepted?: boolean
   readonly backoff: BackoffOptions
-  /** Modules that it loads first. */
+  /** Modules to preload into the victim process. */
   readonly preloads?: readonly URL[]
 }

@@ -1,11 +1,11 @@
-// A hub, and an edge controller, killed at a few points of a round, and wrong ones, at which it has to show. `make faults
-// T=e2e/faults/kills` kills at hundreds, and says how long it takes.
+// Kills the hub and an edge controller at a few points, and checks that buggy mutants are detected. `make faults
+// T=e2e/faults/kills` runs hundreds of kills and measures recovery time.
 import { expect, it } from 'vitest'
 import { mutant } from '../ledger/testing/mutants.ts'
 import type { KillSettings } from './kill-settings.ts'
 import { killAtPoints } from './kills.ts'
 
-/** A dozen starts of a process on a busy machine. */
+/** Allows for a dozen process starts on a busy machine. */
 const TIMEOUT_MS = 10 * 60_000
 const settings: KillSettings = {
   ...{ seed: 'short', participants: 4, controllers: 0, victim: 'hub', points: 4 },
@@ -18,23 +18,23 @@ it.each<{ name: string; victim: Partial<KillSettings> }>([
   { name: 'a hub', victim: {} },
   { name: 'an edge controller', victim: controller },
 ])(
-  '$name that is killed in a round goes on with it, and nobody trains again whose update was accepted',
+  '$name resumes its round after a kill, without retraining accepted updates',
   async ({ victim }) => {
     const points = await killAtPoints({ ...settings, ...victim })
     expect(
       points.flatMap(({ where, findings }) => findings.map((finding) => `${where}: ${finding}`)),
     ).toEqual([])
     expect(points).toHaveLength(settings.points)
-    // Kills when nothing was accepted yet would show nothing.
+    // The test proves nothing unless some kill came after an update was accepted.
     expect(points.some(({ accepted }) => accepted > 0)).toBe(true)
   },
   TIMEOUT_MS,
 )
 
 it(
-  'a hub that acknowledges without a record is found out',
+  'detects a hub that acknowledges an update without persisting it',
   async () => {
-    // Points at which an acknowledged update waits for the merge are many, but not all; the first is enough.
+    // Only some kill points fall between an acknowledgment and the merge. The run stops at the first that does.
     const wrong = { ...settings, participants: 6, points: 30, preloads: [mutant('forgetful')] }
     const points = await killAtPoints(wrong)
     const findings = points.flatMap((point) => point.findings)
@@ -44,17 +44,17 @@ it(
 )
 
 it(
-  'an edge controller that starts again without what lies on its disk is found out',
+  'detects an edge controller that ignores its persisted updates after a restart',
   async () => {
     const points = await killAtPoints({
       ...settings,
       ...controller,
-      // Its node may not have heard the acknowledgement yet, and then sends the update again by itself.
+      // Several kills may be needed: a node that missed the acknowledgment resends its update, hiding the bug.
       ...{ points: 30, onceAccepted: true },
       preloads: [mutant('amnesiac')],
     })
     const findings = points.flatMap((point) => point.findings)
-    expect(findings).toContainEqual(expect.stringContaining('told to train again'))
+    expect(findings).toContainEqual(expect.stringContaining('asked to train again'))
   },
   TIMEOUT_MS,
 )

@@ -1,8 +1,5 @@
-/*
- * A hub, or an edge controller, is killed once in every round of a campaign, at a point that chance chooses, and started again. The
- * round has to go on from where it was: nobody trains again whose update was accepted, and what is merged is what was
- * acknowledged.
- */
+// Kills the hub or an edge controller at a random point of every round and restarts it. The round must resume: no
+// participant retrains an accepted update, and the merged updates match the acknowledged ones.
 import { writeFileSync } from 'node:fs'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -31,12 +28,9 @@ import { victimOf, type Victim } from './victim.ts'
 const PAYLOAD_VALUES = 500
 const TRAINING_MS = 300
 const POINT_TIMEOUT_MS = 300_000
-/**
- * After so many kills everybody is left alone until their streams count as good: to a controller, which lives on, a hub that comes back
- * for a moment again and again is away for ever longer.
- */
+/** After this many kills, pause so that reconnect backoff resets. It would otherwise keep growing in surviving controllers. */
 const KILLS_IN_A_ROW = 10
-/** For a round without a kill, in which operations are counted. */
+/** Never triggers a kill, but still counts disk operations. */
 const NEVER: Orders = { operation: Number.MAX_SAFE_INTEGER, when: 'before' }
 
 export async function killAtPoints(
@@ -64,7 +58,7 @@ export async function killAtPoints(
       if (!point) continue
       points.push(point)
       onPoint(point)
-      // What follows would only say the same again.
+      // Stop at the first failure: later rounds would only repeat it.
       if (point.findings.length > 0) break
       if (points.length % KILLS_IN_A_ROW === 0) await sleep(GOOD_STREAM_MS)
     }
@@ -93,10 +87,10 @@ class KilledCampaign {
   #round = 0
   #before: Float32Array
   #ledger: Ledger
-  /** How long a calm round takes, and its operations on the disk. */
+  /** Duration and number of disk operations of a round without a kill. */
   #calmMs = 0
   #operations = 0
-  /** Whose update of the round was accepted when the victim died. */
+  /** Participants whose update had been accepted when the victim was killed. */
   #accepted: ReadonlySet<number> = new Set()
   readonly #retrained: string[] = []
   #revival: Revival<Pick<Point, 'phase' | 'accepted'>> | undefined
@@ -120,7 +114,7 @@ class KilledCampaign {
     await this.#revival?.end()
   }
 
-  /** Each round has pods of its own, whose waiting times know nothing of the kills before. Fulfilled when all have ended. */
+  /** Starts fresh pods for a round, so that earlier kills do not affect their backoff. Resolves when all exit. */
   async #runPods(signal: AbortSignal): Promise<void> {
     const { settings, folder, tree } = this.#parts
     await Promise.all(
@@ -144,16 +138,18 @@ class KilledCampaign {
     delivery: Omit<Delivery, 'variant' | 'backoff'>,
   ): Promise<undefined> {
     if (round === this.#round && this.#accepted.has(delivery.participant)) {
-      this.#retrained.push(`${nodeName(delivery.participant)} was told to train again what was accepted`)
+      this.#retrained.push(
+        `${nodeName(delivery.participant)} was asked to train again after its update was accepted`,
+      )
     }
     await pause(delivery.dice, delivery.signal)
     const at = { ...this.#atEdge(parameters?.digest ?? ''), round }
     await deliver(at, { ...delivery, variant: 0, backoff: this.#parts.settings.backoff })
   }
 
-  /** Rounds without a kill, for how long they take and how much they do on the disk. */
+  /** Runs rounds without a kill to measure their duration and number of disk operations. */
   async calmRounds(): Promise<void> {
-    // The first compiles too; what was counted in the second is known once the third begins.
+    // Round 1 includes compilation. The operation count of round 2 is only written when round 3 starts.
     for (let calm = 0; calm < 3; calm++) {
       this.#order(NEVER)
       const begun = performance.now()
@@ -166,7 +162,7 @@ class KilledCampaign {
     this.#operations = countedAt(this.#parts.ordersPath)
   }
 
-  /** Undefined when the victim lived to the end of the round: the point lay behind it. */
+  /** Returns undefined if the round finished before the kill point was reached. */
   async roundWithKill(index: number): Promise<Point | undefined> {
     this.#revival ??= new Revival(this.#victim, () => this.#inspect())
     const dice = this.#dice.fork(`point ${index}, round ${this.#round}`)
@@ -188,12 +184,12 @@ class KilledCampaign {
     return { round: this.#round, where: where.words, ...death.scene, resumedMs, endedMs, findings }
   }
 
-  /** What the dead victim has left. */
+  /** Reads the round's state from disk after the victim has been killed. */
   #inspect(): Pick<Point, 'phase' | 'accepted'> {
     const { accepts, volume } = this.#victim
     const nodes = accepts.flatMap((each) => this.#onDisk(each).accepted())
     this.#accepted = new Set(nodes.map((node) => this.#nodes.indexOf(node)))
-    // Orders that it did not live to read are not for who comes back.
+    // Overwrite any unread crash point, so that it does not kill the restarted process.
     this.#order(NEVER)
     return { phase: this.#onDisk(volume).phase(), accepted: this.#accepted.size }
   }
@@ -210,7 +206,7 @@ class KilledCampaign {
     const operation = dice.integer(1, this.#operations)
     const when = dice.chance(0.5) ? 'before' : 'after'
     this.#order({ operation, when })
-    return { words: `${when} operation ${operation} on the disk`, cancel: () => undefined }
+    return { words: `${when} disk operation ${operation}`, cancel: () => undefined }
   }
 
   #order(orders: Orders): void {
@@ -249,7 +245,7 @@ class KilledCampaign {
     }
   }
 
-  /** What was acknowledged and is lost, which keeps the round from ending; else nothing once it has ended. */
+  /** Waits for the round to finish. Returns early with any lost acknowledged updates, which would block it forever. */
   async #closed(): Promise<string[]> {
     const ledger = this.#ledger
     let lost: string[] = []
@@ -262,7 +258,7 @@ class KilledCampaign {
     return lost
   }
 
-  /** Milliseconds until the round is a step further than it was when the process came back, or at its end. */
+  /** Returns the milliseconds from the restart until the round advances or finishes. */
   async #progress(back: number): Promise<number> {
     const ledger = this.#ledger
     const { stepOf } = this.#victim
@@ -288,13 +284,16 @@ class KilledCampaign {
       vectorOf({ seed: settings.seed, round: this.#round, participant, variant: 0 }, shape)
     const found = judge(this.#ledger.entries, { sum, committed }, vectors)
     this.#before = after
-    const missing = received === shape.participants ? [] : [`${received} of ${shape.participants} count`]
+    const missing =
+      received === shape.participants
+        ? []
+        : [`only ${received} of ${shape.participants} updates were counted`]
     const all = [...found.map(({ kind, detail }) => `${kind}: ${detail}`), ...missing]
     const counted = new Set(committed.map(({ participant }) => participant))
     return [...all, ...this.#ledger.wrongAnswers(counted), ...this.#retrained.splice(0)]
   }
 }
 
-/** What a training, or an evaluation, takes. */
+/** Simulates the duration of training or evaluation. */
 const pause = async (dice: Dice, signal: AbortSignal): Promise<void> =>
   sleep(dice.between(0, TRAINING_MS), undefined, { signal })

@@ -1,10 +1,9 @@
 /*
- * `make faults T=e2e/faults/kills`: kills a hub at 200 points of a round, with and without zones, and an edge controller at
- * 100; `--points N` and `--seed S` take others. A point lies before or after an operation on the disk, or at any moment.
- *
- * The round must end with all updates. Nobody may train again what was on record, and the sum is held against the
- * acknowledgements as in ../ledger. Pods and controllers wait between their attempts as real ones do, so that the time until
- * the round goes on is that of a real campaign. After ten kills in a row all streams live for the 10 s that make them good.
+ * `make faults T=e2e/faults/kills`: kills the hub 200 times (with and without zones) and an edge controller 100 times,
+ * either around a disk operation or at a random time. Options: `--points N`, `--seed S`.
+ * Each round must finish with all updates, no persisted update may be retrained, and the sum must match the
+ * acknowledgments (see ../ledger). Pods and controllers use the production backoff, so recovery times are realistic.
+ * After every ten kills, a 10 s pause lets the backoff reset.
  */
 import { parseArgs } from 'node:util'
 import { report, row, type Row } from '#bench/rows.ts'
@@ -20,7 +19,7 @@ const { values } = parseArgs({
 const PARTICIPANTS = 8
 const CONTROLLERS = 2
 
-/** Campaigns, each with a tree of its own: most of a kill is waiting. More of them only wait for each other on two processors. */
+/** Campaigns that run concurrently, since a kill is mostly waiting. More than three would contend for two CPUs. */
 const LANES: readonly Pick<KillSettings, 'victim' | 'controllers'>[] = [
   { victim: 'hub', controllers: 0 },
   { victim: 'hub', controllers: CONTROLLERS },
@@ -40,7 +39,7 @@ const ofHubs = killed.filter(({ victim }) => victim === 'hub').flatMap(({ points
 const ofControllers = killed.filter(({ victim }) => victim === 'controller').flatMap(({ points }) => points)
 
 function say(lane: string, { round, where, phase, accepted, resumedMs, endedMs, findings }: Point): void {
-  const times = `goes on after ${seconds(resumedMs)} s, ends after ${seconds(endedMs)} s`
+  const times = `resumed after ${seconds(resumedMs)} s, finished after ${seconds(endedMs)} s`
   process.stdout.write(
     `${lane}, round ${round}: killed ${where} (${phase}, ${accepted} accepted): ${times}\n`,
   )

@@ -1,14 +1,14 @@
-/** Where the victim was killed, and what came of it. */
+/** One kill and its outcome. */
 export interface Point {
   readonly round: number
-  /** In words: at which operation on the disk, or after how long. */
+  /** Describes when the kill happened: at which disk operation, or after what delay. */
   readonly where: string
   readonly phase: string
-  /** Updates that were accepted when it died. */
+  /** Number of updates accepted before the kill. */
   readonly accepted: number
-  /** From when the process was back to the first new step of the round. */
+  /** Time from the restart until the round advanced. */
   readonly resumedMs: number
-  /** From when the process was back to the end of the round. */
+  /** Time from the restart until the round finished. */
   readonly endedMs: number
   readonly findings: readonly string[]
 }

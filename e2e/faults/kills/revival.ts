@@ -1,13 +1,13 @@
 /*
- * Starts a victim again whenever it is gone. That may be seen late, when the round is over that it died in, or the next has begun: whoever
- * looked for it in a round alone would leave it dead then.
+ * Restarts the victim whenever it exits. Watches across rounds, because an exit may only be noticed after its round has
+ * finished.
  */
 import type { Victim } from './victim.ts'
 
 export interface Death<Scene> {
-  /** How things stood before it was started again. */
+  /** The state captured before the restart. */
   readonly scene: Scene
-  /** When it was back, by `performance.now()`. */
+  /** Resolves to the `performance.now()` time at which the restart completed. */
   readonly back: Promise<number>
 }
 
@@ -19,22 +19,22 @@ export class Revival<Scene> {
   #back: Promise<unknown> = Promise.resolve()
   #isOver = false
 
-  /** @param inspect called after each death, before anything is started */
+  /** @param inspect called after each exit, before the restart */
   constructor({ process }: Victim, inspect: () => Scene) {
     this.#process = process
     this.#inspect = inspect
     this.#whenOver = this.#watch()
   }
 
-  /** The next death that is seen. */
+  /** Resolves at the next exit. */
   async death(): Promise<Death<Scene>> {
     return new Promise((resolve) => (this.#onDeath = resolve))
   }
 
-  /** Leaves the victim dead. */
+  /** Kills the victim without restarting it. */
   async end(): Promise<void> {
     this.#isOver = true
-    // Its start would be tried again.
+    // Wait for a pending start, which would retry if it were killed now.
     await this.#back
     this.#process.strike()
     await this.#whenOver

@@ -1,5 +1,5 @@
 /*
- * What lies on the volume of a hub, or of an edge controller, of a round: the evidence that does not depend on what it says.
+ * Reads a round's state directly from the volume of a hub or edge controller, independently of what its API reports.
  */
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -12,20 +12,20 @@ export class RoundOnDisk {
     this.#folder = join(volume, 'campaigns', campaign, 'rounds', String(round))
   }
 
-  /** Nodes whose update is accepted. */
+  /** Nodes with an accepted update. */
   accepted(): string[] {
     const updates = join(this.#folder, 'updates')
     const nodes = existsSync(updates) ? readdirSync(updates) : []
     return nodes.filter((node) => existsSync(join(updates, node, 'update.json')))
   }
 
-  /** The updates that are merged; the round must be committed. */
+  /** The merged updates. The round must be committed. */
   committed(): CommitRecord['updates'] {
     const text = readFileSync(join(this.#folder, 'commit.json'), 'utf8')
     return CommitRecord.parse(JSON.parse(text)).updates
   }
 
-  /** How far the round is. */
+  /** The round's phase, derived from which files exist. */
   phase(): string {
     const has = (name: string): boolean => existsSync(join(this.#folder, `${name}.json`))
     if (has('closed')) return 'closed'

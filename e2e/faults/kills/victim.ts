@@ -1,6 +1,4 @@
-/*
- * Who of a tree dies: which process, what of its disk, and by what its round is seen to go on.
- */
+/* Describes the process to kill, its volume, and how to detect that its round has advanced. */
 import type { MortalProcess } from '#federation/coordinator/testing/mortal-process.ts'
 import type { CampaignState } from '#federation/wire/generated/tributary.ts'
 import type { Tree } from '../ledger/tree.ts'
@@ -9,20 +7,20 @@ export type VictimName = 'hub' | 'controller'
 
 export interface Victim {
   readonly process: MortalProcess & { readonly start: () => Promise<void> }
-  /** Its own. */
+  /** The victim's data directory. */
   readonly volume: string
-  /** Volumes on which an accepted update means that its node does not train again. */
+  /** All volumes on which an accepted update means that its node must not retrain. */
   readonly accepts: readonly string[]
-  /** What of a campaign's state moves when the round goes on for those that the victim serves. */
+  /** Returns a key that changes when the round advances for the nodes that the victim serves. */
   readonly stepOf: (state: CampaignState) => string
 }
 
-/** The controller is that of the first zone. */
+/** `controller` selects the first zone's edge controller. */
 export function victimOf(name: VictimName, { hub, seats }: Tree): Victim {
   const accepts = [hub.directory, ...seats.map(({ folder }) => folder)]
   if (name === 'hub') return { process: hub, volume: hub.directory, accepts, stepOf: stepOfAll }
   const [seat] = seats
-  if (!seat) throw new Error('a tree without controllers has none that could die')
+  if (!seat) throw new Error('cannot kill an edge controller: the topology has none')
   const { edgeController, folder, zone } = seat
   return { process: edgeController, volume: folder, accepts, stepOf: (state) => stepOfZone(state, zone.name) }
 }
@@ -32,7 +30,7 @@ function stepOfAll({ current }: CampaignState): string {
   return JSON.stringify([round, phase, received, evaluations])
 }
 
-/** What the other zones bring is no step of this one; only all of them together are one. */
+/** Ignores deliveries from other zones. They only count once they advance the whole round. */
 function stepOfZone({ current, tiers }: CampaignState, zone: string): string {
   const { round = 0, phase, evaluations } = current ?? {}
   const delivered = tiers.find(({ name }) => name === zone)?.delivered

@@ -1,40 +1,40 @@
 /*
- * What a participant does in a round of the storm. Most send their update until it is accepted; the others do, besides or
- * instead, what restarted pods and bad clients do.
+ * Participant behaviors in a chaos run. Most upload their update until it is accepted; the rest imitate restarted pods
+ * and misbehaving clients.
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { UploadOutcome } from '#federation/wire/upload.ts'
 import type { Dice } from './dice.ts'
 
 export const BEHAVIOURS = {
-  /** Sends until there is an answer. */
+  /** Retries the upload until it gets a response. */
   plain: 34,
-  /** Sends the same bytes twice at the same time. */
+  /** Uploads the same update twice concurrently. */
   doubled: 13,
-  /** Sends the same bytes to the hub at the same time, wherever it belongs. */
+  /** Also uploads the same update directly to the hub, concurrently. */
   straying: 10,
-  /** Sends the same bytes again after the answer. */
+  /** Uploads the same update again after the response. */
   repeating: 9,
-  /** Sends two different updates at the same time, to the same place or not. */
+  /** Uploads two different updates concurrently, to the same or different servers. */
   rivalling: 10,
-  /** Sends other bytes after the answer. */
+  /** Uploads a different update after the response. */
   contradicting: 9,
-  /** Gives up while sending, then says that it cannot train. */
+  /** Aborts the upload, then reports a training failure. */
   quitting: 9,
-  /** Sends nothing and says that it cannot train. */
+  /** Uploads nothing and reports a training failure. */
   silent: 6,
 }
 export type Behaviour = keyof typeof BEHAVIOURS
 
 export interface Means {
-  /** Sends what was trained as the pod does; undefined when that was given up. */
+  /** Uploads the update as a real pod does. Resolves to undefined if aborted. */
   readonly own: (patienceMs?: number) => Promise<UploadOutcome | undefined>
-  /** Sends over another connection, beside whatever else goes on. */
+  /** Starts a background upload on a separate connection. */
   readonly aside: (variant: number, to: 'parent' | 'hub') => void
   readonly dice: Dice
 }
 
-/** Whether the participant has done its part; else it says that it cannot train. */
+/** Performs the behavior. Returns false if the participant should report a training failure. */
 export async function act(behaviour: Behaviour, { own, aside, dice }: Means): Promise<boolean> {
   const trained = async (): Promise<boolean> => (await own())?.kind !== 'refused'
   await sleep(dice.between(0, 300))
@@ -67,7 +67,7 @@ export async function act(behaviour: Behaviour, { own, aside, dice }: Means): Pr
   }
 }
 
-/** The same when it is asked again, by another parent or after its connection broke: what it trained is kept and offered. */
+/** Handles a repeated assignment (after a reconnect or failover) by uploading the same update again. */
 export async function actAgain(behaviour: Behaviour, { own }: Means): Promise<boolean> {
   if (behaviour === 'quitting' || behaviour === 'silent') return false
   return (await own())?.kind !== 'refused'

@@ -1,4 +1,4 @@
-// What a storm is told, and what it counts.
+// Settings and statistics of a chaos run.
 import type { Behaviour } from './behaviour.ts'
 import type { Tolls } from './disturbance.ts'
 import type { Ledger } from './ledger.ts'
@@ -7,19 +7,19 @@ import type { Finding } from './oracle.ts'
 export interface StormSettings {
   readonly seed: string
   readonly participants: number
-  /** Edge controllers, with a zone each; 0: everybody belongs to the hub. */
+  /** Number of edge controllers, one per zone. With 0, all participants connect directly to the hub. */
   readonly controllers: number
   readonly rounds: number
-  /** Of the hub, and as many of controllers, at random moments of each round, besides those at chosen ones. */
+  /** Randomly timed kills per round, of the hub and of controllers each, in addition to the targeted kills. */
   readonly killsPerRound: number
   /**
-   * How much faster than it is time passes for the hub; 1 unless given. For a fast one, whoever leaves a controller gets no answer there, and
-   * belongs to the hub from then on.
+   * Speed-up of the hub's clock (default 1). With a fast clock, the hub treats a node that leaves its controller as
+   * unable to reach it, and serves that node directly from then on.
    */
   readonly hubClockSpeed?: number
-  /** Weights of behaviours, in place of the usual ones. */
+  /** Overrides the default behavior weights. */
   readonly behaviours?: Record<Behaviour, number>
-  /** Modules that processes load first. */
+  /** Modules to preload into the processes. */
   readonly preloads?: { readonly hub?: readonly URL[]; readonly controller?: readonly URL[] }
 }
 
@@ -30,16 +30,16 @@ export interface StormResult {
 
 export interface StormCounts extends Tolls {
   rounds: number
-  /** Updates whose first byte left. */
+  /** Updates whose upload was started. */
   updates: number
   acknowledged: number
-  /** Sent, and no acknowledgement seen. */
+  /** Updates sent without receiving an acknowledgment. */
   unanswered: number
-  /** Of these, how many count. */
+  /** Unacknowledged updates that were merged anyway. */
   unansweredCounted: number
   refused: number
   neverSent: number
-  /** Updates that count within a controller's sum. */
+  /** Updates merged as part of an edge controller's sum. */
   throughControllers: number
   resets: number
   mutes: number
@@ -48,7 +48,7 @@ export interface StormCounts extends Tolls {
   connections: number
 }
 
-/** Of a storm before it began. */
+/** The initial, all-zero counts. */
 export const NOTHING: StormCounts = {
   ...{
     rounds: 0,
@@ -63,7 +63,7 @@ export const NOTHING: StormCounts = {
   ...{ resets: 0, mutes: 0, holds: 0, delays: 0, connections: 0 },
 }
 
-/** Adds what a round's ledger says once it is merged. @param counted whose update counts */
+/** Adds a merged round's ledger to `counts`. @param counted participants whose update was merged */
 export function addRound(counts: StormCounts, { entries }: Ledger, counted: ReadonlySet<number>): void {
   counts.rounds += 1
   entries.forEach(({ sent, acknowledged, owed, refused }, participant) => {

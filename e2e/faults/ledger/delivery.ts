@@ -1,7 +1,7 @@
 /*
- * A participant's side of the storm: the client that training pods use sends updates, and the ledger hears of each before
- * its first byte leaves and of the verdict afterwards. One delivery may run beside another of the same participant, as
- * happens when a pod was restarted and its predecessor's connection still lives.
+ * Uploads updates with the training pod's real client, recording each in the ledger before the first byte is sent and
+ * again with its outcome. A participant may have concurrent uploads, as when a pod restarts while its old connection is
+ * still open.
  */
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -13,7 +13,7 @@ import type { Dice } from './dice.ts'
 import type { Ledger } from './ledger.ts'
 import { bytesOf, vectorOf, type Shape } from './vectors.ts'
 
-/** One round as its participants know it. */
+/** A round from the participants' point of view. */
 export interface RoundAtEdge {
   readonly seed: string
   readonly campaign: string
@@ -21,38 +21,38 @@ export interface RoundAtEdge {
   readonly shape: Shape
   /** Digest of the parameters that training starts from. */
   readonly parameters: string
-  /** Where updates lie before they are sent. */
+  /** Directory for update files before they are uploaded. */
   readonly folder: string
   readonly ledger: Ledger
   readonly nameOf: (participant: number) => string
 }
 
-/** Where a delivery goes. */
+/** The target of an upload. */
 export interface Parent {
   readonly http: Sender
-  /** Who (the hub or an edge controller) gave the last answer. */
+  /** Name of the hub or edge controller that sent the last response. */
   readonly answeredBy: string
 }
 
 export interface Delivery {
   readonly participant: number
-  /** 0: what the participant trained; another: other bytes under the same key. */
+  /** 0 is the participant's real update. Other values give different bytes for the same round and participant. */
   readonly variant: number
   readonly to: Parent
-  /** When it is given up. */
+  /** Aborts the upload. */
   readonly signal: AbortSignal
   readonly dice: Dice
-  /** Between attempts; a storm's unless given. */
+  /** Retry backoff; defaults to CHAOS_BACKOFF. */
   readonly backoff?: BackoffOptions
 }
 
-/** Two pieces or one; a piece of a third makes requests that continue others. */
+/** Weights for uploading in one chunk or in three. Three chunks exercise resumed uploads. */
 const PIECES = { one: 2, three: 1 }
 export const STORM_BACKOFF = { initialMs: 20, maximumMs: 2_000 }
-/** A connection that is held for long is given up before it is let go; a machine that is merely busy is waited for. */
+/** Abandons a stalled connection before a long hold ends, but tolerates a machine that is merely busy. */
 const PACE = { windowMs: 1_000, minimumBytes: 1 }
 
-/** The verdict; undefined when it was given up before there was one. */
+/** Returns the upload's outcome, or undefined if it was aborted first. */
 export async function deliver(at: RoundAtEdge, delivery: Delivery): Promise<UploadOutcome | undefined> {
   const { participant, to, signal, dice, backoff = STORM_BACKOFF } = delivery
   const update = await prepare(at, delivery)

@@ -1,6 +1,6 @@
 /*
- * Chance that can be had again: the same seed gives the same throws. A storm forks a generator for each of those who act in it,
- * so that what one of them draws does not depend on when the others do.
+ * A seeded random number generator. Each actor forks its own, so that its sequence does not depend on the timing of the
+ * others.
  */
 import { createHash } from 'node:crypto'
 
@@ -12,7 +12,7 @@ export class Dice {
     this.#seed = seed
   }
 
-  /** A generator of its own for whoever is called so. */
+  /** Derives an independent generator for `name`. */
   fork(name: string): Dice {
     return new Dice(`${this.#seed}/${name}`)
   }
@@ -28,7 +28,7 @@ export class Dice {
     return low + this.uniform() * (high - low)
   }
 
-  /** One of low, …, high. */
+  /** Uniform integer in [low, high]. */
   integer(low: number, high: number): number {
     return Math.floor(this.between(low, high + 1))
   }
@@ -37,12 +37,12 @@ export class Dice {
     return this.uniform() < probability
   }
 
-  /** A choice by weight; the weights need not sum to 1. */
+  /** Picks a key at random, by weight. The weights need not sum to 1. */
   pick<Choice extends string>(weights: Readonly<Record<Choice, number>>): Choice {
     const entries = Object.entries(weights) as [Choice, number][]
     let left = this.uniform() * entries.reduce((sum, [, weight]) => sum + weight, 0)
     const chosen = entries.find(([, weight]) => (left -= weight) < 0) ?? entries.at(-1)
-    if (!chosen) throw new Error('there is nothing to choose from')
+    if (!chosen) throw new Error('cannot pick from an empty set of choices')
     return chosen[0]
   }
 }

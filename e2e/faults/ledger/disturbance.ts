@@ -1,7 +1,7 @@
 /*
- * What is done to a tree during a round: the hub is killed at random moments, when the first word of a delivery reaches it, and at the
- * commit; edge controllers are killed at random moments, at the first acknowledgement, and when a sum is on its way; and at times
- * one is replaced. Whoever is killed comes back on its disk.
+ * Injects process faults during a round. The hub is killed at random times, at its first delivery and at the commit.
+ * Edge controllers are killed at random times, at the first acknowledgment and while uploading a sum, and are sometimes
+ * replaced. Killed processes restart with their disk intact.
  */
 import { existsSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
@@ -17,12 +17,12 @@ export interface DisturbanceSettings {
   readonly round: number
   readonly ledger: Ledger
   readonly dice: Dice
-  /** Kills of the hub, and of controllers, at random moments. */
+  /** Number of randomly timed kills, of the hub and of controllers each. */
   readonly kills: number
-  /** Has the hub know who speaks for the zones now. */
+  /** Sends the hub a plan with the current edge controllers. */
   readonly plan: () => Promise<void>
   readonly counts: Tolls
-  /** No further one once it is over. */
+  /** Stops further faults when aborted. */
   readonly end: AbortSignal
 }
 
@@ -33,17 +33,17 @@ export interface Tolls {
 }
 
 const REPLACED = 0.5
-/** How a controller is lost. */
+/** Weights of the ways in which a replaced controller is lost. */
 const LOSSES = {
-  /** With its disk. */
+  /** It is killed and its disk is deleted. */
   gone: 1,
-  /** Nobody sees it, and it goes on. */
+  /** It keeps running unnoticed. */
   running: 1,
-  /** It comes back with all that it had. */
+  /** It is killed and later restarts with its disk intact. */
   returns: 1,
 }
 
-/** Fulfilled when the last one is over, at the latest soon after the end. */
+/** Resolves after the last fault, or soon after `end` is aborted. */
 export async function disturb(settings: DisturbanceSettings): Promise<void> {
   await Promise.all([killHub(settings), killControllers(settings)])
 }

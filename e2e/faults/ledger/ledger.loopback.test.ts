@@ -1,27 +1,27 @@
-// Short storms over a right hub and a right tree, in which everything has to hold, and shorter ones over wrong ones, in each of which
-// the oracle has to notice. `make faults T=e2e/faults/ledger` rages longer.
+// Short chaos runs: the real hub and controllers must pass, and the oracle must detect each mutant. `make faults
+// T=e2e/faults/ledger` runs the long version.
 import { describe, expect, it } from 'vitest'
 import { BEHAVIOURS } from './behaviour.ts'
 import type { StormResult } from './counts.ts'
 import { storm } from './storm.ts'
 import { mutant, type CONTROLLER_MUTANTS, type HUB_MUTANTS } from './testing/mutants.ts'
 
-/** A dozen starts of a process on a busy machine. */
+/** Allows for a dozen process starts on a busy machine. */
 const TIMEOUT_MS = 10 * 60_000
 
 function kindsOf({ findings }: StormResult): string[] {
   return findings.map(({ finding }) => (typeof finding === 'string' ? finding : finding.kind))
 }
 
-describe('a storm over a hub', () => {
+describe('chaos run with a hub only', () => {
   it(
-    'loses no acknowledged update, counts none twice, and leaves exact sums',
+    'counts every acknowledged update exactly once and produces exact sums',
     async () => {
       const settings = { participants: 20, controllers: 0, rounds: 2, killsPerRound: 1 }
       const { findings, counts } = await storm({ seed: 'short', ...settings })
       expect(findings).toEqual([])
       expect(counts.rounds).toBe(2)
-      // A storm in which nothing happened shows nothing.
+      // The run proves nothing unless every type of fault occurred.
       const { acknowledged, refused, hubKills, resets, mutes } = counts
       expect(Math.min(acknowledged, refused, hubKills, resets, mutes)).toBeGreaterThan(0)
     },
@@ -30,12 +30,12 @@ describe('a storm over a hub', () => {
 
   it.each<[keyof typeof HUB_MUTANTS, readonly string[]]>([
     ['forgetful', ['lost']],
-    // Two of n + 1 updates, where n were committed, come nearer to a count of 2 the more of them there are.
+    // Merging n + 1 updates instead of n skews the sum, so the duplicate only reads as a count of 2 for large n.
     ['repetitive', ['payload', 'twice']],
     ['agreeable', ['otherBytes']],
     ['hospitable', ['lost']],
   ])(
-    'shows that a %s hub is wrong (%s)',
+    'detects the %s hub mutant (%s)',
     async (name, kinds) => {
       const settings = { participants: 20, controllers: 0, rounds: 2, killsPerRound: 0 }
       const result = await storm({ seed: name, ...settings, preloads: { hub: [mutant(name)] } })
@@ -45,9 +45,9 @@ describe('a storm over a hub', () => {
   )
 })
 
-describe('a storm over a hub and edge controllers', () => {
+describe('chaos run with a hub and edge controllers', () => {
   it(
-    'loses no acknowledged update, counts none twice, and leaves exact sums',
+    'counts every acknowledged update exactly once and produces exact sums',
     async () => {
       const settings = { participants: 12, controllers: 2, rounds: 1, killsPerRound: 1 }
       const { findings, counts } = await storm({ seed: 'short tree', ...settings })
@@ -59,7 +59,7 @@ describe('a storm over a hub and edge controllers', () => {
   )
 
   it.each<[keyof typeof CONTROLLER_MUTANTS, string]>([['careless', 'twice']])(
-    'shows that a %s edge controller is wrong (%s)',
+    'detects the %s edge controller mutant (%s)',
     async (name, kind) => {
       // Only an update that reaches both controller and hub can count twice, so most nodes send to both.
       const behaviours = { ...BEHAVIOURS, straying: 200 }

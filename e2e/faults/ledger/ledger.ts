@@ -1,11 +1,10 @@
 /*
- * What the participants of one round saw, written down by whoever acts for them: before a byte leaves, and once an answer has
- * come. Several may act for one participant at the same time.
- *
- * What an answer is worth depends on who gave it. The hub's word is the campaign's. An edge controller's acknowledgement may go
- * down with its disk; then the node, which keeps its update, brings the same bytes again. So it binds for a node that ever sent one
- * update only. Of a node that sent several, against the rules, two edge controllers that do not know of each other may acknowledge
- * different ones: one of them has to count, and the hub says which.
+ * Records what the participants of one round sent (before the first byte) and which responses they received. A
+ * participant may have several uploads in flight.
+ * The hub's responses are authoritative. An edge controller's acknowledgment can be lost with its disk, in which case
+ * the node resends the same bytes, so it is binding only for a node that sent a single update. If a node violates the
+ * protocol by sending several, two controllers may acknowledge different ones. Exactly one must then be counted, and
+ * the hub decides which.
  */
 import { RoundState_Phase, type CampaignState } from '#federation/wire/generated/tributary.ts'
 import type { UploadOutcome } from '#federation/wire/upload.ts'
@@ -14,18 +13,18 @@ import { HUB } from './tree.ts'
 
 interface Account {
   readonly sent: Set<string>
-  /** By whom each was acknowledged. */
+  /** Maps each digest to the servers that acknowledged it. */
   readonly acknowledged: Map<string, Set<string>>
-  /** By the hub, for good. */
+  /** Digests that the hub permanently rejected. */
   readonly refused: Set<string>
-  /** What edge controllers said that may only be said when the update counts by another way. */
+  /** Rejections by edge controllers that are valid only if the update is counted through another path. */
   readonly doubts: string[]
   gaveUp: boolean
 }
 
 export interface Answer {
   readonly outcome: UploadOutcome
-  /** The hub or the edge controller that it came from. */
+  /** Name of the hub or edge controller that responded. */
   readonly by: string
 }
 
@@ -45,12 +44,12 @@ export class Ledger {
     }))
   }
 
-  /** What the oracle has to know, by participant. */
+  /** The oracle's input, indexed by participant. */
   get entries(): readonly Entry[] {
     return this.#accounts.map(entryOf)
   }
 
-  /** Who gave the first acknowledgement; undefined before it. */
+  /** The server that sent the first acknowledgment, if any. */
   get firstAcknowledgedBy(): string | undefined {
     return this.#firstBy
   }
@@ -63,7 +62,7 @@ export class Ledger {
     this.#of(participant).sent.add(digest)
   }
 
-  /** The participant has said that it cannot train. */
+  /** Records that the participant reported a training failure. */
   gaveUp(participant: number): void {
     this.#of(participant).gaveUp = true
   }
@@ -83,7 +82,7 @@ export class Ledger {
       case 'refused': {
         if (by === HUB) account.refused.add(digest)
         const text = said(`${outcome.reason}: ${outcome.detail}`)
-        // Both digests are named, so that whoever reads it knows what counts instead.
+        // This rejection is valid only if it names both the rejected and the accepted digest.
         if (outcome.reason === 'OtherBytesAccepted' && namesBoth(outcome.detail, digest)) break
         if (by === HUB || !BELOW.has(outcome.reason)) this.#wrongAnswers.push(text)
         else account.doubts.push(text)
@@ -92,8 +91,8 @@ export class Ledger {
   }
 
   /**
-   * Answers that must not be, whatever the sum is.
-   * @param counted whose update counts
+   * Returns responses that are invalid regardless of the sum.
+   * @param counted participants whose update was merged
    */
   wrongAnswers(counted: ReadonlySet<number>): string[] {
     const doubts = this.#accounts.flatMap(({ sent, doubts: own }, participant) =>
@@ -103,8 +102,8 @@ export class Ledger {
   }
 
   /**
-   * What the hub acknowledged and does not know of while it still collects: its round would wait for it in vain.
-   * @param acknowledged who saw an acknowledgement before the hub was asked
+   * Finds updates that the hub acknowledged but no longer lists while collecting. The round would wait forever.
+   * @param acknowledged participants that had an acknowledgment before the hub's state was fetched
    */
   unknownTo(
     { current, participants }: CampaignState,
@@ -120,7 +119,7 @@ export class Ledger {
       .map((name) => ({ kind: 'lost', detail: `${name}: acknowledged, then unknown` }))
   }
 
-  /** Nodes to which the hub acknowledged two different updates: what comes of such a round need not be awaited. */
+  /** Finds nodes for which the hub acknowledged two different updates. Such a round has already failed the test. */
   contradictions(): Finding[] {
     return this.#accounts.flatMap(({ acknowledged }, participant) => {
       const byHub = [...acknowledged].filter(([, by]) => by.has(HUB)).map(([digest]) => digest)
@@ -129,7 +128,7 @@ export class Ledger {
     })
   }
 
-  /** From the hub itself. */
+  /** Returns the participants that the hub itself acknowledged. */
   whoSawAcknowledgements(): number[] {
     return this.#accounts.flatMap(({ acknowledged }, participant) =>
       [...acknowledged.values()].some((by) => by.has(HUB)) ? [participant] : [],
@@ -138,12 +137,13 @@ export class Ledger {
 
   #of(participant: number): Account {
     const account = this.#accounts[participant]
-    if (!account) throw new Error(`participant ${participant}: there are ${this.#accounts.length}`)
+    if (!account)
+      throw new Error(`unknown participant ${participant}: the ledger has ${this.#accounts.length}`)
     return account
   }
 }
 
-/** What a controller may answer to a node whose update counts elsewhere already, or of whose round it was not told. */
+/** Rejections that a controller may send if the update is counted elsewhere or it does not know the round. */
 const BELOW = new Set(['NotThisParticipant', 'UnknownRound'])
 
 function entryOf({ sent, acknowledged, refused, gaveUp }: Account): Entry {

@@ -1,9 +1,8 @@
 /*
- * `make faults T=e2e/faults/ledger`: 100 seeds, each a storm of faults over a hub, edge controllers and nodes. `--seeds N` and
- * `--first N` run others, `--controllers N` with so many edge controllers, 0 for a hub alone. Findings are printed with their seed.
- *
- * Each node sends a vector with a 1 at its own place. In the sum of the hub this place must be 1 if any parent acknowledged the
- * update, and 0 if nothing was sent or the hub refused it for good. Otherwise both are right.
+ * `make faults T=e2e/faults/ledger`: runs 100 seeded chaos runs against a hub, edge controllers and nodes, and prints
+ * findings with their seed. Options: `--seeds N`, `--first N`, `--controllers N` (0 for a hub only).
+ * Each node sends a vector with a 1 at its own index. In the hub's sum, that element must be 1 if any server
+ * acknowledged the update, and 0 if nothing was sent or the hub permanently rejected it. Otherwise either is valid.
  */
 import { parseArgs } from 'node:util'
 import { report, row } from '#bench/rows.ts'
@@ -13,9 +12,9 @@ import { storm } from './storm.ts'
 const PARTICIPANTS = 50
 const ROUNDS = 2
 const KILLS_PER_ROUND = 1
-/** In every other storm: half a minute, after which a controller that nodes leave is one that does not answer them, is then soon over. */
+/** Used for even seeds. Shortens the hub's 30 s timeout for treating a controller as unreachable from its nodes. */
 const HUB_CLOCK_SPEED = 20
-/** Most of a storm is waiting. */
+/** A run mostly waits, so several can share the machine. */
 const AT_ONCE = 3
 
 const { values } = parseArgs({
@@ -51,12 +50,12 @@ async function work(): Promise<void> {
   }
 }
 
-/** A storm that cannot be told to its end is a finding too. */
+/** Reports a run that throws as a finding. */
 async function stormOf(settings: StormSettings): Promise<StormResult> {
   try {
     return await storm(settings)
   } catch (error) {
-    const finding = `the storm broke off: ${error instanceof Error ? error.message : String(error)}`
+    const finding = `chaos run aborted: ${error instanceof Error ? error.message : String(error)}`
     return { findings: [{ round: 0, finding }], counts: NOTHING }
   }
 }

@@ -5,9 +5,9 @@ import { type Mutant, MUTANTS } from './testing/mutants.ts'
 
 const ROOT = new URL('../../..', import.meta.url)
 
-describe('the mutants of a storm', () => {
+describe('hub and edge controller mutants', () => {
   it.each<[string, Mutant]>(Object.entries(MUTANTS))(
-    'find the line that %s changes, once',
+    'mutant %s matches exactly one place in its source file',
     async (_, { file, right }) => {
       const source = await readFile(new URL(`.${file}`, ROOT), 'utf8')
       expect(source.split(right)).toHaveLength(2)

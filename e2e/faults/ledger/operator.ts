@@ -1,6 +1,6 @@
 /*
- * The operator's part in a storm: it plans, asks how things stand, and reads what was merged, and asks again whenever the hub is
- * away.
+ * A fake operator for fault tests: sends plans, polls the campaign state and reads merged parameters. Retries while the
+ * hub is down.
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { call, clientsOf, http, type Endpoint } from '#operator/hub/testing/clients.ts'
@@ -31,7 +31,7 @@ export interface PlannedRound {
 }
 
 const PAUSE_MS = 25
-/** Longer than any storm, also by the clock of a hub for which time runs. */
+/** Longer than any run, even with a sped-up hub clock. */
 const DEADLINE_SECONDS = 20_000
 
 export class StormOperator {
@@ -39,17 +39,17 @@ export class StormOperator {
   readonly #campaign: string
   readonly #signal: AbortSignal
   #clients: Clients | undefined
-  /** A participant whose token reads parameters: the operator's may not. */
+  /** The participant whose token is used to download parameters. */
   #reader = ''
 
-  /** @param signal when to give up asking */
+  /** @param signal aborts polling and retries */
   constructor(endpoint: () => Endpoint, campaign: string, signal: AbortSignal) {
     this.#endpoint = endpoint
     this.#campaign = campaign
     this.#signal = signal
   }
 
-  /** Plans the round until the hub has opened it. */
+  /** Sends the round's plan and waits until the hub opens the round. */
   async plan({ round, rounds, nodes, minimumUpdates, zones = [] }: PlannedRound): Promise<void> {
     this.#reader = nodes[0] ?? ''
     const participants = nodes.map((node) => ({ node, pod: `pod-${node}` }))
@@ -89,7 +89,7 @@ export class StormOperator {
     }
   }
 
-  /** The round once its merged parameters are there. */
+  /** Waits until the round's merged parameters are available. */
   async merged(round: number): Promise<RoundState> {
     const state = await this.until(
       ({ current }) => current?.round === round && current.parametersDigest !== '',
@@ -104,10 +104,12 @@ export class StormOperator {
   async parameters(digest: string): Promise<Float32Array> {
     const { body } = await this.#again(async () => {
       const answer = await http(this.#endpoint(), { path: blobPath(digest), token: podToken(this.#reader) })
-      if (answer.status !== 200) throw new Error(`reading ${digest}: the hub answered ${answer.status}`)
+      if (answer.status !== 200)
+        throw new Error(`failed to download ${digest}: hub returned ${answer.status}`)
       return answer
     })
-    if (digestOf(body) !== digest) throw new Error(`the hub sent ${digestOf(body)} for ${digest}`)
+    if (digestOf(body) !== digest)
+      throw new Error(`digest mismatch: hub sent ${digestOf(body)}, expected ${digest}`)
     return new Float32Array(body.buffer.slice(body.byteOffset, body.byteOffset + body.byteLength))
   }
 
@@ -123,7 +125,7 @@ export class StormOperator {
         return await work(clients)
       } catch (error) {
         this.#signal.throwIfAborted()
-        // Another may have renewed them meanwhile. A channel that has lost its server waits longer than a new one.
+        // Reconnect to skip the old channel's backoff, unless a concurrent call has already done so.
         if (this.#clients === clients) this.close()
         if (!isPassing(error)) throw error
         await this.#pause()
@@ -136,17 +138,17 @@ export class StormOperator {
   }
 }
 
-/** Whom a round waits for that does not end. */
+/** Describes which nodes and zones a stuck round is waiting for. */
 function missingFrom({ current, participants, tiers }: CampaignState): string {
   const silent = participants.filter(
     ({ updateAccepted, failureReason }) => !updateAccepted && failureReason === '',
   )
   const nodes = silent.map(({ node }) => node).join(', ')
   const zones = tiers.filter(({ delivered }) => !delivered).map(({ name }) => name)
-  return `round ${current?.round} stands still; missing are ${nodes}, and the sums of ${zones.join(', ')}`
+  return `round ${current?.round} is stuck; missing updates: ${nodes}; missing zone sums: ${zones.join(', ')}`
 }
 
-/** INVALID_ARGUMENT, NOT_FOUND, PERMISSION_DENIED and the like say that the storm itself is wrong. */
+/** Retryable gRPC codes. Others, such as INVALID_ARGUMENT or NOT_FOUND, indicate a bug in the test. */
 const PASSING_CODES = [1, 4, 8, 10, 13, 14]
 
 function isPassing(error: unknown): boolean {

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { judge, type Entry, type Merged } from './oracle.ts'
 
-/** Three participants, two places of payload. */
+/** Vectors for three participants, with two payload elements each. */
 const OWN: Readonly<Record<string, readonly number[]>> = {
   a: [1, 0, 0, 7, -3],
   b: [0, 1, 0, 20, 5],
@@ -26,32 +26,36 @@ const mergedOf = (...digests: string[]): Merged => ({
 
 const acknowledged = [entry(['a'], ['a']), entry(['b'], ['b']), entry(['c'], ['c'])]
 
-describe('the ledger oracle is content', () => {
+describe('the ledger oracle accepts', () => {
   it.each<[string, Entry[], Merged]>([
-    ['when everything acknowledged counts once', acknowledged, mergedOf('a', 'b', 'c')],
+    ['a sum that counts every acknowledged update once', acknowledged, mergedOf('a', 'b', 'c')],
     [
-      'when an update without an answer counts',
+      'a sum that includes an update whose response was lost',
       [...acknowledged.slice(0, 2), entry(['c'])],
       mergedOf('a', 'b', 'c'),
     ],
     [
-      'when an update without an answer does not count',
+      'a sum that excludes an update whose response was lost',
       [...acknowledged.slice(0, 2), entry(['c'])],
       mergedOf('a', 'b'),
     ],
-    ['when what was never sent does not count', [...acknowledged.slice(0, 2), entry([])], mergedOf('a', 'b')],
     [
-      'when the other one of two rivals was refused',
+      'a sum that excludes a participant that sent nothing',
+      [...acknowledged.slice(0, 2), entry([])],
+      mergedOf('a', 'b'),
+    ],
+    [
+      'one of two conflicting updates when the other was rejected',
       [entry(['a'], ['a']), entry(['b', 'b otherwise'], ['b otherwise'], ['b'])],
       mergedOf('a', 'b otherwise'),
     ],
     [
-      'when one of two rivals counts that different tiers acknowledged',
+      'one of two conflicting updates that different servers acknowledged',
       [entry(['a'], ['a']), { ...entry(['b', 'b otherwise']), owed: true }],
       mergedOf('a', 'b otherwise'),
     ],
     [
-      'with the rounding that float32 leaves',
+      'a sum with float32 rounding error',
       acknowledged,
       { ...mergedOf('a', 'b', 'c'), sum: sumOf('a', 'b', 'c').map((value) => value + 0.004) },
     ],
@@ -60,67 +64,72 @@ describe('the ledger oracle is content', () => {
   })
 })
 
-describe('the ledger oracle finds', () => {
+describe('the ledger oracle detects', () => {
   it.each<[string, Entry[], Merged, string]>([
-    ['an acknowledged update that is missing', acknowledged, mergedOf('a', 'b'), 'lost'],
-    ['an update that counts twice', acknowledged, mergedOf('a', 'b', 'b', 'c'), 'twice'],
+    ['an acknowledged update that is missing from the sum', acknowledged, mergedOf('a', 'b'), 'lost'],
+    ['an update that is counted twice', acknowledged, mergedOf('a', 'b', 'b', 'c'), 'twice'],
     [
-      'that neither of two rivals counts that different tiers acknowledged',
+      'a sum that includes neither of two conflicting acknowledged updates',
       [entry(['a'], ['a']), { ...entry(['b', 'b otherwise']), owed: true }],
       mergedOf('a'),
       'lost',
     ],
     [
-      'an update without an answer that counts twice',
+      'an unacknowledged update that is counted twice',
       [...acknowledged.slice(0, 2), entry(['c'])],
       mergedOf('a', 'b', 'c', 'c'),
       'twice',
     ],
     [
-      'an update that nobody sent',
+      'a counted update that was never sent',
       [...acknowledged.slice(0, 2), entry([])],
       mergedOf('a', 'b', 'c'),
       'notSent',
     ],
     [
-      'a refused update that counts',
+      'a rejected update that is counted',
       [...acknowledged.slice(0, 2), entry(['c'], [], ['c'])],
       mergedOf('a', 'b', 'c'),
       'refusedYetCounted',
     ],
     [
-      'other bytes than those that were acknowledged',
+      'a counted update that differs from the acknowledged one',
       [entry(['a'], ['a']), entry(['b', 'b otherwise'], ['b'])],
       mergedOf('a', 'b otherwise'),
       'otherBytes',
     ],
     [
-      'two acknowledgements of one key',
+      'two different acknowledged updates from one participant',
       [entry(['a'], ['a']), entry(['b', 'b otherwise'], ['b', 'b otherwise'])],
       mergedOf('a', 'b'),
       'otherBytes',
     ],
     [
-      'a commit that names what the sum does not hold',
+      'a commit record that lists an update missing from the sum',
       acknowledged,
       { sum: sumOf('a', 'b'), committed: committed('a', 'b', 'c') },
       'record',
     ],
     [
-      'a sum with the payload of other bytes',
+      'a sum that contains the payload of a different update',
       acknowledged,
       { sum: sumOf('a', 'b otherwise', 'c'), committed: committed('a', 'b', 'c') },
       'payload',
     ],
     [
-      'an update that counts by half',
+      'an update that is counted with half its weight',
       acknowledged,
       { sum: [0.5, ...sumOf('a', 'b', 'c').slice(1)], committed: committed('a', 'b', 'c') },
       'payload',
     ],
-    ['a sum that is no number', acknowledged, { ...mergedOf('a', 'b', 'c'), sum: [Number.NaN] }, 'payload'],
     [
-      'a payload that is no number',
+      'NaN in a participant count',
+      acknowledged,
+      { ...mergedOf('a', 'b', 'c'), sum: [Number.NaN] },
+      'payload',
+    ],
+    [
+      'NaN in the payload',
       acknowledged,
       { ...mergedOf('a', 'b', 'c'), sum: [1, 1, 1, Number.NaN, 11] },
       'payload',

@@ -1,26 +1,25 @@
 /*
- * The ledger oracle: given what participants sent and which answers they saw, whether the sum that was merged is one that may
- * be. An acknowledged update counts exactly once, what was never sent or was refused for good does not count, and in between,
- * where an answer was lost, an update counts once or not at all. The sum is the evidence; the record of what was committed
- * must agree with it.
+ * Checks a merged sum against the ledger. An acknowledged update must be counted exactly once; an unsent or permanently
+ * rejected update must not be counted; an update whose response was lost may be counted at most once. The sum is the
+ * ground truth, and the commit record must agree with it.
  */
 
-/** What is known of one participant's update in one round. */
+/** One participant's uploads and responses in one round. */
 export interface Entry {
-  /** Digests of which at least the first byte may have left. */
+  /** Digests whose upload was started. */
   readonly sent: ReadonlySet<string>
-  /** Digests for which an acknowledgement was seen that binds the whole tree. */
+  /** Digests with a binding acknowledgment. */
   readonly acknowledged: ReadonlySet<string>
-  /** Digests that were refused for good: the round was closed, or other bytes count. */
+  /** Digests that were permanently rejected, because the round had closed or another update was accepted. */
   readonly refused: ReadonlySet<string>
-  /** An acknowledgement was seen, be it one that does not bind: something of what was sent has to count. */
+  /** True after any acknowledgment, even a non-binding one. One of the sent updates must then be counted. */
   readonly owed: boolean
 }
 
 export interface Merged {
-  /** The unnormalised sum, as near to integers as float32 leaves it. */
+  /** The unnormalized sum: integers, up to float32 rounding error. */
   readonly sum: readonly number[]
-  /** (participant, digest) of each update that the record of the commit names. */
+  /** The updates listed in the commit record. */
   readonly committed: readonly { readonly participant: number; readonly digest: string }[]
 }
 
@@ -29,17 +28,17 @@ export interface Finding {
   readonly detail: string
 }
 
-/** Nearer than this to an integer a value of the sum stands for it; float32 leaves less than a hundredth. */
+/** Maximum distance of a sum element from an integer. Float32 rounding error stays below 0.01. */
 const TOLERANCE = 0.1
 
-/** @param entries one for each participant, by number */
+/** @param entries indexed by participant */
 export function judge(
   entries: readonly Entry[],
   merged: Merged,
   vectorOf: (participant: number, digest: string) => Float32Array,
 ): Finding[] {
   const findings = entries.flatMap((entry, participant) => judgeOne(entry, participant, merged))
-  // Whose digests are in doubt leaves no payload to compare with.
+  // The expected payload can only be computed once the committed digests are known to be correct.
   if (findings.length > 0) return findings
   return judgePayload(entries.length, merged, vectorOf)
 }
@@ -50,18 +49,18 @@ function judgeOne(entry: Entry, participant: number, { sum, committed }: Merged)
   const finding = (kind: Finding['kind'], detail: string): Finding[] => [
     { kind, detail: `participant ${participant}: ${detail}` },
   ]
-  if (!isNear(value, count)) return finding('payload', `place ${participant} of the sum is ${value}`)
-  if (count > 1) return finding('twice', `counts ${count} times`)
-  if (count < 0) return finding('payload', `counts ${count} times`)
+  if (!isNear(value, count)) return finding('payload', `element ${participant} of the sum is ${value}`)
+  if (count > 1) return finding('twice', `counted ${count} times`)
+  if (count < 0) return finding('payload', `counted ${count} times`)
   const digests = committed.filter((one) => one.participant === participant).map(({ digest }) => digest)
   if (digests.length !== count)
-    return finding('record', `counts ${count} times, committed are ${digests.length}`)
+    return finding('record', `counted ${count} times, but the commit record lists ${digests.length}`)
   const [digest] = digests
   const problem = problemWith(entry, digest)
   return problem ? finding(...problem) : []
 }
 
-/** @param counted the digest that counts, if one does */
+/** @param counted digest of the merged update, if any */
 function problemWith(
   { sent, acknowledged, refused, owed }: Entry,
   counted: string | undefined,
@@ -69,14 +68,14 @@ function problemWith(
   const [first, second] = acknowledged
   if (second !== undefined) return ['otherBytes', `${[...acknowledged].join(' and ')} were both acknowledged`]
   if (counted === undefined) {
-    if (first !== undefined) return ['lost', `${first} was acknowledged and does not count`]
-    return owed ? ['lost', 'nothing counts of what was acknowledged'] : undefined
+    if (first !== undefined) return ['lost', `${first} was acknowledged but not counted`]
+    return owed ? ['lost', 'no acknowledged update was counted'] : undefined
   }
   if (first !== undefined && first !== counted) {
-    return ['otherBytes', `${first} was acknowledged and ${counted} counts`]
+    return ['otherBytes', `${first} was acknowledged but ${counted} was counted`]
   }
-  if (!sent.has(counted)) return ['notSent', `${counted} counts and was never sent`]
-  if (refused.has(counted)) return ['refusedYetCounted', `${counted} was refused for good and counts`]
+  if (!sent.has(counted)) return ['notSent', `${counted} was counted but never sent`]
+  if (refused.has(counted)) return ['refusedYetCounted', `${counted} was permanently rejected but counted`]
   return undefined
 }
 
@@ -92,7 +91,9 @@ function judgePayload(
   const wrong = wanted.findIndex((value, at) => !isNear(sum[at] ?? Number.NaN, value))
   if (wrong < 0) return []
   const part = wrong < participants ? 'count' : 'payload'
-  return [{ kind: 'payload', detail: `${part} at place ${wrong}: ${sum[wrong]}, wanted ${wanted[wrong]}` }]
+  return [
+    { kind: 'payload', detail: `${part} at index ${wrong}: got ${sum[wrong]}, expected ${wanted[wrong]}` },
+  ]
 }
 
 function isNear(value: number, integer: number): boolean {

@@ -1,6 +1,6 @@
 /*
- * A training pod as hub and edge controllers see it: the edge agent's own participant and way up, from the hub to the edge controller
- * that it names, and back again when that is silent. What it does when it is told to train is the caller's.
+ * A simulated training pod. Uses the real participant and uplink code, including failover between the hub and an edge
+ * controller. The caller supplies the training step.
  */
 import { mkdir } from 'node:fs/promises'
 import { pino } from 'pino'
@@ -18,30 +18,30 @@ import type { Parent } from './delivery.ts'
 
 export interface PodOptions {
   readonly hub: HubEndpoint
-  /** What it remembers of its parents lies there. */
+  /** Directory where the pod persists its upstream server. */
   readonly folder: string
   readonly nameOf: (endpoint: HubEndpoint) => string
-  /** Sends the update, or says in a sentence why the node cannot train. */
+  /** Uploads the update, or returns the reason why the node cannot train. */
   readonly train: (assignment: TrainAssignment, way: Way, signal: AbortSignal) => Promise<string | undefined>
-  /** A moment before an evaluation is answered. */
+  /** Awaited before an evaluation result is sent. */
   readonly evaluate?: (signal: AbortSignal) => Promise<unknown>
   readonly random: () => number
-  /** Between attempts to open a stream. */
+  /** Backoff for reconnecting the stream. */
   readonly backoff: BackoffOptions
-  /** How much faster than it is time passes while a parent is silent. */
+  /** Speed-up of the clock that drives the failover timeout. */
   readonly clockSpeed: number
   readonly signal: AbortSignal
 }
 
-/** How a pod's requests go. */
+/** The connections available to a pod. */
 export interface Way {
-  /** To whoever is its parent at that moment, as the pod itself sends. */
+  /** The pod's real uplink, which follows failovers. */
   readonly parent: Parent
-  /** The same as a connection of its own to the parent of now, which does not know of a later one. */
+  /** Opens a separate connection to the current upstream server. It does not follow failovers. */
   readonly aside: () => Parent & { readonly close: () => void }
 }
 
-/** Fulfilled when the signal ends it. */
+/** Runs the pod until `signal` is aborted. */
 export async function runPod(options: PodOptions): Promise<void> {
   const { hub, folder, nameOf, random, backoff, clockSpeed, signal } = options
   const log = pino({ level: 'silent' })
@@ -82,11 +82,11 @@ export async function runPod(options: PodOptions): Promise<void> {
   await uplink.follow(listener, signal).catch((error: unknown) => {
     if (!signal.aborted) throw error
   })
-  own.stop('the test is over')
+  own.stop('test finished')
   await memory.written()
 }
 
-/** A connection of its own to the hub or one edge controller, whoever asks. */
+/** Opens a dedicated connection to the hub or an edge controller. */
 export function connectionTo(
   endpoint: HubEndpoint,
   nameOf: PodOptions['nameOf'],
@@ -112,7 +112,7 @@ async function carryOut(
   return { kind: { $case: 'evaluation', value } }
 }
 
-/** Tells of each answer. */
+/** Calls `onAnswer` after each response. */
 class TellingHttp extends HubHttp {
   readonly #onAnswer: () => void
 

@@ -1,8 +1,5 @@
-/*
- * One storm: a tree of a hub and edge controllers, each a process of its own, participants behind links on which connections go
- * wrong, and something that kills the processes again and again. After each round the oracle compares what was merged with what the
- * participants saw.
- */
+// One chaos run: a hub and edge controllers in separate processes, participants behind faulty links, and repeated
+// kills. After each round, the oracle checks the merged sum against the responses that participants received.
 import { mkdtemp, readFile, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -25,16 +22,16 @@ import { HUB, nodeName, numberOf, stillThere, Tree } from './tree.ts'
 import { Weather } from './troubled-link.ts'
 import { bytesOf, sumBehind, vectorOf, type Shape } from './vectors.ts'
 
-/** Payload values behind the participants' places. */
+/** Number of payload elements after the per-participant counters. */
 const PAYLOAD_VALUES = 1_500
-/** Faults of a round; whoever still has to send then finds a clear link, so that every storm ends. */
+/** Link fault budgets per round. Once they are used up the links are healthy, so every run terminates. */
 const FAULTS_PER_PARTICIPANT = 3
 const FAULTS_PER_CONTROLLER = 6
-/** A storm on a busy machine takes a tenth of it. */
+/** About ten times the duration of a run on a busy machine. */
 const STORM_TIMEOUT_MS = 10 * 60_000
-/** Half a minute of a silent parent is over in less than a second. */
+/** Shortens the pods' 30 s failover timeout to under a second. */
 const CLOCK_SPEED = 50
-/** What was sent aside and has no answer when its round is merged. */
+/** How long background uploads may continue after their round is merged. */
 const GRACE_MS = 1_000
 
 export async function storm(settings: StormSettings): Promise<StormResult> {
@@ -73,20 +70,18 @@ interface Scene {
   readonly dice: Dice
   readonly folder: string
   readonly tree: Tree
-  /** Begins the bad weather of a round. */
+  /** Resets the link fault budgets for a new round. */
   readonly begin: () => void
   readonly operator: StormOperator
   readonly timeout: AbortSignal
 }
 
-/** A round while it goes on. */
 interface OpenRound extends RoundAtEdge {
   readonly behaviours: readonly Behaviour[]
-  /** How often each participant was asked to train. */
+  /** Number of training assignments that each participant has received. */
   readonly asked: number[]
-  /** Deliveries that no pod waits for. */
+  /** Background uploads, which no pod waits for. `over` aborts them. */
   readonly aside: Promise<unknown>[]
-  /** Aborted when they are not waited for any more. */
   readonly over: AbortController
 }
 
@@ -96,7 +91,7 @@ class Storm {
   readonly #findings: { round: number; finding: Finding | string }[] = []
   readonly #counts = { ...NOTHING }
   readonly #podsEnd = new AbortController()
-  /** What broke besides the tree. */
+  /** Rejects when the test harness itself fails. */
   readonly #broken = Promise.withResolvers<never>()
   #before: Float32Array
   #open: OpenRound | undefined
@@ -116,7 +111,7 @@ class Storm {
     try {
       for (let round = 1; round <= settings.rounds; round++) {
         await this.#round(round)
-        // What follows would only say the same again.
+        // Stop at the first failure: later rounds would only repeat it.
         if (this.#findings.length > 0) break
       }
       this.#found(settings.rounds, await stillThere(tree.replaced, this.#scene.timeout))
@@ -177,10 +172,7 @@ class Storm {
     if (round < settings.rounds) await operator.closed(round)
   }
 
-  /**
-   * False when what the hub acknowledged is wrong already: it does not know of it any more, and the round would wait for it in vain,
-   * or it was two updates of one node, of which one has lost its bytes.
-   */
+  /** Waits for the merge. Returns false early if the hub lost an acknowledged update or acknowledged two from one node. */
   async #awaitMerge({ round, ledger }: RoundAtEdge): Promise<boolean> {
     let findings: Finding[] = []
     let sure = ledger.whoSawAcknowledgements()
@@ -215,14 +207,14 @@ class Storm {
     return this.#scene.dice.fork(`round ${round}, participant ${participant}`)
   }
 
-  /** In words why the participant does not train, if it does not. */
+  /** Handles a training assignment. Returns a failure reason if the participant gives up. */
   async #train(
     participant: number,
     { round, parameters }: TrainAssignment,
     { way, signal }: { way: Way; signal: AbortSignal },
   ): Promise<string | undefined> {
     const open = this.#open
-    // A controller that was cut off may still ask for what is over.
+    // A controller that was partitioned may still send assignments for an earlier round.
     if (open?.round !== round || parameters?.digest !== open.parameters) {
       await sleep(STORM_TIMEOUT_MS, undefined, { signal })
       return undefined
@@ -234,7 +226,7 @@ class Storm {
     const isDone = await (times === 1 ? act(behaviour, means) : actAgain(behaviour, means))
     if (isDone || signal.aborted) return undefined
     open.ledger.gaveUp(participant)
-    return 'part of the storm'
+    return 'simulated training failure'
   }
 
   #means(
@@ -258,7 +250,9 @@ class Storm {
     return { own, aside, dice: dice.fork('acts') }
   }
 
-  /** Whoever was silent sends to the hub after the merge, when nothing may count any more; some send again what counts. */
+  /**
+   * After the merge, some silent participants upload late and some others upload again. No new update may be counted.
+   */
   async #epilogue(open: OpenRound): Promise<void> {
     const { tree, timeout } = this.#scene
     const again = open.behaviours.flatMap((behaviour, participant) => {

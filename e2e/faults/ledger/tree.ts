@@ -1,6 +1,6 @@
 /*
- * The tree that a storm rages in: a hub and, where the storm wants them, edge controllers, each a process of its own that can be
- * killed. A controller may be replaced by one of a later epoch on another folder; the one before it may still run, or come back.
+ * The system under test: a hub and optional edge controllers, each in a killable process. A controller can be replaced
+ * by one with a higher epoch and a new directory, while the old one keeps running or restarts.
  */
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -17,24 +17,24 @@ import { TroubledLink, type LinkFault } from './troubled-link.ts'
 export interface TreeSettings {
   readonly model: Uint8Array
   readonly participants: number
-  /** 0: everybody belongs to the hub. */
+  /** Number of edge controllers. With 0, all participants connect directly to the hub. */
   readonly controllers: number
-  /** Modules that processes load first. */
+  /** Modules to preload into the processes. */
   readonly preloads?: {
     readonly hub?: readonly URL[]
     readonly controller?: (zone: number) => readonly URL[]
   }
-  /** Faults of connections, in the order in which they are made; connections go straight to their ends unless given. */
+  /** Supplies the fault for each new connection. If omitted, connections bypass the faulty links. */
   readonly weather?: { readonly ofPods: () => LinkFault; readonly ofControllers: () => LinkFault }
-  /** How much faster than it is time passes for the hub. */
+  /** Speed-up of the hub's clock. */
   readonly hubClockSpeed?: number
-  /** How long controllers wait between attempts to reach the hub; as everywhere unless given. */
+  /** The controllers' backoff for reconnecting to the hub; defaults to the production backoff. */
   readonly backoff?: BackoffOptions
 }
 
-/** An edge controller of one epoch. */
+/** An edge controller instance with a specific epoch. */
 export interface Seat {
-  /** Of its zone. */
+  /** Zone index. */
   readonly index: number
   readonly zone: TierNode
   readonly folder: string
@@ -42,14 +42,14 @@ export interface Seat {
   readonly link: TroubledLink | undefined
 }
 
-/** Longer than any storm: what waits for it would hide that something is stuck. */
+/** Longer than any run, so that the deadline cannot hide a stuck round. */
 const ZONE_DEADLINE_SECONDS = 850
-/** Where links to controllers listen, so that each has the port of its controller. */
+/** Links to controllers listen on this address, so that each can use the same port as its controller. */
 const LINK_ADDRESS = '127.0.0.2'
 
 export class Tree {
   readonly hub: MortalHub
-  /** The controllers that speak for their zones, by zone. */
+  /** The active controller of each zone. */
   readonly seats: Seat[] = []
   /** Controllers that were replaced. */
   readonly replaced: Seat[] = []
@@ -69,7 +69,7 @@ export class Tree {
     this.#links = parts.links
   }
 
-  /** The hub runs; controllers have to be started. */
+  /** Starts the hub. Controllers are started separately, with `startControllers`. */
   static async plant(settings: TreeSettings): Promise<Tree> {
     const { model, weather, preloads, controllers, hubClockSpeed: clockSpeed = 1 } = settings
     const issuer = await testIssuer()
@@ -90,7 +90,7 @@ export class Tree {
     return this.#links
   }
 
-  /** As a plan names them. */
+  /** The zones in the format of a campaign plan. */
   get zones(): TierNode[] {
     return this.seats.map(({ zone }) => zone)
   }
@@ -99,7 +99,7 @@ export class Tree {
     await Promise.all(this.seats.map(async ({ edgeController }) => edgeController.start()))
   }
 
-  /** The hub as the pod of a participant knows it. */
+  /** The hub endpoint and token for a participant's pod. */
   hubFor(participant: number): HubEndpoint {
     const node = nodeName(participant)
     let token: Promise<string> | undefined
@@ -107,14 +107,14 @@ export class Tree {
     return { ...this.#hubAt(this.#links?.[0]), readToken }
   }
 
-  /** `hub`, or the zone and the epoch of a controller. */
+  /** Returns `hub`, or a controller's zone and epoch. */
   nameOf({ authority, port }: HubEndpoint): string {
     if (authority === this.hub.endpoint.authority) return HUB
     const seat = [...this.seats, ...this.replaced].find(({ link }) => link?.port === port)
     return seat ? nameOfSeat(seat) : 'a controller'
   }
 
-  /** A controller of the next epoch, not started yet; from now on plans name it. */
+  /** Makes a controller with the next epoch the zone's active one, without starting it. */
   async replace(index: number): Promise<{ before: Seat; next: Seat }> {
     const before = this.seats[index] as Seat
     const next = await this.#seat(index, before.zone.epoch + 1)
@@ -123,7 +123,7 @@ export class Tree {
     return { before, next }
   }
 
-  /** How many connections had which fault. */
+  /** Counts connections by type of fault. */
   faults(): Record<LinkFault['kind'], number> {
     const sum = { none: 0, reset: 0, mute: 0, hold: 0, slow: 0 }
     const own = [...this.seats, ...this.replaced].map(({ link }) => link)
@@ -152,7 +152,7 @@ export class Tree {
     const node = `node-of-${name}-${epoch}`
     const zone: TierNode = {
       ...{ ...tierNode(name, nodes), epoch, node, pod, deadlineSeconds: ZONE_DEADLINE_SECONDS },
-      // Of every other zone the hub takes the updates itself while there is no controller.
+      // In even-numbered zones, the hub accepts updates directly while there is no controller.
       replacedWhenLost: index % 2 === 0,
     }
     // The controller listens on the port of its link, on another address.
@@ -180,7 +180,7 @@ export const nameOfSeat = ({ zone }: Seat): string => `${zone.name}/${zone.epoch
 export const nodeName = (participant: number): string => `node-${participant}`
 export const numberOf = (node: string): number => Number(node.slice('node-'.length))
 
-/** In words, which controllers that were replaced, and still ran or came back, have not ended by themselves. */
+/** Waits for replaced controllers to exit, and describes each one that keeps running or exits with an error. */
 export async function stillThere(replaced: readonly Seat[], timeout: AbortSignal): Promise<string[]> {
   const late = new Promise<void>((resolve) => {
     if (timeout.aborted) resolve()
@@ -191,8 +191,8 @@ export async function stillThere(replaced: readonly Seat[], timeout: AbortSignal
     await Promise.race([seat.edgeController.gone(), late])
     const { isRunning, exitCode } = seat.edgeController
     if (!isRunning && (exitCode ?? 0) === 0) continue
-    const how = isRunning ? 'still runs' : `ended with ${exitCode}`
-    findings.push(`the controller ${nameOfSeat(seat)}, which was replaced, ${how}`)
+    const how = isRunning ? 'is still running' : `exited with code ${exitCode}`
+    findings.push(`replaced controller ${nameOfSeat(seat)} ${how}`)
   }
   return findings
 }

@@ -1,7 +1,6 @@
 /*
- * A link on which connections go wrong: a TCP proxy on loopback that draws a fault for each connection. What it passes on is
- * encrypted, so faults count bytes and know no requests; they are large enough a range to fall into handshakes, heads, bodies
- * and answers alike.
+ * A loopback TCP proxy that injects a random fault into each connection. The traffic is encrypted, so faults trigger at
+ * byte offsets, drawn from a range that covers handshakes, headers, bodies and responses.
  */
 import { once } from 'node:events'
 import { connect, createServer, type AddressInfo, type Server, type Socket } from 'node:net'
@@ -10,34 +9,34 @@ import type { Dice } from './dice.ts'
 
 export type LinkFault =
   | { readonly kind: 'none' }
-  /** Both sides are reset after so many bytes of the client. */
+  /** Resets both sides after the client has sent `afterBytes`. */
   | { readonly kind: 'reset'; readonly afterBytes: number }
-  /** From so many bytes of the client on nothing of the server arrives; a moment later both sides are reset. */
+  /** Drops the server's data after the client has sent `afterBytes`, and resets both sides `forMs` later. */
   | { readonly kind: 'mute'; readonly afterBytes: number; readonly forMs: number }
-  /** After so many bytes of the client the rest is held back, and arrives later even if the client is gone. */
+  /** Delays the client's data beyond `afterBytes` by `forMs`, and delivers it even if the client has disconnected. */
   | { readonly kind: 'hold'; readonly afterBytes: number; readonly forMs: number }
-  /** Every piece takes longer, so that connections overtake one another. */
+  /** Delays every chunk, so that connections overtake one another. */
   | { readonly kind: 'slow'; readonly byMs: number }
 
-/** A client that is gone had this long after a hold for what it left behind to arrive. */
+/** How long to keep the server side open after a hold, so that a disconnected client's data arrives. */
 const LINGER_MS = 500
 
-/** A TLS handshake and the head of a request take the client about 2,000 bytes. */
+/** The client sends about 2,000 bytes for the TLS handshake and the request headers. */
 const HEAD_BYTES = 2_500
 
-/** Draws a fault for each connection, while there is bad weather left. */
+/** Draws a random fault for each connection until the fault budget is used up. */
 export class Weather {
   readonly #dice: Dice
   readonly #bodyBytes: number
   #left = 0
 
-  /** @param bodyBytes bytes of an update */
+  /** @param bodyBytes size of an update */
   constructor(dice: Dice, bodyBytes: number) {
     this.#dice = dice
     this.#bodyBytes = bodyBytes
   }
 
-  /** @param faults how many may follow before the weather is good */
+  /** Resets the budget. @param faults number of faults to inject */
   begin(faults: number): void {
     this.#left = faults
   }
@@ -67,7 +66,7 @@ export class Weather {
 }
 
 export class TroubledLink {
-  /** How many connections had which fault. */
+  /** Number of connections by type of fault. */
   readonly counts: Record<LinkFault['kind'], number> = { none: 0, reset: 0, mute: 0, hold: 0, slow: 0 }
   readonly #server: Server
   readonly #open = new Set<Socket>()
@@ -76,7 +75,10 @@ export class TroubledLink {
     this.#server = server
   }
 
-  /** @param target port of the server at the moment of a connection  @param host address to listen on */
+  /**
+   * @param target returns the server's current port
+   * @param host address to listen on
+   */
   static async open(target: () => number, draw: () => LinkFault, host = '127.0.0.1'): Promise<TroubledLink> {
     const server = createServer({ noDelay: true, allowHalfOpen: true })
     const link = new TroubledLink(server)
@@ -96,7 +98,7 @@ export class TroubledLink {
     await closed
   }
 
-  /** No fault is spent on a connection to a server that is away. */
+  /** Draws a fault only once the server accepts, so that no budget is spent while it is down. */
   #connect(near: Socket, far: Socket, draw: () => LinkFault): void {
     const away = (): void => resetOne(near)
     near.on('error', () => near.destroy())
@@ -120,7 +122,7 @@ export class TroubledLink {
     ] as const) {
       this.#open.add(socket)
       socket.once('close', () => this.#open.delete(socket))
-      // What is held back for the server still has to get there when the client is gone.
+      // Held data must still reach the server after the client disconnects.
       const outlives = fault.kind === 'hold' && socket === near
       socket.on('error', () => (outlives ? near.destroy() : reset()))
       socket.once('close', (hadError) => {
@@ -132,7 +134,7 @@ export class TroubledLink {
   }
 }
 
-/** A socket that is being shut down cannot be reset any more, and would stay open for ever. */
+/** A socket that is already shutting down cannot be reset and would stay open forever, so destroy it instead. */
 function resetOne(socket: Socket): void {
   if (socket.writableEnded) socket.destroy()
   else socket.resetAndDestroy()
@@ -174,7 +176,7 @@ function forward(near: Socket, far: Socket, { fault, reset }: Forwarding): void 
   far.on('end', () => downstream.end())
 }
 
-/** Passes pieces on in their order, each after a time, or all of them after a hold. */
+/** Forwards chunks in order, either with a fixed delay each or all at once after a hold. */
 class Gate {
   readonly #to: Socket
   readonly #delayMs: number
@@ -201,7 +203,7 @@ class Gate {
     const whenOpen = (): void => {
       if (!this.#to.destroyed) work()
     }
-    // A promise calls back in the order in which it was asked; equal delays fire in the order in which they were set.
+    // Order is preserved: promise callbacks and timers with equal delays both run in registration order.
     if (this.#held) this.#held.then(whenOpen, whenOpen)
     else if (this.#delayMs > 0) setTimeout(whenOpen, this.#delayMs)
     else whenOpen()

@@ -5,14 +5,14 @@ import { sumBehind, vectorOf } from './vectors.ts'
 const shape = { participants: 50, length: 400 }
 const submission = { seed: 's', round: 1, participant: 3, variant: 0 }
 
-describe('the vector of a participant', () => {
-  it('has a 1 at its own place and none at those of others', () => {
+describe('test update vectors', () => {
+  it('start with a one-hot encoding of the participant', () => {
     const places = [...vectorOf(submission, shape).subarray(0, shape.participants)]
     expect(places).toEqual(places.map((_, place) => (place === submission.participant ? 1 : 0)))
   })
 
   it.each([{ seed: 't' }, { round: 2 }, { participant: 4 }, { variant: 1 }])(
-    'has another payload with another %j, and the same with the same',
+    'have a deterministic payload that changes with %j',
     (change) => {
       const payload = (one: typeof submission): number[] => [
         ...vectorOf(one, shape).subarray(shape.participants),
@@ -22,7 +22,7 @@ describe('the vector of a participant', () => {
     },
   )
 
-  it('is found again in the float32 mean of 50, also when parameters have wandered far', () => {
+  it('can be summed from a float32 mean of 50 updates, even when the parameters are large', () => {
     const vectors = Array.from({ length: 50 }, (_, participant) =>
       vectorOf({ ...submission, participant }, shape),
     )
@@ -36,14 +36,14 @@ describe('the vector of a participant', () => {
   })
 })
 
-describe('dice', () => {
-  it('fall the same way for the same seed and another way for another name', () => {
+describe('Rng', () => {
+  it('repeats its sequence for the same seed and differs between forks', () => {
     const throws = (dice: Dice): number[] => Array.from({ length: 20 }, () => dice.integer(1, 6))
     expect(throws(new Dice('s'))).toEqual(throws(new Dice('s')))
     expect(throws(new Dice('s').fork('x'))).not.toEqual(throws(new Dice('s').fork('y')))
   })
 
-  it('show every side, none outside of the range, and choose by weight', () => {
+  it('covers exactly the requested integer range and picks by weight', () => {
     const dice = new Dice('sides')
     const thrown = Array.from({ length: 200 }, () => dice.integer(1, 6))
     expect(new Set(thrown)).toEqual(new Set([1, 2, 3, 4, 5, 6]))

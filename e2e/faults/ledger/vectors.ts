@@ -1,13 +1,13 @@
 /*
- * What the participants of the ledger submit: participant i of n has a 1 at place i, a 0 at the other first n places, and
- * integers behind them that follow from seed, round, participant and variant. The integers are so small that float32 holds
- * every sum of them exactly, and that the mean of n, taken times n, is nearest to the right integer.
+ * Test updates. Participant i of n sends a one-hot prefix of length n, followed by payload integers derived from seed,
+ * round, participant and variant. The integers are small enough that float32 sums are exact and that mean × n rounds to
+ * the correct sum.
  */
 import { createHash } from 'node:crypto'
 
 export interface Shape {
   readonly participants: number
-  /** Values of a vector, more than there are participants. */
+  /** Vector length; must exceed the number of participants. */
   readonly length: number
 }
 
@@ -15,7 +15,7 @@ export interface Submission {
   readonly seed: string
   readonly round: number
   readonly participant: number
-  /** 0 for what a participant trained; another for other bytes under the same key. */
+  /** 0 is the participant's real update. Other values give different bytes for the same round and participant. */
   readonly variant: number
 }
 
@@ -36,14 +36,14 @@ export function vectorOf({ seed, round, participant, variant }: Submission, shap
   return vector
 }
 
-/** Little-endian, as it travels. */
+/** The little-endian wire format. */
 export function bytesOf(vector: Float32Array): Buffer {
   return Buffer.from(vector.buffer, vector.byteOffset, vector.byteLength)
 }
 
 /**
- * The unnormalised sum behind a mean that was added to parameters.
- * @param weight total weight of what was averaged
+ * Recovers the unnormalized sum from the parameters before and after a mean was added.
+ * @param weight total weight of the averaged updates
  */
 export function sumBehind(before: Float32Array, after: Float32Array, weight: number): number[] {
   return Array.from(after, (value, at) => (value - (before[at] ?? Number.NaN)) * weight)

@@ -1,6 +1,6 @@
 /*
- * A model as somebody applies it to a cluster: an EdgeModel that a node should serve, and a FederatedRound over it. What becomes of it
- * is read from their conditions.
+ * Applies a model to a cluster as a user would (an EdgeModel and a FederatedRound that trains it), and reads the
+ * outcome from their conditions.
  */
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -13,18 +13,18 @@ import type { Source } from './source.ts'
 export interface Verdict {
   readonly name: string
   readonly outcome: 'refused' | 'trained' | 'neither'
-  /** Of the condition that refused it, or what is known of one that was neither. */
+  /** The rejecting condition's message, or a status summary if the outcome is `neither`. */
   readonly message: string
 }
 
 const API_VERSION = 'tributary.dev/v1alpha1'
 const MINUTE = 60_000
-/** The hub gives each of its jobs ten minutes, and a model may have two. */
+/** Each hub job may take ten minutes, and a model may need two jobs. */
 const PATIENCE_MS = 25 * MINUTE
-/** Reasons of a FederatedRound's failure that are about its model. */
+/** FederatedRound failure reasons that are caused by the model. */
 const ABOUT_MODELS = ['ModelRefused', 'TrainingNotPossible']
 
-/** Rows for the models of files.ts: three numbers, or the number of a word. */
+/** Training data for the models in files.ts: three numeric features, or a token ID. */
 const DATA = {
   numbers: ['a,b,c,label', ...rows((row) => [row % 5, row % 7, row % 3, row % 2])],
   words: ['word,label', ...rows((row) => [row, row % 2])],
@@ -34,7 +34,7 @@ function rows(cells: (row: number) => readonly number[]): string[] {
   return Array.from({ length: 40 }, (_, row) => cells(row).join(','))
 }
 
-/** The data for all models, on the node that trains and serves them, and its DeviceProfile `trials`. */
+/** Copies the training data to `node` and creates the DeviceProfile `trials` for it. */
 export async function placeTrialData(cluster: Cluster, namespace: string, node: string): Promise<void> {
   const folder = await mkdtemp(join(tmpdir(), 'tributary-trials-'))
   const pathOf = (name: string): string => `/srv/tributary/trials/${name}.csv`
@@ -56,7 +56,7 @@ export async function placeTrialData(cluster: Cluster, namespace: string, node: 
 
 const only = (node: string): object => ({ matchLabels: { 'kubernetes.io/hostname': node } })
 
-/** Applies the model and its campaign, waits for the verdict, and deletes both. `look` is called at every look at them. */
+/** Applies the model and its campaign, waits for the outcome, and deletes both. Calls `look` on every poll. */
 export async function tryModel(
   cluster: Cluster,
   ref: Ref,
@@ -69,7 +69,7 @@ export async function tryModel(
       await look()
       return attempt()
     })
-  const verdict = await until('refused or trained', async () => verdictOn(cluster, ref))
+  const verdict = await until('rejected or trained', async () => verdictOn(cluster, ref))
   const objects = [`federatedround/${ref.name}`, `edgemodel/${ref.name}`, `--namespace=${ref.namespace}`]
   await cluster.kubectl(['delete', ...objects, '--wait=false'])
   await until('deleted', async () => {

@@ -1,7 +1,6 @@
 /*
- * Model files that want more memory or time than their size tells, and some that are simply large or broken.
- *
- *   node e2e/faults/models/files.ts FOLDER [NAME …]   writes them, all unless told which
+ * Model files that need far more memory or time than their size suggests, plus large and corrupt ones.
+ * Usage: node e2e/faults/models/files.ts DIRECTORY [NAME …] (default: all models)
  */
 import { randomBytes } from 'node:crypto'
 import { writeFileSync } from 'node:fs'
@@ -15,7 +14,7 @@ const integers = (...values: number[]): TensorValue => ({
   data: BigInt64Array.from(values, BigInt),
 })
 
-/** x·w plus the sum of a constant that these nodes make, named `constant`. */
+/** Builds a model that computes x·w + sum(constant), where `nodes` produce `constant`. */
 function plusConstant(nodes: readonly Node[], initializers: ModelParts['initializers']): Uint8Array {
   const rest = [
     node('ReduceSum', ['constant'], 'sum', { keepdims: int(0) }),
@@ -25,7 +24,7 @@ function plusConstant(nodes: readonly Node[], initializers: ModelParts['initiali
   return modelBytes({ nodes: [...nodes, ...rest], initializers: { ...initializers, w: weight(3, 2) } })
 }
 
-/** So many multiplications of large constant matrices, which are done when the graph is compiled. */
+/** Builds a model with `products` multiplications of large constant matrices, which run at compile time. */
 function busy(products: number): Uint8Array {
   const made = [node('ConstantOfShape', ['sides'], 'product0')]
   for (let i = 1; i <= products; i++) {
@@ -34,14 +33,14 @@ function busy(products: number): Uint8Array {
   return plusConstant(made, { sides: integers(3000, 3000) })
 }
 
-/** Words, an embedding and dense layers: `megabytes` of weights, as text models have them. */
+/** Builds a text model (an embedding and dense layers) with about `megabytes` of weights. */
 export function textModel(megabytes: number): Uint8Array {
   const width = 512
   const layers = Math.max(1, Math.floor((megabytes * 0.6e6) / (4 * width * width)))
   const words = Math.ceil((megabytes * 0.4e6) / (4 * width))
   const numbers = (...shape: number[]): TensorValue => {
     const data = new Float32Array(shape.reduce((product, size) => product * size, 1))
-    // Xorshift: values with a pattern would grow from layer to layer until they are infinite.
+    // Use xorshift values: patterned weights would make the activations overflow across layers.
     for (let i = 0, state = 1; i < data.length; i++) {
       state ^= state << 13
       state ^= state >>> 17
@@ -129,7 +128,9 @@ export const MODEL_FILES: Readonly<Record<string, () => Uint8Array>> = {
   empty: () => new Uint8Array(),
 }
 
-/** A message in a message in a message: field 7 of a model is its graph, field 1 of that a node, field 5 an attribute, field 6 a graph. */
+/**
+ * Builds deeply nested protobuf messages: model.graph (7), then graph.node (1), node.attribute (5), attribute.g (6).
+ */
 function nested(depth: number): Uint8Array {
   const pieces: number[][] = []
   const fields = [6, 5, 1]

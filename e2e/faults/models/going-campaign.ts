@@ -1,6 +1,4 @@
-/*
- * The campaign that goes on while models are tried: when each of its rounds was done, as its status told at one look after another.
- */
+/* Tracks the background campaign that runs while models are tested: polls its status for round completion times. */
 import { row, type Row } from '#bench/rows.ts'
 import type { Cluster } from '#e2e/cluster/cluster.ts'
 import { type Ref, roundOf, waitForRound } from '#e2e/product/campaign.ts'
@@ -10,7 +8,7 @@ const MINUTE = 60_000
 export class GoingCampaign {
   readonly #cluster: Cluster
   readonly #ref: Ref
-  /** By the round's number. */
+  /** Completion time by round number. */
   readonly #doneAt = new Map<number, number>()
 
   constructor(cluster: Cluster, ref: Ref) {
@@ -24,7 +22,7 @@ export class GoingCampaign {
       this.#doneAt.set(round, Date.parse(completedAt))
   }
 
-  /** Waits for the end of one more round. */
+  /** Waits for one more round to complete. */
   async another(): Promise<void> {
     await this.look()
     const last = Math.max(...this.#doneAt.keys())

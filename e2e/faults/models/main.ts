@@ -1,6 +1,6 @@
 /*
- * `make faults T=e2e/faults/models`: twenty model files that unfold, loop, are broken or simply large, one after the other, on a cluster of
- * its own with a campaign that goes on.
+ * `make faults T=e2e/faults/models`: applies twenty pathological or large models, one at a time, to a dedicated cluster
+ * while a background campaign runs.
  */
 import { row, type Row } from '#bench/rows.ts'
 import type { Cluster } from '#e2e/cluster/cluster.ts'
@@ -16,7 +16,7 @@ import { GoingCampaign } from './going-campaign.ts'
 import { restartsSince, startsOf } from './restarts.ts'
 import { installWithServer, withModelFile } from './source.ts'
 
-/** Two edge nodes: rounds are quick, and there is somebody who neither trains nor serves the models. */
+/** Two edge nodes keep rounds short, and leave one node that neither trains nor serves the test models. */
 const TOPOLOGY = { ...defaultTopology, nodes: defaultTopology.nodes.slice(0, 3) }
 
 const NAMESPACE = 'models'

@@ -1,6 +1,4 @@
-/*
- * What this process's children hold of memory: without what is merely read from files.
- */
+/* Measures the anonymous resident memory of this process's children, which excludes file-backed pages. */
 import { readdirSync, readFileSync } from 'node:fs'
 
 const parentOf = (status: string): number => Number(/^PPid:\s*(\d+)$/m.exec(status)?.[1])
@@ -16,7 +14,7 @@ function statusOf(name: string): string {
   try {
     return readFileSync(`/proc/${name}/status`, 'utf8')
   } catch {
-    // It has ended meanwhile.
+    // The process has exited.
     return ''
   }
 }

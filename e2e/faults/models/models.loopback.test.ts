@@ -8,7 +8,7 @@ import { tryModels } from './trial.ts'
 
 const MIB = 1024 * 1024
 
-it('a model is compiled and published with about four times its size', async () => {
+it('compiles and publishes a 50 MB model within a 300 MiB memory limit', async () => {
   const folder = await mkdtemp(join(tmpdir(), 'models-'))
   const compiler = startModelCompiler({ folder, memoryBytes: () => 300 * MIB })
   try {
@@ -30,7 +30,7 @@ it('a model is compiled and published with about four times its size', async () 
   }
 })
 
-it('models that want more than there is are refused while a campaign goes on', async () => {
+it('rejects a model that exceeds the memory limit while another campaign keeps running', async () => {
   const folder = await mkdtemp(join(tmpdir(), 'models-'))
   try {
     const names = ['constant-of-shape', 'ordinary']

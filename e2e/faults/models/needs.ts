@@ -1,7 +1,6 @@
 /*
- * What the hub's compiler takes of memory for text models of several sizes: the table in docs/operations.md.
- *
- *   node e2e/faults/models/needs.ts [MEGABYTES …]
+ * Measures the hub compiler's peak memory for text models of several sizes, for the table in docs/operations.md.
+ * Usage: node e2e/faults/models/needs.ts [MEGABYTES …]
  */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -21,7 +20,7 @@ const configuration = JSON.stringify({
 const folder = mkdtempSync(join(tmpdir(), 'tributary-needs-'))
 const compiler = startModelCompiler({ folder })
 
-/** The most that its process held. */
+/** Measures the compiler process's peak memory while `work` runs. */
 async function peakOf<T>(work: Promise<T>): Promise<{ result: T; mebibytes: number }> {
   let peak = 0
   const watch = setInterval(() => (peak = Math.max(peak, memoryOfChildren())), 10)

@@ -1,6 +1,4 @@
-/*
- * How often the product's own containers were started, so that nobody's restart goes unseen.
- */
+/* Counts container starts of the hub and the agents, to detect restarts. */
 import { row, type Row } from '#bench/rows.ts'
 import type { Cluster } from '#e2e/cluster/cluster.ts'
 import { listObjects, NAMESPACE } from '#e2e/product/install.ts'
@@ -10,7 +8,7 @@ interface Pod {
   status?: { containerStatuses?: { restartCount: number }[] }
 }
 
-/** Starts of each pod's containers, by its UID. */
+/** Number of container starts by pod UID. */
 type Starts = ReadonlyMap<string, number>
 
 const PROGRAMS = { 'the hub': ['hub'], 'the agents': ['agent', 'agent-fetcher'] }
@@ -29,7 +27,7 @@ export async function startsOf(
   )
 }
 
-/** A row for the hub and one for the agents. A pod in another's place has started, too. */
+/** Returns a restart-count row for the hub and one for the agents. A replacement pod counts as a restart. */
 export async function restartsSince(cluster: Cluster, before: Starts): Promise<Row[]> {
   return Promise.all(
     Object.entries(PROGRAMS).map(async ([name, components]) => {

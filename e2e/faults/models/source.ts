@@ -1,6 +1,6 @@
 /*
- * Where the cluster's models come from: small files are ConfigMaps, large ones lie with an https server on the cloud node, which
- * the hub trusts by the chart's `authorities`.
+ * Hosts the test models: small files in ConfigMaps, large ones on an HTTPS server on the cloud node. The hub trusts
+ * that server through the chart's `authorities` value.
  */
 import { spawnSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
@@ -14,7 +14,7 @@ import { imageReference } from '#e2e/images/build.ts'
 import { CHART, cloudNode, installRelease, NAMESPACE, namespaceManifest } from '#e2e/product/install.ts'
 import { imagesUp, step } from '#e2e/product/up.ts'
 
-/** As the EdgeModel has it. */
+/** An EdgeModel's `spec.source`. */
 export interface Source {
   readonly storageUri: string
   readonly digest: string
@@ -22,12 +22,12 @@ export interface Source {
 
 const SERVER = 'model-server'
 const PORT = 9443
-/** Of the cloud node, and of the server's pod. */
+/** The same path on the cloud node and in the server's pod. */
 const FOLDER = '/srv/model-server'
-/** What fits into a ConfigMap with some room. */
+/** Safely below the ConfigMap size limit. */
 const SMALL_BYTES = 1_000_000
 
-/** Tributary, and the server that its hub trusts. */
+/** Installs the model server, and Tributary with the server's CA. */
 export async function installWithServer(cluster: Cluster, progress: Progress): Promise<void> {
   await imagesUp(cluster, progress)
   await step(progress, 'https server for models', async () => startServer(cluster))
@@ -80,7 +80,7 @@ function serverPod(cluster: Cluster): object {
   }
 }
 
-/** Makes the model file `name` of files.ts, and calls `use` while it is there. */
+/** Generates and hosts the model `name` from files.ts for the duration of `use`. */
 export async function withModelFile<T>(
   cluster: Cluster,
   { namespace, name }: { namespace: string; name: string },
@@ -88,7 +88,7 @@ export async function withModelFile<T>(
 ): Promise<T> {
   const folder = await mkdtemp(join(tmpdir(), 'tributary-model-'))
   try {
-    // In a process of its own: some take gigabytes to make.
+    // Use a child process, because generating some models takes gigabytes of memory.
     spawnSync(process.execPath, [join(import.meta.dirname, 'files.ts'), folder, name], { stdio: 'inherit' })
     const path = join(folder, `${name}.onnx`)
     const bytes = await readFile(path)
@@ -109,7 +109,7 @@ export async function withModelFile<T>(
   }
 }
 
-/** Server-side: a client-side apply would copy a model into an annotation, which is limited. */
+/** Uses server-side apply: client-side apply would copy the model into a size-limited annotation. */
 async function apply(cluster: Cluster, object: object): Promise<void> {
   await cluster.kubectl(['apply', '--server-side', '--filename=-'], { input: JSON.stringify(object) })
 }

@@ -1,6 +1,6 @@
 /*
- * A hub with the real compiler and a campaign whose rounds go on, to which models are applied one after the other, each with a
- * campaign over it. This process is the hub: when a model takes it down, nothing of this ends.
+ * Applies models one at a time, each with its own campaign, to a hub with the real compiler while a background campaign
+ * runs. The hub runs in this process, so a model that crashes it fails the test.
  */
 import { createReadStream } from 'node:fs'
 import { join } from 'node:path'
@@ -23,13 +23,13 @@ import { modelPlan, Story, until } from '#operator/hub/testing/story.ts'
 export interface Verdict {
   readonly name: string
   readonly outcome: 'refused' | 'trains'
-  /** Why it was refused. */
+  /** The rejection message. */
   readonly message: string
-  /** Of the campaign that went on meanwhile. */
+  /** Rounds that the background campaign completed meanwhile. */
   readonly rounds: number
 }
 
-/** @param folder holds `<name>.onnx` for each name, and `model.onnx` for the campaign that goes on */
+/** @param folder contains `<name>.onnx` for each name, and `model.onnx` for the background campaign */
 export async function tryModels(
   folder: string,
   names: readonly string[],
@@ -97,7 +97,7 @@ const NODES = ['a', 'b']
 
 class GoingCampaign {
   readonly #story: Story
-  /** The hub shows out pods of a campaign that it does not know: they come with the first round. */
+  /** Pods connect in the first round, because the hub disconnects pods of an unknown campaign. */
   readonly #pods = new Map<string, TestParticipant>()
   rounds = 0
 
@@ -105,11 +105,11 @@ class GoingCampaign {
     this.#story = story
   }
 
-  /** Round after round, at least one, until this has ended. */
+  /** Runs rounds, at least one, until `end` settles. */
   async until<T>(end: Promise<T>): Promise<T> {
     const ended = new AbortController()
     const outcome = end.finally(() => ended.abort())
-    // Awaited after the round; a failure before that is not lost.
+    // Avoid an unhandled rejection; the promise is returned after the current round.
     outcome.catch(() => undefined)
     do await this.round()
     while (!ended.signal.aborted)
@@ -128,7 +128,7 @@ class GoingCampaign {
       const bytes = Buffer.alloc(parameters?.size ?? 0)
       const update = await this.#story.updateOf(pod, node, bytes)
       const { status, body } = await patch(this.#story.endpoint, update, { token: podToken(node) })
-      if (status !== 201) throw new Error(`${CAMPAIGN}: the hub answered ${status}: ${body.toString()}`)
+      if (status !== 201) throw new Error(`${CAMPAIGN}: hub returned ${status}: ${body.toString()}`)
     }
     for (const pod of this.#pods.values()) await this.#story.evaluate(pod, 10, { loss: 1 })
     await this.#story.phase(RoundState_Phase.DONE)

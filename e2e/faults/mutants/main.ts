@@ -1,10 +1,8 @@
 /*
- * Is the suite of fault plans strict enough? It must kill every wrong reconciler of mutants.ts, and leave the right one
- * alone under the very same plans.
- *
- *   node e2e/faults/mutants/main.ts [--out FILE] [--only TEXT] [--plans N]
- *     --only TEXT    mutants whose name contains TEXT
- *     --plans N      at most N plans for each (12)
+ * Mutation test of the reconciler fault plans: they must kill every mutant in mutants.ts and pass on the real operator.
+ * Usage: node e2e/faults/mutants/main.ts [--out FILE] [--only TEXT] [--plans N]
+ * --only TEXT: run only mutants whose name contains TEXT
+ * --plans N: run at most N plans per mutant (default 12)
  */
 import { execFile } from 'node:child_process'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
@@ -26,7 +24,7 @@ const { values } = parseArgs({
   },
 })
 
-/** For trials: long enough for a busy machine, short enough for mutants that never get anywhere. */
+/** Long enough for a busy machine, short enough for mutants that hang. */
 const TRIAL = { patienceMs: 20_000, requestTimeoutMs: 2_500 }
 const TRIAL_TIMEOUT_MS = 900_000
 

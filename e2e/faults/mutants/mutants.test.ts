@@ -4,13 +4,13 @@ import { SCENARIOS } from '../reconcilers/scenarios.ts'
 import { mutated, sourceOf } from './mutate.ts'
 import { MUTANTS } from './mutants.ts'
 
-describe('the mutants', () => {
-  it('are at least fifteen, each with a name of its own', () => {
+describe('operator mutants', () => {
+  it('include at least 15 mutants with unique names', () => {
     expect(new Set(MUTANTS.map(({ name }) => name)).size).toBe(MUTANTS.length)
     expect(MUTANTS.length).toBeGreaterThanOrEqual(15)
   })
 
-  it.each(MUTANTS)('$name: changes the source as it is now into what still loads', ({ edits, scenario }) => {
+  it.each(MUTANTS)('mutant $name applies to the current source and still parses', ({ edits, scenario }) => {
     for (const [file, own] of Object.entries(Object.groupBy(edits, (edit) => edit.file))) {
       const source = sourceOf(file)
       const changed = mutated(source, own ?? [])
@@ -20,9 +20,9 @@ describe('the mutants', () => {
     expect(SCENARIOS.map(({ name }) => name)).toContain(scenario)
   })
 
-  it('are refused when the words that they change are not there, or not once', () => {
-    expect(() => mutated('a', [{ file: 'x.ts', from: 'b', to: 'c' }])).toThrow('"b" is there 0 times')
-    expect(() => mutated('b b', [{ file: 'x.ts', from: 'b', to: 'c' }])).toThrow('"b" is there 2 times')
+  it('are rejected unless the text to replace occurs exactly once', () => {
+    expect(() => mutated('a', [{ file: 'x.ts', from: 'b', to: 'c' }])).toThrow('"b" occurs 0 times')
+    expect(() => mutated('b b', [{ file: 'x.ts', from: 'b', to: 'c' }])).toThrow('"b" occurs 2 times')
     expect(mutated('a b', [{ file: 'x.ts', from: 'b', to: '$&c' }])).toBe('a $&c')
   })
 })

@@ -1,7 +1,7 @@
-// Wrong reconcilers, each wrong in one way that people get wrong. Data only: which words of which file are other words.
+// Operator mutants, each with one common reconciler bug, defined as text replacements in source files.
 
 export interface Edit {
-  /** From the repository's root. */
+  /** Relative to the repository root. */
   file: string
   from: string
   to: string
@@ -10,9 +10,9 @@ export interface Edit {
 export interface Mutant {
   name: string
   edits: readonly Edit[]
-  /** Scenario in which it is looked for. */
+  /** The scenario expected to expose the bug. */
   scenario: string
-  /** Plans of that scenario whose line contains one of these; none: it must fall without a fault. */
+  /** Runs the plans whose description contains one of these strings. If empty, the mutant must fail without a fault. */
   plans: readonly string[]
 }
 

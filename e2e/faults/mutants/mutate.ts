@@ -1,5 +1,5 @@
-// Loads this repository's modules with a few words changed, without touching a file: what a wrong reconciler would look
-// like to everything that imports it. A change whose words are not there is an error, not a reconciler that is right.
+// Applies a mutant's edits to modules as they load, without changing files on disk. An edit that does not match throws,
+// so a stale mutant cannot silently run the correct code.
 import { readFileSync } from 'node:fs'
 import { registerHooks } from 'node:module'
 import { join } from 'node:path'
@@ -8,7 +8,7 @@ import type { Edit, Mutant } from './mutants.ts'
 
 const ROOT = join(import.meta.dirname, '../../..')
 
-/** From now on; modules that were loaded before stay as they were. */
+/** Affects only modules that are loaded after this call. */
 export function loadMutated({ edits }: Mutant): void {
   const byUrl = new Map(Object.entries(Object.groupBy(edits, ({ file }) => urlOf(file))))
   registerHooks({
@@ -21,11 +21,11 @@ export function loadMutated({ edits }: Mutant): void {
   })
 }
 
-/** The text of a module with the edits made. */
+/** Returns `source` with the edits applied. */
 export function mutated(source: string, edits: readonly Edit[]): string {
   return edits.reduce((text, { file, from, to }) => {
     const found = text.split(from).length - 1
-    if (found !== 1) throw new Error(`${file}: "${from}" is there ${found} times, a mutant needs it once`)
+    if (found !== 1) throw new Error(`${file}: "${from}" occurs ${found} times, expected exactly once`)
     return text.replace(from, () => to)
   }, source)
 }

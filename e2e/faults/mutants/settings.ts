@@ -1,23 +1,23 @@
-// What passes between the program that tries mutants and the process of each trial.
+// Types exchanged between the mutation test runner and its trial processes.
 
 export interface TrialSettings {
-  /** Name of the mutant; empty for the operator as it is. */
+  /** The mutant's name. An unknown name selects the unmodified operator. */
   mutant: string
   kubeconfig: string
-  /** File with the golden runs of the operator as it is. */
+  /** Path of the file with the unmodified operator's golden runs. */
   golden: string
-  /** Tells this trial's namespaces from those of others. */
+  /** Distinguishes this trial's namespaces from those of other trials. */
   prefix: string
-  /** Plans at most. */
+  /** Maximum number of plans to run. */
   plans: number
   patienceMs: number
   requestTimeoutMs: number
 }
 
 export interface Outcome {
-  /** How many plans were run. */
+  /** Number of plans that were run. */
   plans: number
-  /** The plan that did not end well; absent when the mutant lives. */
+  /** The plan that failed; absent if the mutant survived. */
   killedBy?: string
   how?: string
 }

@@ -1,6 +1,6 @@
 /*
- * `make faults T=e2e/faults/older-agents`: agents of the released images with today's operator and hub. A new version reaches them in steps,
- * then all by a pin, and an older one by another pin.
+ * `make faults T=e2e/faults/older-agents`: runs released agents with the current operator and hub. Rolls a new version
+ * out in steps, pins it on all nodes, then pins the older version.
  */
 import { row } from '#bench/rows.ts'
 import type { Cluster } from '#e2e/cluster/cluster.ts'
@@ -17,7 +17,7 @@ import { installReleased } from '../upgrade/released.ts'
 const MINUTE = 60_000
 const REF = { namespace: 'older-agents', name: EXAMPLE }
 const PIXELS = 784
-/** Half of the nodes, one after the other; the rest waits for a pin. */
+/** Rolls out to one node, then to half of the nodes. The rest wait for a pin. */
 const STEPS = [
   { nodes: 1, minReadySeconds: 5 },
   { nodes: '50%', minReadySeconds: 5 },
@@ -82,7 +82,7 @@ async function reason(cluster: Cluster, wanted: string, version = 'v2'): Promise
   )
 }
 
-/** Nodes whose agent answers with this version. */
+/** Counts the nodes whose agent serves this version. */
 async function answering(cluster: Cluster, version: number): Promise<number> {
   const sample = [Array.from({ length: PIXELS }, () => 0)]
   const answers = await Promise.all(

@@ -1,6 +1,6 @@
 /*
- * `make faults T=e2e/faults/outages`: a campaign in zones loses a part of its tree for a while, on a cluster of its own: a whole zone's way
- * to the cloud for all of a round, and the node of an edge controller in the middle of one. The stories of `make test`, with their figures.
+ * `make faults T=e2e/faults/outages`: partitions a zone from the cloud for a whole round, then removes an edge
+ * controller's node mid-round. Runs the same scenarios as `make test` on a dedicated cluster and records the numbers.
  */
 import { row, type Row } from '#bench/rows.ts'
 import { defaultTopology } from '#e2e/cluster/topology.ts'
@@ -14,7 +14,7 @@ import {
 import { step } from '#e2e/product/up.ts'
 import { onCluster } from '../on-cluster.ts'
 
-/** Nodes of a zone, and of both. */
+/** Number of nodes per zone, and in total. */
 const ZONE = 2
 const ALL = 4
 

@@ -1,5 +1,5 @@
-// Makes the one thing go wrong that a plan names. Everything is named by the tracker as it happens; the fault strikes
-// when the plan's target comes by.
+// Injects a plan's single fault. The tracker assigns a key to each request, event and call, and the fault fires when
+// that key matches the plan's target.
 import type { FaultProxy } from '#operator/kube/testing/fault-proxy.ts'
 import type { EventFate, Fault, ProxiedRequest } from '#operator/kube/testing/fault-rules.ts'
 import { isWatch } from '#operator/kube/testing/fault-rules.ts'
@@ -9,17 +9,17 @@ import type { Plan } from './plan.ts'
 import { parsePath } from './tracker.ts'
 import type { Tracker } from './tracker.ts'
 
-/** Long enough that what happens meanwhile is missed, short enough for many plans. */
+/** Long enough for the watch to miss events, short enough to run many plans. */
 const LOST_FOR_MS = 120
 const DELAY_MS = 1_000
-/** Changes by which an older list is behind. */
+/** How many changes a stale list lags behind. */
 const LIST_BEHIND = 3
 
 export interface Armed {
   readonly hit: boolean
-  /** An event is held back: what the operator does about it is still to come. */
+  /** True while an event is being delayed, so the operator has not reacted to it yet. */
   readonly isHolding: boolean
-  /** What becomes of a call to the hub. */
+  /** Decides the outcome of a call to the hub. */
   call: (method: string, detail: string) => HubFate
 }
 
@@ -46,7 +46,7 @@ export function arm(plan: Plan | undefined, parts: Parts): Armed {
       fate: (event) => (strikes('event', tracker.event(event)) ? fateOf(plan, holding) : 'pass'),
     },
   })
-  // One rule for each fault that the plan has; the request is named once, before any of them is asked.
+  // This rule never matches. It assigns each request its key exactly once, before the fault rule is evaluated.
   let named = ''
   proxy.add({
     match: {
@@ -88,7 +88,7 @@ export function arm(plan: Plan | undefined, parts: Parts): Armed {
   }
 }
 
-/** A fault that is only known when it strikes. */
+/** A proxy for a fault whose details are only known when it fires. */
 function lazily(fault: () => Fault | undefined): Fault {
   return new Proxy(
     { kind: 'reset' },
@@ -98,7 +98,7 @@ function lazily(fault: () => Fault | undefined): Fault {
   )
 }
 
-/** Knows until when an event is held back. */
+/** Tracks until when an event is delayed. */
 class Holding {
   #until = 0
 
@@ -162,7 +162,7 @@ function olderRead(
   return body ? { kind: 'answer', body } : { kind: 'status', status: 404, reason: 'NotFound' }
 }
 
-/** The next list of the resource is the one of some changes ago; the watch after it tells what followed. */
+/** Serves a stale response to the next list request. The watch that follows replays the later changes. */
 function showOlderList(resource: string, proxy: FaultProxy, history: History): void {
   const body = history.olderList(resource, LIST_BEHIND)
   if (!body) return

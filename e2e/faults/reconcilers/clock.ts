@@ -1,5 +1,5 @@
-// A clock on which every delay passes faster, so that back-offs and regular looks of seconds cost milliseconds. The
-// time of day stays true: it is compared with what the API server wrote.
+// A clock with sped-up timers, so that backoffs and polling intervals take milliseconds. Wall-clock time stays real,
+// because it is compared with the API server's timestamps.
 import { createClock } from '#operator/kube/clock.ts'
 import type { Clock } from '#operator/kube/clock.ts'
 

@@ -1,5 +1,4 @@
-// What the API server told the operator of one plan, version by version, so that an older view can be told again: the
-// lists, each followed by what its watch reported.
+// Records every list response and watch event that the operator receives, so that stale views can be replayed.
 import type { KubeObject } from '#operator/kube/types.ts'
 
 interface View {
@@ -37,7 +36,7 @@ export class History {
     views.push({ ...last, resourceVersion, items })
   }
 
-  /** The list as it was this many changes ago, or the oldest known; undefined before the first. */
+  /** Returns the list as of `changes` changes ago, or the oldest known. Undefined before the first list. */
   olderList(resource: string, changes: number): Buffer | undefined {
     const views = this.#viewsOf(resource)
     const view = views[Math.max(0, views.length - 1 - changes)]
@@ -46,7 +45,7 @@ export class History {
     return Buffer.from(JSON.stringify({ ...head, metadata: { resourceVersion }, items: [...items.values()] }))
   }
 
-  /** An object as it was this many of its own changes ago, or the oldest known. */
+  /** Returns the object as of `changes` versions ago, or its oldest known version. */
   olderObject(resource: string, name: string, changes: number): Buffer | undefined {
     const versions: KubeObject[] = []
     for (const view of this.#viewsOf(resource)) {

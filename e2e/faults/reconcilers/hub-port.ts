@@ -1,5 +1,5 @@
-// One operator's connection to the scripted hub, which outlives operators. Calls can go wrong; after the operator's
-// death nothing gets through any more.
+// One operator instance's connection to the scripted hub, with fault injection. The hub outlives operator instances;
+// once an instance has crashed, all of its calls fail.
 import type {
   CampaignIdentity,
   CampaignPlan,
@@ -18,13 +18,13 @@ export type HubFate = 'pass' | 'refuse' | 'loseAnswer' | 'crashBefore' | 'crashA
 
 export interface HubPortOptions {
   hub: ScriptedHub
-  /** Decides what becomes of a call. */
+  /** Decides the outcome of a call. */
   fate: (method: string, detail: string) => HubFate
-  /** The operator dies. */
+  /** Crashes the operator. */
   crash: () => void
-  /** Told of each plan before the hub takes it, and whether it has a round in it. */
+  /** Called before the hub receives a plan. `opens` is true if the plan contains a round. */
   planned: (uid: string, opens: boolean) => void
-  /** Told what the hub holds of a campaign after it took a plan. */
+  /** Called with the campaign's state after the hub has applied a plan. */
   took: (state: CampaignState) => void
 }
 
@@ -107,7 +107,7 @@ export class HubPort implements HubClient {
     this.#dead = true
   }
 
-  /** Such a plan only updates the hub's record of the campaign. */
+  /** Applies a plan that only updates the hub's record of the campaign. */
   #record(plan: CampaignPlan): Promise<void> {
     return this.#call('applyCampaign', 'record', () => {
       this.#options.planned(plan.uid, false)
@@ -128,5 +128,5 @@ export class HubPort implements HubClient {
 }
 
 function unavailable(): Error {
-  return new Error('UNAVAILABLE: by the fault plan')
+  return new Error('UNAVAILABLE: injected fault')
 }

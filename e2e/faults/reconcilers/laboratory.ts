@@ -1,5 +1,5 @@
-// One API server for many plans at once: each plan runs in a namespace of its own on a lane, whose nodes nobody else
-// sees. What a plan leaves behind stays in etcd and disturbs nobody.
+// Shares one API server between concurrent plans. Each plan gets its own namespace and runs on a lane: a set of nodes
+// that no other running plan sees. Leftover objects stay in etcd and are harmless.
 import { KubeConfig } from '@kubernetes/client-node'
 import { Registry } from 'prom-client'
 import { installKinds, kubectlOf } from '#crds/testing/cluster.ts'
@@ -17,19 +17,19 @@ export interface Lane {
 }
 
 export interface Laboratory {
-  /** The API server's own address and credentials, for proxies. */
+  /** The API server's real address and credentials, for the proxies. */
   kubeConfig: KubeConfig
-  /** Straight to the API server, for the test's own part. */
+  /** A client that bypasses the fault proxy, for the test's own requests. */
   direct: KubeClient
   lanes: readonly Lane[]
-  /** A new namespace in which pods can be created. */
+  /** Creates a namespace with the default ServiceAccount that pods need. */
   namespace(): Promise<string>
   stop(): Promise<void>
 }
 
 export const LANE_LABEL = 'faults.tributary.dev/lane'
 
-/** Of each node of a lane. */
+/** The zone of each node in a lane. */
 const ZONES = ['east', 'east', 'west']
 
 const serviceAccounts = resourceType<KubeObject>({
@@ -39,7 +39,7 @@ const serviceAccounts = resourceType<KubeObject>({
   namespaced: true,
 })
 
-/** With an API server of its own. */
+/** Starts a new API server and creates the lanes on it. */
 export async function openLaboratory(lanes: number): Promise<Laboratory & { kubeconfig: string }> {
   const server = await startApiServer()
   await installKinds(kubectlOf(server))
@@ -51,7 +51,7 @@ export async function openLaboratory(lanes: number): Promise<Laboratory & { kube
   return { ...laboratory, kubeconfig: server.kubeconfig, stop }
 }
 
-/** Lanes on an API server that is there already; the prefix tells them from those of others. */
+/** Creates lanes on an existing API server. `prefix` keeps their names unique. */
 export async function joinLaboratory(
   kubeconfig: string,
   { lanes, prefix }: { lanes: number; prefix: string },

@@ -1,15 +1,14 @@
 /*
- * Breaks one thing at a time between the operator and the API server (and the hub), for everything that a golden run of
- * each scenario did. A plan is good if it ends with the objects, the hub's data and the numbers of objects made that the
- * golden run had, if no write follows, and if writes kept their order all along.
- *
- *   node e2e/faults/reconcilers/main.ts [--out FILE]
- *     --family NAME  only plans of crash, apiError, watch, staleRead or hub
- *     --plans N      only N of them, evenly from every family (all unless told)
- *     --seed N       which (1)
- *     --lanes N      so many at a time (4)
- *     --only TEXT    those whose line contains TEXT, such as one that failed
- *     --list         only prints them
+ * Injects one fault at a time into each interaction of the operator with the API server or the hub, as recorded in a
+ * fault-free (golden) run of each scenario. A plan passes if objects, hub data and object counts match the golden run,
+ * writes then stop, and no ordering invariant was violated.
+ * Usage: node e2e/faults/reconcilers/main.ts [--out FILE]
+ * --family NAME: only crash, apiError, watch, staleRead or hub plans
+ * --plans N: sample N plans evenly across families (default: all)
+ * --seed N: sampling seed (default 1)
+ * --lanes N: number of concurrent plans (default 4)
+ * --only TEXT: only plans whose description contains TEXT
+ * --list: print the plans without running them
  */
 import { parseArgs } from 'node:util'
 import { report, row } from '#bench/rows.ts'
@@ -33,7 +32,7 @@ const { values } = parseArgs({
   },
 })
 
-/** Wide: on a machine that does other things, too, a slow answer is not a wrong one. */
+/** Generous, so that a slow response on a busy machine is not reported as a failure. */
 const PATIENCE = { patienceMs: 60_000, requestTimeoutMs: 2_500 }
 
 const laboratory = await openLaboratory(Number(values.lanes))
@@ -42,8 +41,8 @@ try {
 } finally {
   await laboratory.stop()
 }
-// Node.js frees what is left of thousands of cut connections when it ends by itself, and was seen to wait there for ever, in
-// node::Environment::CleanupHandles; an explicit exit frees nothing. It may go when a whole run ends without it.
+// On a natural exit, Node.js was seen to hang in node::Environment::CleanupHandles while freeing thousands of reset
+// connections. An explicit exit skips that. Remove it once a full run terminates without it.
 process.exit()
 
 async function campaign(): Promise<void> {
@@ -68,7 +67,7 @@ async function campaign(): Promise<void> {
       if (failure !== undefined) process.stdout.write(`FAILED ${inWords(plan)} (${ms} ms): ${failure}\n`)
       else if (!hit) process.stdout.write(`missed ${inWords(plan)}\n`)
       if (done % 50 === 0) process.stdout.write(`${done} of ${plans.length}\n`)
-      return 'go on'
+      return 'continue'
     },
   })
   const minutes = (performance.now() - startedAt) / 60_000
@@ -79,7 +78,7 @@ function chosen(all: readonly Plan[]): Plan[] {
   const text = values.only
   const { family } = values
   if (family !== undefined && !all.some((plan) => familyOf(plan) === family))
-    throw new Error(`--family ${family}: there are crash, apiError, watch, staleRead and hub`)
+    throw new Error(`--family ${family}: expected crash, apiError, watch, staleRead or hub`)
   const named = all.filter(
     (plan) =>
       (text === undefined || inWords(plan).includes(text)) &&

@@ -1,5 +1,5 @@
-// What differs from run to run and says nothing: names of the namespace and the lane, UIDs, times, and the hash in a
-// training pod's name. After masking, two runs of one scenario can be compared as text.
+// Masks values that differ between runs (namespace, lane, UIDs, timestamps, pod name hashes), so that two runs of a
+// scenario can be compared as text.
 
 export interface Mask {
   namespace: string

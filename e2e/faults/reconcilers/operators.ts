@@ -1,6 +1,6 @@
-// The operator under test, one life after another. A death is what SIGKILL is to everything around the process: its
-// connections break, and nothing that it still does reaches the API server or the hub. The next life starts with
-// empty caches and no memory.
+// Runs the operator under test in-process and restarts it after simulated crashes. A crash acts like SIGKILL:
+// connections break, and nothing more from that instance reaches the API server or the hub. The next instance starts
+// with empty caches.
 import type { KubeConfig } from '@kubernetes/client-node'
 import type { Clock } from '#operator/kube/clock.ts'
 import { createKubeClient } from '#operator/kube/client.ts'
@@ -12,24 +12,24 @@ import type { OperatorOptions } from '#operator/run-operator.ts'
 import type { HubPort } from './hub-port.ts'
 
 export interface OperatorsOptions {
-  /** Leads through the fault proxy. */
+  /** Points at the fault proxy. */
   kubeConfig: KubeConfig
   port: () => HubPort
-  /** Breaks every open connection of the operator. */
+  /** Resets all of the operator's open connections. */
   cut: () => void
   clock: Clock
   namespace: string
-  /** For one request to the API server. */
+  /** Timeout of one request to the API server. */
   requestTimeoutMs: number
 }
 
 interface Life {
   kill: () => void
-  /** Resolves when nothing of it runs any more. */
+  /** Resolves once the instance has fully stopped. */
   over: () => Promise<void>
 }
 
-/** A container is not back at once; this leaves what the dead one sent the time to arrive. */
+/** Simulates a container's restart delay, which lets the crashed instance's in-flight requests arrive. */
 const RESTART_AFTER_MS = 30
 
 export class Operators {
@@ -37,7 +37,7 @@ export class Operators {
   readonly #lives: Life[] = []
   #restart: NodeJS.Timeout | undefined
   #stopped = false
-  /** What operators logged as errors, newest last. */
+  /** Recent errors logged by the operator, newest last. */
   readonly troubles: string[] = []
 
   constructor(options: OperatorsOptions) {
@@ -48,9 +48,9 @@ export class Operators {
     this.#lives.push(this.#live())
   }
 
-  /** The operator dies now and is started again. */
+  /** Crashes the operator and schedules a restart. */
   crash(): void {
-    // A last request may meet its fault when the plan is over: nobody would end another life.
+    // A late request may trigger its fault after the plan has finished. An instance started then would leak.
     if (this.#stopped) return
     this.#lives.at(-1)?.kill()
     this.#options.cut()
@@ -87,9 +87,9 @@ export class Operators {
     }
     const watches = startCaches(options)
     const leading = lead(options, watches.caches, leadership)
-    // One that dies before its caches are filled never leads.
+    // An instance that crashes before its caches sync never becomes leader.
     const led = leading.catch((error: unknown) => {
-      if (!ended.signal.aborted) this.#note({ err: error }, 'the operator did not start')
+      if (!ended.signal.aborted) this.#note({ err: error }, 'operator failed to start')
       return undefined
     })
     let stopped: Promise<void> = Promise.resolve()

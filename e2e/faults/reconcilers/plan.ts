@@ -1,11 +1,11 @@
-// The plans: one fault each, aimed at one thing that the golden trace of a scenario did. Pure.
+// Generates fault plans. Each injects one fault into one operation from a scenario's golden trace.
 
 export const WRITE_FAULTS = ['dropResponse', '409', '429', '500', 'reset', 'hang'] as const
 export const EVENT_FAULTS = ['drop', 'twice', 'delay'] as const
 export const READ_FAULTS = ['older', 'oldest', 'absent'] as const
 export const CALL_FAULTS = ['refuse', 'loseAnswer'] as const
 export const CRASHES = ['crashBefore', 'crashAfter'] as const
-/** The operator dies after a write, and its successor is first shown an older list of this. */
+/** Resources for which the operator gets a stale list when it restarts after a crash. */
 export const STALE_LISTS = ['federatedrounds', 'edgemodels', 'pods'] as const
 
 export type Family = 'crash' | 'apiError' | 'watch' | 'staleRead' | 'hub'
@@ -28,11 +28,11 @@ export interface Trace {
 
 export const EMPTY_TRACE: Trace = { writes: [], reads: [], events: [], calls: [] }
 
-/** Calls that change what the hub holds; a crash around the others is one between two writes. */
+/** Calls that change the hub's state. A crash around any other call is equivalent to a crash between two writes. */
 const CHANGING = /^(apply|delete|orphan|publish)/
 /**
- * Each pass calls the hub; these of many calls of a name are at different stages of what is going on. So close together that there is
- * one in each stage, however many passes a run happens to make.
+ * Every reconcile calls the hub, so only these occurrences of each call are targeted. They are dense enough to hit
+ * every stage of a scenario, however many reconciles a run performs.
  */
 const CALLS = [1, 2, 3, 4, 6, 8, 12, 16, 24, 32]
 
@@ -75,7 +75,7 @@ export function inWords(plan: Plan): string {
   return `${plan.scenario}: ${plan.fault} at ${plan.target}${stale}`
 }
 
-/** What both runs did, in the first one's order: only that can be aimed at. */
+/** Returns the operations that occur in both traces, in the order of `a`. Only these can be targeted reliably. */
 export function common(a: Trace, b: Trace): Trace {
   const both = (x: string[], y: string[]): string[] => {
     const other = new Set(y)
@@ -89,7 +89,7 @@ export function common(a: Trace, b: Trace): Trace {
   }
 }
 
-/** At most so many, evenly from every family and in a random order that the seed gives. */
+/** Samples up to `count` plans evenly across families, in a seeded random order. */
 export function selection(plans: readonly Plan[], count: number, seed: number): Plan[] {
   const shuffled = shuffle(plans, seed)
   const byFamily = new Map<Family, Plan[]>()
@@ -113,7 +113,7 @@ export function shuffle<T>(items: readonly T[], seed: number): T[] {
   return result
 }
 
-/** mulberry32: the same seed gives the same numbers everywhere. */
+/** The mulberry32 PRNG, which is deterministic across platforms. */
 function generator(seed: number): () => number {
   let state = seed >>> 0
   return () => {

@@ -1,5 +1,5 @@
-// A short selection of the plans, the same every time: enough to notice when a reconciler stops surviving faults. All of
-// them: make faults T=e2e/faults/reconcilers.
+// Runs a small, fixed sample of the fault plans to catch regressions. To run them all: make faults
+// T=e2e/faults/reconcilers.
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { openLaboratory } from './laboratory.ts'
 import type { Laboratory } from './laboratory.ts'
@@ -18,11 +18,11 @@ afterAll(async () => {
   await laboratory.stop()
 })
 
-it('end as without a fault, whatever fails', { timeout: 300_000 }, async () => {
+it('reconcilers reach the fault-free end state under each sampled fault', { timeout: 300_000 }, async () => {
   const golden = await learn(laboratory, ['campaign', 'replaced', 'zones', 'model', 'profile'], PATIENCE)
   const plans = selection(allPlans(golden), 40, 5)
   expect(new Set(plans.map(familyOf))).toEqual(new Set(['crash', 'apiError', 'watch', 'staleRead', 'hub']))
-  const verdicts = await runPlans(plans, { laboratory, golden, ...PATIENCE, onVerdict: () => 'go on' })
+  const verdicts = await runPlans(plans, { laboratory, golden, ...PATIENCE, onVerdict: () => 'continue' })
   const failures = verdicts.flatMap(({ plan, failure }) =>
     failure === undefined ? [] : [`${inWords(plan)}: ${failure}`],
   )

@@ -1,4 +1,4 @@
-// Learns the golden runs and runs plans, several at a time, each on a lane of its own.
+// Records golden runs and executes fault plans concurrently, one per lane.
 import type { Laboratory, Lane } from './laboratory.ts'
 import { common, inWords, plansFor } from './plan.ts'
 import type { Plan, Trace } from './plan.ts'
@@ -15,9 +15,9 @@ export interface Golden {
 
 export interface Verdict {
   plan: Plan
-  /** Whether the plan's target came by; when not, nothing was shown. */
+  /** Whether the fault fired. If not, the plan proved nothing. */
   hit: boolean
-  /** Absent when the run came to the golden end. */
+  /** Absent if the run reached the golden end state. */
   failure?: string
   ms: number
 }
@@ -27,7 +27,7 @@ export interface Patience {
   requestTimeoutMs: number
 }
 
-/** Two runs without a fault: what both did can be aimed at, and both must come to the same end. */
+/** Runs each scenario twice without faults. Both runs must end in the same state; shared operations become targets. */
 export async function learn(
   laboratory: Laboratory,
   scenarios: readonly string[],
@@ -40,7 +40,7 @@ export async function learn(
   })
 }
 
-/** A run without a fault; with golden states it is held against them. */
+/** Runs a scenario without faults, and compares it with the golden states if they are given. */
 export async function rehearse(options: StageOptions, scenario: string): Promise<Golden> {
   const stage = await Stage.open(options)
   try {
@@ -48,7 +48,9 @@ export async function rehearse(options: StageOptions, scenario: string): Promise
     if (stage.safety.violations.size > 0) throw new Error([...stage.safety.violations].join('; '))
     return { scenario, states: stage.states, trace: stage.trace }
   } catch (error) {
-    throw new Error(`${scenario}, without any fault: ${explained(error, stage)}`, { cause: error })
+    throw new Error(`${scenario} failed without an injected fault: ${explained(error, stage)}`, {
+      cause: error,
+    })
   } finally {
     await stage.close()
   }
@@ -61,8 +63,8 @@ export function allPlans(golden: readonly Golden[]): Plan[] {
 export interface RunOptions extends Patience {
   laboratory: Laboratory
   golden: readonly Golden[]
-  /** Told of each verdict; the run ends early when it says so. */
-  onVerdict: (verdict: Verdict) => 'go on' | 'stop'
+  /** Called with each verdict. Returning 'stop' skips the remaining plans. */
+  onVerdict: (verdict: Verdict) => 'continue' | 'stop'
 }
 
 export async function runPlans(plans: readonly Plan[], options: RunOptions): Promise<Verdict[]> {
@@ -76,7 +78,7 @@ export async function runPlans(plans: readonly Plan[], options: RunOptions): Pro
   return verdicts.flat()
 }
 
-/** A target that did not come by, for timing, is given another chance. */
+/** Retries once if the fault did not fire, because timing decides whether some operations occur. */
 async function runPlan(plan: Plan, lane: Lane, options: RunOptions): Promise<Verdict> {
   const first = await attempt(plan, lane, options)
   return first.hit || first.failure !== undefined ? first : attempt(plan, lane, options)
@@ -85,7 +87,7 @@ async function runPlan(plan: Plan, lane: Lane, options: RunOptions): Promise<Ver
 async function attempt(plan: Plan, lane: Lane, options: RunOptions): Promise<Verdict> {
   const { laboratory, golden, patienceMs, requestTimeoutMs } = options
   const states = golden.find(({ scenario }) => scenario === plan.scenario)?.states
-  if (!states) throw new Error(`${inWords(plan)}: there is no golden run of ${plan.scenario}`)
+  if (!states) throw new Error(`${inWords(plan)}: no golden run for scenario ${plan.scenario}`)
   const startedAt = performance.now()
   const stage = await Stage.open({ laboratory, lane, plan, golden: states, patienceMs, requestTimeoutMs })
   let failure: string | undefined

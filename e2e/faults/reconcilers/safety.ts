@@ -1,5 +1,4 @@
-// What must hold at every moment, not only at the end: judged by what the API server committed for the operator, in the
-// order in which it answered.
+// Checks invariants that must hold throughout a run, based on the operator's committed writes in response order.
 import { FINALIZER, LABELS } from '#crds/names.ts'
 import type { ProxiedRequest } from '#operator/kube/testing/fault-rules.ts'
 import type { KubeObject } from '#operator/kube/types.ts'
@@ -19,13 +18,13 @@ const TRAINS = ['Training', 'Merging', 'Evaluating']
 export class Safety {
   readonly #hub: ScriptedHub
   readonly violations = new Set<string>()
-  /** UIDs of objects that were seen with our finalizer. */
+  /** UIDs of objects that were seen with the operator's finalizer. */
   readonly #held = new Set<string>()
-  /** What the status of each object says in its newest version so far, by UID: a plan may show an older one. */
+  /** The phase in each object's newest version, by UID. Versions are compared because a plan may serve stale reads. */
   readonly #phases = new Map<string, { version: number; phase: string }>()
-  /** The latest epoch of each zone that a status was seen to tell of, by the UID of its object and the zone. */
+  /** The highest epoch seen in a status, by object UID and zone. */
   readonly #epochs = new Map<string, number>()
-  /** Pods that were created and whose deletion was not committed. */
+  /** Pods that were created and not yet deleted. */
   readonly #pods = new Set<string>()
 
   constructor(hub: ScriptedHub) {
@@ -41,12 +40,12 @@ export class Safety {
     const sent = parsed(request.body)
     if (resource === 'pods') this.#podWritten(request.method, name, sent)
     if (subresource === 'status' && sent.metadata?.resourceVersion === undefined) {
-      this.violations.add(`a status of ${resource} was written whatever had changed meanwhile`)
+      this.violations.add(`status of ${resource} was written without a resourceVersion`)
     }
     if (subresource === '' && committed.metadata?.deletionTimestamp !== undefined) this.#letGo(committed)
   }
 
-  /** The operator was shown this object. */
+  /** Records an object that the operator received. */
   seen({ metadata, status }: Body): void {
     const uid = metadata?.uid ?? ''
     if (metadata?.finalizers?.includes(FINALIZER)) this.#held.add(uid)
@@ -59,11 +58,11 @@ export class Safety {
     this.#phases.set(uid, { version, phase: status.phase })
   }
 
-  /** The hub is about to hear of this object, and perhaps to open a round. */
+  /** Called before the hub receives a plan for this object. `opens` is true if the plan opens a round. */
   planned(uid: string, opens: boolean): void {
-    if (!this.#held.has(uid)) this.violations.add('the hub heard of an object that had no finalizer yet')
+    if (!this.#held.has(uid)) this.violations.add('hub received a plan for an object without a finalizer')
     if (opens && !TRAINS.includes(this.#phases.get(uid)?.phase ?? ''))
-      this.violations.add('the hub heard of a round before the status said that there is one')
+      this.violations.add('hub received a round before the status recorded it')
   }
 
   #podWritten(method: string, name: string, sent: Body): void {
@@ -71,25 +70,25 @@ export class Safety {
     if (method !== 'DELETE') return
     this.#pods.delete(name)
     if (sent.preconditions?.uid === undefined)
-      this.violations.add('a pod was deleted whichever one had the name by then')
+      this.violations.add('pod was deleted without a UID precondition')
   }
 
   #podCreated({ metadata }: Body): void {
     this.#pods.add(metadata?.name ?? '')
     const owner = metadata?.ownerReferences?.find(({ controller }) => controller === true)
-    if (!owner) this.violations.add('a pod was created that the garbage collector would never find')
+    if (!owner) this.violations.add('pod was created without a controller owner reference')
     const { [LABELS.zone]: zone, [LABELS.epoch]: epoch } = metadata?.labels ?? {}
     if (zone !== undefined && Number(epoch) > (this.#epochs.get(`${owner?.uid}/${zone}`) ?? 0))
-      this.violations.add('an edge controller was created in an epoch that no status had told of')
+      this.violations.add('edge controller was created before the status recorded its epoch')
   }
 
   #letGo({ kind, metadata }: Body): void {
     if (metadata?.finalizers?.includes(FINALIZER)) return
     const uid = metadata?.uid ?? ''
     if (this.#hub.campaigns.has(uid) || this.#hub.models.has(uid))
-      this.violations.add(`a ${kind ?? ''} was let go while the hub still held its data`)
+      this.violations.add(`finalizer of ${kind ?? ''} was removed while the hub still held its data`)
     if (kind === 'FederatedRound' && this.#pods.size > 0)
-      this.violations.add('a FederatedRound was let go while it had pods that nobody had deleted')
+      this.violations.add('finalizer of FederatedRound was removed before its pods were deleted')
   }
 }
 

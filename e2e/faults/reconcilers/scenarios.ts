@@ -1,5 +1,5 @@
-// What happens in a plan's namespace beside the fault: manifests come and go, the hub and the kubelet do their part.
-// Each step waits for what it needs to be true in the world, never for a time.
+// The scenarios that fault plans run against. Each applies manifests and drives the scripted hub and the fake kubelet.
+// Steps wait for conditions, never for a fixed time.
 import { ModelState_Phase, RoundState_Phase } from '#federation/wire/generated/tributary.ts'
 import { AgentState } from '#federation/wire/generated/tributary.ts'
 import { deviceProfiles, edgeModels, federatedRounds } from '#operator/resources.ts'
@@ -42,11 +42,14 @@ export const SCENARIOS: readonly Scenario[] = [
 
 export function scenarioOf(name: string): Scenario {
   const found = SCENARIOS.find((scenario) => scenario.name === name)
-  if (!found) throw new Error(`scenario ${name}: there are ${SCENARIOS.map((each) => each.name).join(', ')}`)
+  if (!found)
+    throw new Error(
+      `unknown scenario ${name}; expected one of ${SCENARIOS.map((each) => each.name).join(', ')}`,
+    )
   return found
 }
 
-/** Two rounds, a version, and everything is deleted. */
+/** Trains two rounds, publishes a version, and deletes everything. */
 async function campaign(stage: Stage): Promise<void> {
   await applyAll(stage, { rounds: 2 })
   await trains(stage, 1)
@@ -54,12 +57,12 @@ async function campaign(stage: Stage): Promise<void> {
   await trains(stage, 2)
   stage.hub.endRound(stage.namespace)
   await ends(stage, 'Completed')
-  await stage.until('the model shows the version', () => modelOf(stage)?.status?.latestVersion === 'v2')
+  await stage.until('the EdgeModel reports v2', () => modelOf(stage)?.status?.latestVersion === 'v2')
   await stage.checkpoint('completed')
   await removeAll(stage)
 }
 
-/** Too few updates, twice: the campaign fails. */
+/** The round misses its quorum twice, so the campaign fails. */
 async function short(stage: Stage): Promise<void> {
   await applyAll(stage, { completion: { minUpdates: 2, maxAttempts: 2 } })
   for (const attempt of [1, 2]) {
@@ -71,7 +74,7 @@ async function short(stage: Stage): Promise<void> {
   await removeAll(stage)
 }
 
-/** Suspended in the first round, resumed, finished. */
+/** The campaign is suspended in its first round, then resumed and completed. */
 async function suspended(stage: Stage): Promise<void> {
   await applyAll(stage, { rounds: 2 })
   await trains(stage, 1)
@@ -86,20 +89,20 @@ async function suspended(stage: Stage): Promise<void> {
   await removeAll(stage)
 }
 
-/** A training pod fails and is made anew; a node is not heard of for a while. */
+/** A training pod fails and is recreated; then a node is temporarily unreachable. */
 async function repaired(stage: Stage): Promise<void> {
   await applyAll(stage, {})
   await trains(stage, 1)
   const failing = stage.node(0)
   await stage.world.fail(`Pod of ${failing}`)
-  await stage.until('the pod is made anew', () => stage.world.made.get(`Pod of ${failing}`)?.size === 2)
+  await stage.until('the pod is recreated', () => stage.world.made.get(`Pod of ${failing}`)?.size === 2)
   await trains(stage, 1)
   await setReady(stage.direct, stage.node(1), 'Unknown')
   const isNamed = (): boolean =>
     roundOf(stage)?.status?.participants?.some(({ reason }) => reason === 'NodeUnreachable') ?? false
-  await stage.until('the node is named', isNamed)
+  await stage.until('the status reports NodeUnreachable', isNamed)
   await setReady(stage.direct, stage.node(1), 'True')
-  await stage.until('the node is named no more', () => !isNamed())
+  await stage.until('the status no longer reports NodeUnreachable', () => !isNamed())
   await trains(stage, 1)
   stage.hub.endRound(stage.namespace)
   await ends(stage, 'Completed')
@@ -107,12 +110,12 @@ async function repaired(stage: Stage): Promise<void> {
   await removeAll(stage)
 }
 
-/** Deleted in mid-round, made anew under its name. */
+/** The campaign is deleted mid-round and recreated with the same name. */
 async function replaced(stage: Stage): Promise<void> {
   await applyAll(stage, { rounds: 2 })
   await trains(stage, 1)
   await remove(stage, federatedRounds, NAME)
-  await stage.until('its pods are gone', () => stage.world.truth.pods.size === 0)
+  await stage.until('the pods are deleted', () => stage.world.truth.pods.size === 0)
   await stage.checkpoint('deleted')
   await stage.direct.create(federatedRounds, roundManifest(stage, {}))
   await trains(stage, 1)
@@ -122,7 +125,7 @@ async function replaced(stage: Stage): Promise<void> {
   await removeAll(stage)
 }
 
-/** The profile matches a node less while the campaign runs; each round is published. */
+/** A node drops out of the DeviceProfile mid-campaign. Every round is published. */
 async function narrowed(stage: Stage): Promise<void> {
   await applyAll(stage, { rounds: 2, publish: 'EveryRound' })
   await trains(stage, 1)
@@ -132,22 +135,22 @@ async function narrowed(stage: Stage): Promise<void> {
     matchExpressions: [{ key: 'place', operator: 'In', values: places }],
   }
   await edit(stage, deviceProfiles, PROFILE, { nodeSelector })
-  await stage.until('the pod is gone', () => stage.world.truth.pods.size === 2)
+  await stage.until('the pod is deleted', () => stage.world.truth.pods.size === 2)
   stage.hub.endRound(stage.namespace)
   await trains(stage, 2, { pods: 2 })
   stage.hub.endRound(stage.namespace)
   await ends(stage, 'Completed')
-  await stage.until('the model shows the version', () => modelOf(stage)?.status?.latestVersion === 'v3')
+  await stage.until('the EdgeModel reports v3', () => modelOf(stage)?.status?.latestVersion === 'v3')
   await stage.checkpoint('completed')
   await removeAll(stage)
 }
 
-/** The campaign is there before what it needs, and ends when its metric is good enough. */
+/** The campaign is created before its dependencies, and stops early when its metric reaches the target. */
 async function awaited(stage: Stage): Promise<void> {
   const until = { metric: 'accuracy', atLeast: 0.8 }
   const waitsFor = (reason: string): Promise<void> =>
     stage.until(
-      `waits for ${reason}`,
+      `the campaign waits for its ${reason}`,
       () =>
         roundOf(stage)?.status?.conditions?.some(
           ({ type, message }) => type === 'Progressing' && message.includes(reason),
@@ -167,8 +170,8 @@ async function awaited(stage: Stage): Promise<void> {
 }
 
 /**
- * Two zones: the node of an edge controller is lost and another one takes over, whose pod fails; the controllers stay until the
- * agents of their zones have the campaign's version.
+ * Two zones. An edge controller's node is lost and the replacement's pod then fails. Controllers keep running until
+ * their zones' agents serve the campaign's version.
  */
 async function zones(stage: Stage): Promise<void> {
   const placedOn = (place: string): object => ({
@@ -217,14 +220,14 @@ async function zones(stage: Stage): Promise<void> {
   await trains(stage, 2, { pods: 5 })
   stage.hub.endRound(stage.namespace)
   await stage.until('the campaign is Completed', () => roundOf(stage)?.status?.phase === 'Completed')
-  await stage.until('the controllers are left', () => stage.world.truth.pods.size === 2)
+  await stage.until('only the edge controller pods remain', () => stage.world.truth.pods.size === 2)
   serve(2)
   await ends(stage, 'Completed')
   await stage.checkpoint('completed')
   await removeAll(stage)
 }
 
-/** An EdgeModel is admitted, served, refused later, and deleted. */
+/** An EdgeModel is admitted, served, later rejected, and deleted. */
 async function model(stage: Stage): Promise<void> {
   const serving = { nodeSelector: { matchLabels: { tier: 'edge' } } }
   await stage.direct.create(edgeModels, modelManifest(stage, { serving }))
@@ -241,7 +244,7 @@ async function model(stage: Stage): Promise<void> {
   stage.hub.report(stage.namespace, { agents: agents.slice(1) })
   await setReady(stage.direct, stage.node(0), 'Unknown')
   await stage.until(
-    'the node is named',
+    'the status reports NodeUnreachable',
     () => modelOf(stage)?.status?.agents?.[0]?.reason === 'NodeUnreachable',
   )
   await setReady(stage.direct, stage.node(0), 'True')
@@ -258,7 +261,7 @@ async function model(stage: Stage): Promise<void> {
   await stage.checkpoint('removed')
 }
 
-/** A DeviceProfile follows its nodes and its selector. */
+/** A DeviceProfile's status tracks node readiness and selector changes. */
 async function profile(stage: Stage): Promise<void> {
   await stage.direct.create(deviceProfiles, profileManifest(stage))
   const shows = (matched: number, ready: number): Promise<void> =>

@@ -1,5 +1,5 @@
-// Where a scenario plays: an operator behind a fault proxy, a scripted hub, a world, and the waits and checks between
-// them. Without a golden run it learns; with one it judges.
+// The fixture for one scenario run: an operator behind a fault proxy, a scripted hub and a fake kubelet. Records the
+// state at each checkpoint, and compares it with the golden run if there is one.
 import { setTimeout as sleep } from 'node:timers/promises'
 import { nodes } from '#operator/kube/resources.ts'
 import { startFaultProxy } from '#operator/kube/testing/fault-proxy.ts'
@@ -25,20 +25,20 @@ import { World } from './world.ts'
 export interface StageOptions {
   laboratory: Laboratory
   lane: Lane
-  /** States at the checkpoints of a run without faults; absent while they are learnt. */
+  /** Checkpoint states of the golden run; absent while that run is being recorded. */
   golden?: Readonly<Record<string, State>> | undefined
   plan?: Plan | undefined
-  /** How long any one thing may take, on a machine that does other things, too. */
+  /** Timeout of each wait, sized for a busy machine. */
   patienceMs: number
   requestTimeoutMs: number
 }
 
-/** How much faster the operator's delays pass. */
+/** Speed-up of the operator's timers. */
 const FASTER = 20
-/** Nothing more was written for this long: whoever had something to write has written it. */
+/** The operator counts as settled after this long without a write. */
 const QUIET_MS = { learning: 1_000, judging: 150 }
 
-/** Looks, and how long the operator has for each. */
+/** Maximum number of forced reconciles at a checkpoint, and how long to wait after each. */
 const POKES = 8
 const POKE_MS = 120
 
@@ -85,7 +85,7 @@ export class Stage {
     return { namespace: this.namespace, lane: this.lane.name }
   }
 
-  /** Whether the plan's target came by. */
+  /** Whether the plan's fault has fired. */
   get hit(): boolean {
     return this.#armed.hit
   }
@@ -113,26 +113,27 @@ export class Stage {
   async until(what: string, condition: () => boolean): Promise<void> {
     const end = performance.now() + this.#options.patienceMs
     while (!condition()) {
-      if (performance.now() > end) throw new Error(`waited ${this.#options.patienceMs} ms in vain: ${what}`)
+      if (performance.now() > end)
+        throw new Error(`timed out after ${this.#options.patienceMs} ms waiting until ${what}`)
       await sleep(10)
     }
   }
 
-  /** All is as it was in the golden run; then nothing is written any more, whatever is looked at again. */
+  /** Waits for the golden state, then checks that further reconciles cause no writes. */
   async checkpoint(name: string): Promise<void> {
     const wanted = this.#options.golden?.[name]
     if (this.#options.golden && !wanted) throw new Error(`the golden run has no checkpoint ${name}`)
     const wasHit = this.hit
     let late = await this.#reach(name, wanted)
-    // The planned fault may come by only when all is quiet: what it changed must pass, too.
+    // The fault may fire only while settling. In that case, give the operator time to recover.
     if (late !== undefined && this.hit && !wasHit) late = await this.#reach(name, wanted)
-    if (late !== undefined) throw new Error(`${name}: did not stay: ${late}`)
+    if (late !== undefined) throw new Error(`${name}: state changed after settling: ${late}`)
     await this.#poke(name)
-    // Only now: an answer that took its time may have brought another write.
+    // Record the state last, because a slow response may have caused another write.
     this.states[name] = this.#state()
   }
 
-  /** @returns what has changed again once it was quiet */
+  /** @returns the first difference from `wanted` after settling, if any */
   async #reach(name: string, wanted: State | undefined): Promise<string | undefined> {
     let difference: string | undefined
     const isReached = (): boolean => {
@@ -140,7 +141,7 @@ export class Stage {
       return difference === undefined
     }
     await this.until('', isReached).catch(() => undefined)
-    if (difference !== undefined) throw new Error(`${name}: another end state: ${difference}`)
+    if (difference !== undefined) throw new Error(`${name}: state differs from the golden run: ${difference}`)
     await this.#settle(wanted ? QUIET_MS.judging : QUIET_MS.learning)
     return wanted && firstDifferenceOf(wanted, this.#state())
   }
@@ -198,7 +199,7 @@ export class Stage {
     })
   }
 
-  /** Without Events: what repeats is written when its interval ends, which may be now. */
+  /** Excludes Events, because repeated ones are flushed on a timer that may fire at any time. */
   get #writes(): SeenRequest[] {
     return this.#proxy.requests.filter(
       ({ method, path }) => method !== 'GET' && parsePath(path).resource !== 'events',
@@ -215,12 +216,12 @@ export class Stage {
       }
       return performance.now() - since >= quietMs
     }
-    await this.until('the operator writes nothing any more', isQuiet)
+    await this.until('the operator stops writing', isQuiet)
   }
 
   /**
-   * A node changes in a way that concerns nobody, so that everything is looked at again. An operator that was behind may
-   * write once more; one that writes at every look never ends.
+   * Changes an irrelevant node label to force a reconcile. A lagging operator may write once more, but one that writes
+   * on every reconcile fails the check.
    */
   async #poke(name: string): Promise<void> {
     let written: SeenRequest[] = []
@@ -234,6 +235,6 @@ export class Stage {
       if (written.length === 0) return
     }
     const lines = written.map(({ method, path }) => `${method} ${path}`)
-    throw new Error(`${name}: writes although all was settled: ${lines.join(', ')}`)
+    throw new Error(`${name}: operator keeps writing after settling: ${lines.join(', ')}`)
   }
 }

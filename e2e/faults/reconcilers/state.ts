@@ -1,5 +1,5 @@
-// The end state by which a run is judged: every object of the namespace, what the hub holds, and how many objects were
-// made and removed on the way, masked. Two runs that came to the same end give the same value.
+// Builds the masked state that runs are compared by: all objects in the namespace, the hub's data, and the numbers of
+// objects created and deleted. Equivalent runs produce equal values.
 import type { KubeObject } from '#operator/kube/types.ts'
 import type { ScriptedHub } from '#operator/testing/scripted-hub.ts'
 import { masked } from './mask.ts'
@@ -9,7 +9,7 @@ import type { World } from './world.ts'
 
 export type State = Record<string, unknown>
 
-/** `opened`: every round that the hub was asked to open, once each. */
+/** @param opened the distinct rounds that the hub was asked to open */
 export function stateOf(
   { truth, made, gone }: World,
   hub: ScriptedHub,
@@ -36,7 +36,9 @@ export function stateOf(
   return JSON.parse(masked(JSON.stringify(whole).replace(DELETED_CAMPAIGNS, ''), mask)) as State
 }
 
-/** What a pod is told to clear away: a campaign may be missing in it after a fault, and its folder then stays for some weeks. */
+/**
+ * Ignored in comparisons: after a fault, this cleanup list may omit a campaign, whose directory then stays for weeks.
+ */
 const DELETED_CAMPAIGNS = /,\{"name":"TRIBUTARY_DELETED_CAMPAIGNS","value":"[^"]*"\}/g
 
 function counts(uids: ReadonlyMap<string, ReadonlySet<string>>): Record<string, number> {
@@ -48,8 +50,8 @@ function counts(uids: ReadonlyMap<string, ReadonlySet<string>>): Record<string, 
 }
 
 /**
- * An object without what the API server counts up by itself. `participants` of a campaign that has ended is the last
- * sight of a moving thing: pods that were about to connect when it ended.
+ * Strips fields that the API server maintains. Also strips `status.participants`, which for a finished campaign depends
+ * on which pods happened to be connected at the end.
  */
 function essence(object: KubeObject): KubeObject {
   const metadata: Record<string, unknown> = { ...object.metadata }
@@ -60,11 +62,11 @@ function essence(object: KubeObject): KubeObject {
   return { ...object, metadata, status } as unknown as KubeObject
 }
 
-/** The first field in which they differ, with both values; undefined when they are equal. */
+/** Describes the first differing field with both values, or returns undefined if they are equal. */
 export function firstDifferenceOf(wanted: unknown, found: unknown, path = ''): string | undefined {
   if (Object.is(wanted, found)) return undefined
   if (!isObject(wanted) || !isObject(found)) {
-    return `${path}: wanted ${shown(wanted)}, found ${shown(found)}`
+    return `${path}: expected ${shown(wanted)}, found ${shown(found)}`
   }
   for (const field of new Set([...Object.keys(wanted), ...Object.keys(found)])) {
     const difference = firstDifferenceOf(

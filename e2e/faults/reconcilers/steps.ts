@@ -1,4 +1,4 @@
-// Steps that scenarios have in common, and their manifests.
+// Steps and manifests shared by the scenarios.
 import type { FederatedRoundSpec } from '#crds/federated-round.ts'
 import { API_VERSION } from '#crds/names.ts'
 import { RoundState_Phase } from '#federation/wire/generated/tributary.ts'
@@ -19,11 +19,11 @@ export async function applyAll(stage: Stage, spec: object): Promise<void> {
 
 export interface Attempt {
   attempt?: number
-  /** Training pods, and edge controllers where there are any. */
+  /** Expected number of pods: training pods plus any edge controllers. */
   pods?: number
 }
 
-/** The round is open at the hub, and all pods run. */
+/** Waits until the hub has opened the round and all pods are running. */
 export async function trains(
   stage: Stage,
   round: number,

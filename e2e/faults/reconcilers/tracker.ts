@@ -1,5 +1,5 @@
-// Gives every request of the operator, every event of its watches and every call to the hub a name that is the same in
-// each run of a scenario: what it does to which object, and for the how manieth time. A plan names its target so.
+// Assigns each operator request, watch event and hub call a key that is stable across runs: action, object and
+// occurrence number. Plans identify their target by this key.
 import { LABELS } from '#crds/names.ts'
 import type { KubeObject } from '#operator/kube/types.ts'
 import { LANE_LABEL } from './laboratory.ts'
@@ -25,9 +25,9 @@ export function parsePath(path: string): Parsed {
 export class Tracker {
   readonly #lane: Lane
   readonly #counts = new Map<string, number>()
-  /** What a pod is called here, by its name: a training pod by its node, an edge controller by zone and epoch. */
+  /** Maps pod names to stable aliases: the node for a training pod, zone and epoch for an edge controller. */
   readonly #pods = new Map<string, string>()
-  /** Everything that was named, in order. */
+  /** All keys assigned so far, in order. */
   readonly seen: { kind: 'write' | 'read' | 'event' | 'call'; key: string }[] = []
 
   constructor(lane: Lane) {
@@ -84,7 +84,7 @@ function nameIn(body: Buffer): string {
   return object.metadata?.name ?? ''
 }
 
-/** Confines what the operator asks of the whole cluster to one namespace and one lane's nodes. */
+/** Rewrites the operator's cluster-wide requests to cover only one namespace and one lane's nodes. */
 export function confine({ namespace, lane }: Mask): (path: string) => string {
   return (path) => {
     const { resource } = parsePath(path)

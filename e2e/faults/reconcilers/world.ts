@@ -1,5 +1,4 @@
-// The part of the world that is not the operator: what really is in the namespace, watched straight at the API server,
-// and a kubelet for its pods, which binds, starts and ends them.
+// Watches the namespace's real state, bypassing the fault proxy, and acts as scheduler and kubelet for its pods.
 import { LABELS } from '#crds/names.ts'
 import type { KubeClient } from '#operator/kube/api.ts'
 import type { ReadonlyCache } from '#operator/kube/cache.ts'
@@ -31,7 +30,7 @@ const bindings = resourceType<KubeObject & { target?: object }>({
 
 export class World {
   readonly truth: Truth
-  /** How many objects of each kind and place were seen to appear and to go, by UID. */
+  /** UIDs of the objects that were created (`made`) and deleted (`gone`), by object key. */
   readonly made = new Map<string, Set<string>>()
   readonly gone = new Map<string, Set<string>>()
   readonly #direct: KubeClient
@@ -66,17 +65,17 @@ export class World {
     await Promise.all(all.map((cache) => cache.whenSynced(AbortSignal.timeout(30_000))))
   }
 
-  /** Pods of the round that live. */
+  /** Running pods that are not being deleted. */
   running(): readonly Pod[] {
     return this.truth.pods.list(
       (pod) => pod.status?.phase === 'Running' && pod.metadata.deletionTimestamp === undefined,
     )
   }
 
-  /** The program of the pod in this place ends badly. */
+  /** Marks the pod with this object key as Failed. */
   async fail(place: string): Promise<void> {
     const pod = this.running().find((each) => placeOf(each) === place)
-    if (!pod) throw new Error(`there runs no ${place}`)
+    if (!pod) throw new Error(`no running pod with key "${place}"`)
     await this.#setPhase(pod, 'Failed')
   }
 
@@ -86,7 +85,7 @@ export class World {
     await this.#kubelet
   }
 
-  /** One thing after another, as one kubelet would; what is refused is done again with the pod's next change. */
+  /** Handles pods one at a time. A failed request is retried on the pod's next change. */
   #attend(pod: Pod): void {
     this.#kubelet = this.#kubelet
       .then(() => (this.#stopped ? undefined : this.#care(pod)))
@@ -123,7 +122,7 @@ export class World {
   }
 }
 
-/** A training pod is known by its node, an edge controller by its zone and epoch; everything else by its name. */
+/** Returns a stable key: the node for a training pod, zone and epoch for an edge controller, otherwise the name. */
 export function placeOf(object: KubeObject): string {
   const { [LABELS.zone]: zone, [LABELS.epoch]: epoch } = object.metadata.labels ?? {}
   if (zone !== undefined) return `Controller of ${zone}, epoch ${epoch}`

@@ -1,6 +1,6 @@
 /*
- * `make faults T=e2e/faults/release`: what `make release` writes, built twice and then installed on a cluster of its own that has no
- * registry.
+ * `make faults T=e2e/faults/release`: builds the release twice to check that it is reproducible, then installs it on a
+ * dedicated cluster without a registry.
  */
 import { readFile, rm } from 'node:fs/promises'
 import path from 'node:path'
@@ -84,12 +84,12 @@ async function forArm64(): Promise<Row> {
 }
 
 async function install(cluster: Cluster, progress: Progress): Promise<void> {
-  await step(progress, 'images onto the nodes', async () => {
+  await step(progress, 'load images onto the nodes', async () => {
     const architecture = architectureOf(process.arch)
     for (const image of images)
       await cluster.loadImage(path.join(FOLDER, released.image(image, architecture)))
   })
-  await step(progress, 'helm install: the chart’s archive', async () =>
+  await step(progress, 'helm install: packaged chart', async () =>
     installRelease(cluster, { chart: path.join(FOLDER, released.chart) }),
   )
 }

@@ -1,5 +1,5 @@
-// The hub loses its volume under three models: one without a rollout, one with a pin and a held node, and one in
-// mid-rollout after a rejected version. Lists of versions are in the order canary, second node, held node.
+// The hub loses its volume with three models deployed: one without a rollout, one pinned with a held node, and one
+// mid-rollout after a rejected version. Version lists are ordered: canary, second node, held node.
 import assert from 'node:assert/strict'
 import { HOLD_LABEL } from '#crds/names.ts'
 import type { Cluster } from '#e2e/cluster/cluster.ts'
@@ -31,7 +31,7 @@ export const emptyVolume: Scenario = {
   },
 }
 
-/** Version 2 is pinned; 3 and 4 wait behind it. */
+/** Sets up a model with version 2 pinned, and versions 3 and 4 published but not served. */
 async function placePinned(cluster: Cluster): Promise<void> {
   await placeModel(cluster, PINNED.namespace)
   await waitForServed(cluster, PINNED, 1)
@@ -41,7 +41,7 @@ async function placePinned(cluster: Cluster): Promise<void> {
   await waitForServed(cluster, PINNED, 2)
 }
 
-/** Version 2 is stable, 3 failed a gate, and 4 soaks on the canary. */
+/** Sets up a model where version 2 is stable, 3 failed a gate, and 4 is soaking on the canary. */
 async function placeStaged(cluster: Cluster): Promise<void> {
   await placeTrainedModel(cluster, STAGED)
   const steps = [
@@ -74,7 +74,7 @@ async function loseAndRecover(cluster: Cluster): Promise<void> {
   const { status } = await waitForReason(cluster, PINNED, 'RolledOut', 'Pinned')
   assert.partialDeepStrictEqual(status, { history: { highestVersion: 4, lostVersions: [4] } })
 
-  // No node stored version 4 of the pinned model, but its number is taken.
+  // No node stored version 4 of the pinned model, but its number must not be reused.
   assert.equal((await train(cluster, PINNED, 'after')).status?.modelVersion, 'v5')
   assert.deepEqual(await servedVersions(cluster, PINNED), [3, 3, 2])
   assert.deepEqual(await servedVersions(cluster, STAGED), [4, 2, 2])

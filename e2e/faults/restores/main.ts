@@ -1,6 +1,6 @@
 /*
- * `make faults T=e2e/faults/restores`: loses and restores the hub's volume, the objects and the whole cluster with the commands of
- * docs/backup.md, while every agent gets inference requests. A scenario that fails ends the run, as it leaves the cluster broken.
+ * `make faults T=e2e/faults/restores`: destroys and restores the hub's volume, the objects and the whole cluster with
+ * the commands in docs/backup.md, under inference load. A failed scenario aborts the run, since it breaks the cluster.
  */
 import { row, type Row } from '#bench/rows.ts'
 import { deleteNamespace } from '#e2e/product/campaign-namespace.ts'
@@ -14,7 +14,7 @@ import { newUids } from './new-uids.ts'
 import { olderBackup } from './older-backup.ts'
 import { CLUSTER, type Scenario } from './scenario.ts'
 
-/** The last one replaces the cluster. */
+/** `newCluster` must be last, because it replaces the cluster. */
 const SCENARIOS = [emptyVolume, olderBackup, newUids, missingObject, newCluster]
 
 await onCluster(CLUSTER, async (cluster, progress) => {

@@ -1,5 +1,5 @@
-// One model loses its object while another waits for a version that no node stores. The first stays on the nodes until
-// that recovery is ended, leaves after the grace period, and returns with its object.
+// One model loses its EdgeModel while another is stuck recovering a version that no node has. The first must stay on
+// the nodes until that recovery ends, be removed after the grace period, and return when its object is restored.
 import assert from 'node:assert/strict'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Cluster } from '#e2e/cluster/cluster.ts'
@@ -29,7 +29,7 @@ export const missingObject: Scenario = {
       await loseUnservedVersion(cluster, backup)
       await loseObjects(cluster, ORPHAN.namespace)
       await sleep(3 * GRACE_SECONDS * 1000)
-      assert.equal(log.counts.failed, 0, 'the model left the nodes during a recovery')
+      assert.equal(log.counts.failed, 0, 'the model was removed from the nodes during a recovery')
       assert.deepEqual(await servedVersions(cluster, ORPHAN), [2, 2, 2])
 
       const variables = { MODEL_NS: UNSERVED.namespace, MODEL: UNSERVED.name, VERSION: '2' }

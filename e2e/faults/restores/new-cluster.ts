@@ -1,5 +1,5 @@
-// The cluster is replaced, and only the backup and the agents' stores survive. One model has a version that is newer than
-// the backup. Another is not in the backup at all, so a person must adopt its versions from the nodes.
+// The cluster is replaced, and only the backup and the agents' stores survive. One model has a version that is newer
+// than the backup. Another is missing from the backup, so an administrator must adopt its versions from the nodes.
 import assert from 'node:assert/strict'
 import { readFile, writeFile } from 'node:fs/promises'
 import path from 'node:path'
@@ -77,7 +77,7 @@ async function loseAndRestoreSecrets(cluster: Cluster, backup: string): Promise<
   assert.equal(await readTrust(), trust)
 }
 
-/** Each edge node's store as a tar archive in base64. */
+/** Returns each edge node's store as a base64-encoded tar archive. */
 async function readAgentStores(cluster: Cluster): Promise<Map<string, string>> {
   const stores = new Map<string, string>()
   for (const node of edgeNodes(cluster)) {
@@ -109,7 +109,7 @@ async function replaceCluster(
     ])
   }
   if (!cluster.provisionsVolumes) await createVolume(cluster)
-  // The page's second step. The new hub gets a PersistentVolumeClaim, so that both types of volume are tested.
+  // Step 2 in docs/backup.md. The new hub uses a PersistentVolumeClaim, so that both volume types are tested.
   const file = path.join(backup, 'values.yaml')
   const values = parse(await readFile(file, 'utf8')) as { hub: object }
   const hub = { ...values.hub, address: hubAddress(cluster), persistence: { type: 'PersistentVolumeClaim' } }
@@ -117,7 +117,7 @@ async function replaceCluster(
   return cluster
 }
 
-/** Owned by root and with a lost+found, as a formatted disk is after the kubelet has applied `fsGroup`. */
+/** Mimics a formatted disk after the kubelet has applied `fsGroup`: owned by root, with a lost+found directory. */
 async function createVolume(cluster: Cluster): Promise<void> {
   const directory = '/var/lib/hub-claim'
   const install = [

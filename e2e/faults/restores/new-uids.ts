@@ -1,4 +1,4 @@
-// The objects return with new UIDs and without status. Afterwards they are deleted on purpose and created again.
+// Restores the objects with new UIDs and no status, then deliberately deletes and recreates them.
 import assert from 'node:assert/strict'
 import type { Cluster } from '#e2e/cluster/cluster.ts'
 import { runSection, withBackup } from '#e2e/product/backup-page.ts'
@@ -30,7 +30,7 @@ export const newUids: Scenario = {
       assert.partialDeepStrictEqual(after.status, { history: { uid: before.metadata.uid } })
       assert.equal(await completionReason(cluster, MODEL), 'Restored')
 
-      // Version 3 would be taken if the completed campaign had trained again.
+      // If the completed campaign had trained again, it would already have published version 3.
       const { status } = await train(cluster, MODEL, 'after')
       assert.partialDeepStrictEqual(status, { baseVersion: 2, modelVersion: 'v3' })
       await waitForServed(cluster, MODEL, 3)

@@ -1,4 +1,4 @@
-// What the scenarios of this fault campaign share. A scenario throws when the product does not do what docs/backup.md states.
+// Shared by the restore scenarios. A scenario throws if the product does not behave as docs/backup.md describes.
 import type { EdgeModelStatus } from '#crds/edge-model.ts'
 import type { Condition } from '#crds/kubernetes.ts'
 import type { Cluster } from '#e2e/cluster/cluster.ts'
@@ -26,9 +26,9 @@ export const CLUSTER: ClusterChoice = {
 
 export interface Scenario {
   readonly name: string
-  /** Deleted after the scenario has passed. */
+  /** Models to delete after the scenario has passed. */
   readonly models: readonly Ref[]
-  /** Why some requests must fail; absent if none may. */
+  /** Why some requests are expected to fail; absent if all must succeed. */
   readonly downtime?: string
   readonly run: (cluster: Cluster, log: ResponseLog, progress: Progress) => Promise<void>
 }
@@ -42,7 +42,7 @@ export async function patchSpec(cluster: Cluster, { namespace, name }: Ref, spec
   await cluster.kubectl(['patch', 'edgemodel', name, `--namespace=${namespace}`, '--type=merge', patch])
 }
 
-/** Waits until the condition of this type has this reason. */
+/** Waits until the EdgeModel's condition `type` has the given reason. */
 export async function waitForReason(
   cluster: Cluster,
   ref: Ref,

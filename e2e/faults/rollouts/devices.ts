@@ -1,5 +1,5 @@
-// Two devices on this machine, each with its agent, that serve two models of two versions each. Hub, operator and agents are the real ones; the
-// objects of Kubernetes lie in memory.
+// Two local nodes whose agents serve two models with two versions each. Hub, operator and agents are real; the
+// Kubernetes objects are kept in memory.
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -19,9 +19,9 @@ import { edgeModels } from '#operator/resources.ts'
 const ENTRY = startable(new URL('../../../cli/main.ts', import.meta.url))
 const PATIENCE_MS = 600_000
 
-/** Its versions go to all devices, and to whatever is pinned. */
+/** This model rolls out to all nodes at once, and follows pins. */
 export const MODEL = 'forecast'
-/** Its second version reaches one device and waits for a word. */
+/** This model's second version reaches one node and then waits for a pin. */
 export const WAITING = 'waiting'
 
 export class Devices {
@@ -33,7 +33,7 @@ export class Devices {
     this.#campaign = campaign
   }
 
-  /** Fulfilled when both models have their second version. */
+  /** Resolves when both models have published their second version. */
   static async start(): Promise<Devices> {
     const root = await mkdtemp(join(tmpdir(), 'tributary-devices-'))
     writeCampaign(join(root, 'campaign'), { rounds: 1 })
@@ -51,7 +51,7 @@ export class Devices {
     const campaign = await startLocalCampaign({ ...folder, ...both }, join(root, 'kept'), {
       clock: createClock({ now: () => Date.now(), monotonic: () => performance.now() }),
       ...{ random: Math.random, log: pino({ level: 'fatal' }), entry: ENTRY },
-      fetch: () => Promise.reject(new Error('nothing is fetched')),
+      fetch: () => Promise.reject(new Error('fetch is disabled in this test')),
       program: [process.execPath, fileURLToPath(ENTRY), 'edge'],
       environment: { PATH, ...COMPILED_ONCE },
     })
@@ -66,7 +66,7 @@ export class Devices {
     }
   }
 
-  /** Where the agents answer. */
+  /** The agents' addresses. */
   get agents(): readonly string[] {
     return [...this.#campaign.agents.values()]
   }
@@ -75,7 +75,7 @@ export class Devices {
     return join(this.#root, 'kept/hub')
   }
 
-  /** Fulfilled when every agent answers with it. */
+  /** Pins `version` and resolves when every agent serves it. */
   async pin(version: number): Promise<void> {
     const ref = this.#model(MODEL).metadata
     const spec = { rollout: Rollout.parse({ version }) }
@@ -83,7 +83,7 @@ export class Devices {
     await this.told(MODEL, 'Pinned', version, metadata.generation)
   }
 
-  /** Waits for what the EdgeModel says. */
+  /** Waits until the EdgeModel reports this RolledOut reason and version. */
   async told(name: string, reason: string, version: number, generation = 1): Promise<void> {
     const wanted = `${reason} v${version}`
     await waitFor({ what: `${name}: ${wanted}`, timeoutMs: PATIENCE_MS, intervalMs: 50 }, async () => {
@@ -91,7 +91,7 @@ export class Devices {
       const rolledOut = status.conditions?.find(({ type }) => type === 'RolledOut')
       const said = `${rolledOut?.reason ?? ''} ${status.latestVersion ?? ''}`
       const isNew = (status.observedGeneration ?? 0) >= generation
-      if (!isNew || said !== wanted) throw new Error(`it says ${said}, ${status.updated ?? ''} updated`)
+      if (!isNew || said !== wanted) throw new Error(`status is ${said}, ${status.updated ?? ''} updated`)
       return await Promise.resolve(true)
     })
   }
@@ -103,7 +103,7 @@ export class Devices {
 
   #model(name: string) {
     const found = this.#campaign.caches.models.list(({ metadata }) => metadata.name === name)[0]
-    if (!found) throw new Error(`there is no EdgeModel ${name}`)
+    if (!found) throw new Error(`EdgeModel ${name} not found`)
     return found
   }
 }

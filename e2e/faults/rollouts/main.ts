@@ -1,8 +1,7 @@
 /*
- * Two agents answer without a pause while their model's version goes back and forth. Then one rollout has ended and one waits, and nobody may
- * write anything.
- *
- *   node e2e/faults/rollouts/main.ts [--out FILE] [--minutes N]    N minutes of rest (5)
+ * Sends continuous requests to two agents while their model switches between versions. Then checks that nothing is
+ * written while one rollout is complete and another is waiting.
+ * Usage: node e2e/faults/rollouts/main.ts [--out FILE] [--minutes N] (N idle minutes, default 5)
  */
 import { parseArgs } from 'node:util'
 
@@ -30,7 +29,7 @@ try {
     }
   })
   process.stdout.write(
-    `${asked.requests} requests during ${switches} switches, ${asked.failures.length} failed, answered by versions ${asked.versions.join(' and ')}\n`,
+    `${asked.requests} requests during ${switches} switches, ${asked.failures.length} failed, served by versions ${asked.versions.join(' and ')}\n`,
   )
   const written = await writtenAtRest(writes, devices.hubFolder, minutes * 60_000)
   report({

@@ -1,4 +1,4 @@
-// What is written while nothing happens: requests to the API server, and files of the hub.
+// Detects writes while the system is idle: API requests and changes to the hub's files.
 import { lstat, readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -6,11 +6,11 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { ObjectStore } from '#local/kube/store.ts'
 
 const LOOK_EVERY_MS = 5_000
-/** Nothing was written for this long: the time of rest begins. */
+/** The measurement starts after this long without a write. */
 const SETTLED_MS = 30_000
 const PATIENCE_MS = 300_000
 
-/** Every request of this process that writes an object from now on, also one that changes nothing. */
+/** Returns a live list of this process's object writes from now on, including no-op writes. */
 export function countWrites(): readonly string[] {
   const writes: string[] = []
   for (const name of ['create', 'update', 'delete'] as const) {
@@ -38,7 +38,8 @@ export async function writtenAtRest(
   const end = performance.now() + PATIENCE_MS
   let [objects, files, sinceMs] = [writes.length, await filesOf(folder), performance.now()]
   while (performance.now() - sinceMs < SETTLED_MS) {
-    if (performance.now() > end) throw new Error(`no rest: ${writes.slice(-5).join(', ')}`)
+    if (performance.now() > end)
+      throw new Error(`timed out waiting for writes to stop: ${writes.slice(-5).join(', ')}`)
     await sleep(LOOK_EVERY_MS)
     const now = await filesOf(folder)
     if (writes.length === objects && changed(files, now).length === 0) continue
@@ -48,7 +49,7 @@ export async function writtenAtRest(
   return { objects: writes.slice(objects), files: changed(files, await filesOf(folder)) }
 }
 
-/** What tells that something was written there; a folder changes with the names in it. */
+/** Fingerprints each entry by inode, size and mtime. A directory's fingerprint changes when its entries do. */
 async function filesOf(folder: string): Promise<Map<string, string>> {
   const names = ['.', ...(await readdir(folder, { recursive: true }))]
   const found = await Promise.all(

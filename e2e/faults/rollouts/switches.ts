@@ -1,17 +1,17 @@
-// Asks agents without a pause while the version that they serve changes.
+// Sends continuous inference requests to agents while their served version changes.
 import { predict } from '#cli/run/inference.ts'
 
 export interface Asked {
   readonly requests: number
-  /** In words. */
+  /** Error messages of the failed requests. */
   readonly failures: readonly string[]
-  /** That answered. */
+  /** The model versions that served requests. */
   readonly versions: readonly string[]
 }
 
 /**
- * @param agents their addresses; two ask each of them
- * @param switching changes the versions, and hears how many requests there were; they end with it
+ * @param agents agent addresses; each gets two concurrent clients
+ * @param switching switches versions and can read the request count; the load stops when it settles
  */
 export async function askDuring(
   agents: readonly string[],

@@ -1,8 +1,8 @@
-// How far two models are apart.
+// Compares the parameters of two models.
 
 /**
- * The largest difference between two vectors of parameters, over the largest value of the first: what a rounding anywhere in them can
- * move is in proportion to the largest sums. Throws where their lengths differ; NaN where any value is.
+ * Returns max |expected - actual| / max |expected|, since rounding error scales with the largest values. Throws if the
+ * lengths differ, and returns NaN if any value is NaN.
  */
 export function relativeDistance(wanted: Float32Array, found: Float32Array): number {
   if (wanted.length !== found.length)

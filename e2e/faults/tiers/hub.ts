@@ -1,6 +1,4 @@
-/*
- * What can be known of the hub from outside: the bytes that it counts, and what lies on its volume.
- */
+/* Inspects the hub from outside: its traffic metrics and the files on its volume. */
 import { join } from 'node:path'
 import { askOnNode } from '#e2e/cluster/ask-on-node.ts'
 import type { Cluster } from '#e2e/cluster/cluster.ts'
@@ -10,20 +8,20 @@ import { ResultRecord, StartRecord, VersionRecord } from '#federation/coordinato
 /** The chart's default. */
 const HEALTH_PORT = 8080
 
-/** Bytes since the hub's process began. */
+/** Bytes transferred since the hub process started. */
 export interface Traffic {
-  /** Of updates. */
+  /** Update bytes. */
   received: number
-  /** Of models, graphs and parameters. */
+  /** Model, graph and parameter bytes. */
   sent: number
 }
 
-/** What a campaign has made that nodes fetch. */
+/** The artifacts of a campaign that nodes download. */
 export interface Artefacts {
-  /** Bytes of all of them together, each once. */
+  /** Total size, counting each artifact once. */
   bytes: number
   count: number
-  /** Those that the last round was merged to. */
+  /** The merged parameters of the last round. */
   parameters: Float32Array
 }
 
@@ -34,7 +32,7 @@ export async function trafficOf(cluster: Cluster): Promise<Traffic> {
     `--namespace=${NAMESPACE}`,
     '--selector=app.kubernetes.io/component=hub',
   )
-  if (!pod) throw new Error(`no pod of the hub in namespace ${NAMESPACE}`)
+  if (!pod) throw new Error(`no hub pod in namespace ${NAMESPACE}`)
   const url = `http://${pod.status.podIP}:${HEALTH_PORT}/metrics`
   const { body: text } = await askOnNode(cluster, cloudNode(cluster), url)
   return {
@@ -45,11 +43,14 @@ export async function trafficOf(cluster: Cluster): Promise<Traffic> {
 
 function counter(metrics: string, name: string): number {
   const line = metrics.split('\n').find((each) => each.startsWith(`${name} `))
-  if (line === undefined) throw new Error(`the hub's metrics have no ${name}`)
+  if (line === undefined) throw new Error(`hub metric ${name} not found`)
   return Number(line.slice(name.length))
 }
 
-/** @param campaign UID of the FederatedRound; @param model UID of the EdgeModel, of which it published version 2 */
+/**
+ * @param campaign UID of the FederatedRound
+ * @param model UID of the EdgeModel; the campaign published its version 2
+ */
 export async function artefactsOf(
   cluster: Cluster,
   { campaign, model, rounds }: { campaign: string; model: string; rounds: number },

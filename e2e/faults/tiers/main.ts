@@ -1,6 +1,6 @@
 /*
- * `make faults T=e2e/faults/tiers`: the same campaign without zones and in four zones of two nodes, on a cluster of its own. Breaks
- * nothing: it shows that the tree changes neither the model nor what the nodes get, and what it saves.
+ * `make faults T=e2e/faults/tiers`: runs the same campaign flat and in four zones of two nodes, without faults. Checks
+ * that zones do not change the model, and measures how much hub traffic they save.
  */
 import { row, type Row } from '#bench/rows.ts'
 import type { Topology } from '#e2e/cluster/topology.ts'

@@ -1,6 +1,4 @@
-/*
- * One campaign of the digits on every edge node, with all of their updates in every round, and what it took.
- */
+/* Runs and measures one digits campaign that requires an update from every edge node in every round. */
 import type { Cluster } from '#e2e/cluster/cluster.ts'
 import { deleteNamespace, EXAMPLE, placeModel, startRound } from '#e2e/product/campaign-namespace.ts'
 import { waitForCompletion, waitForRollout } from '#e2e/product/campaign.ts'
@@ -10,10 +8,10 @@ import { type Artefacts, artefactsOf, type Traffic, trafficOf } from './hub.ts'
 const MINUTE = 60_000
 
 export interface Measured {
-  /** Fewest updates that a round was merged of. */
+  /** The smallest number of updates merged in any round. */
   updates: number
   artefacts: Artefacts
-  /** Between the campaign's beginning and the last agent that serves its version. */
+  /** Hub traffic from the start of the campaign until all agents serve its version. */
   traffic: Traffic
 }
 

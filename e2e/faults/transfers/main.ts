@@ -1,8 +1,7 @@
 /*
- * 100 MiB in each direction between a hub and a training pod, over a link that is cut every 5 MiB; then over one that falls silent
- * in the middle and closes nothing.
- *
- *   node e2e/faults/transfers/main.ts [--out FILE]
+ * Transfers 100 MiB in each direction between a hub and a training pod: first over a link that is cut every 5 MiB, then
+ * over one that silently drops all traffic halfway through.
+ * Usage: node e2e/faults/transfers/main.ts [--out FILE]
  */
 import { report, row } from '#bench/rows.ts'
 import type { Direction } from '#federation/wire/testing/link.ts'
@@ -44,7 +43,7 @@ report({
   ],
 })
 
-/** A hub takes one update of a node: each transfer has its own. */
+/** Starts a fresh hub for each call, because a hub accepts only one update per node and round. */
 async function inBoth(
   work: (transfers: Transfers, direction: Direction) => Promise<Outcome>,
 ): Promise<[Direction, Outcome][]> {

@@ -1,5 +1,5 @@
-// An update and a parameter vector travel over a link that is cut again and again, or falls silent, between a hub in a process of its
-// own and the code that training pods run. The link counts what crosses it: all bytes of the connections, the protocols' included.
+// Uploads an update and downloads parameters with the training pod's client, over a link to a hub process that is
+// repeatedly cut or goes silent. The link counts all bytes, including protocol overhead.
 import { createHash } from 'node:crypto'
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -22,24 +22,24 @@ const LIMIT_MS = 10 * 60_000
 const NODE = 'a'
 
 export interface Outcome {
-  /** Bytes of the file. */
+  /** File size in bytes. */
   readonly size: number
   /** Bytes that crossed the link in the transfer's direction. */
   readonly crossed: number
   readonly cuts: number
-  /** Whether what arrived is what was sent. */
+  /** Whether the received data matches what was sent. */
   readonly intact: boolean
-  /** Longest time in which nothing crossed the link, in milliseconds. */
+  /** The longest time without traffic on the link. */
   readonly longestPauseMs: number
 }
 
-/** What is done to the link in the middle of a transfer. */
+/** The fault to inject during a transfer. */
 export type Disturbance = Pick<LinkOptions, 'cutEvery'> & {
-  /** Falls silent once so many bytes have crossed. */
+  /** Silently drops all traffic after this many bytes. */
   readonly silentAfter?: number
 }
 
-/** A hub that waits for an update of as many bytes as it gives out parameters. */
+/** A hub with an open round, whose parameters and expected update have the same size. */
 export class Transfers {
   readonly #hub: MortalHub
   readonly #folder: string
@@ -70,7 +70,7 @@ export class Transfers {
     await rm(this.#folder, { recursive: true, force: true })
   }
 
-  /** Sends an update: one of other bytes for each `round` of calls, as a hub takes one of a node. */
+  /** Uploads an update. Call at most once per instance, because the hub accepts one update per node. */
   async up(disturbance: Disturbance): Promise<Outcome> {
     const bytes = bytesOf(valuesOf(this.#size, 2))
     const path = join(this.#folder, 'update')
@@ -88,7 +88,7 @@ export class Transfers {
     }
     return await this.#over('up', disturbance, async (http, signal) => {
       const outcome = await uploadUpdate(update, { http, signal, random: () => 0.5 })
-      // The hub compares the digest of what has arrived before it accepts.
+      // The hub verifies the digest before it accepts, so acceptance implies intact data.
       return outcome.kind === 'accepted'
     })
   }
@@ -125,7 +125,7 @@ export class Transfers {
   }
 }
 
-/** Looks at a link again and again: how long nothing crossed it, and whether it is time to silence it. */
+/** Polls a link to measure the longest pause, and silences it after `silentAfter` bytes. */
 class Watch {
   longestPauseMs = 0
   readonly #timer: NodeJS.Timeout
@@ -154,7 +154,7 @@ async function openRound(hub: MortalHub): Promise<void> {
   const clients = clientsOf(hub.endpoint)
   const { control } = clients
   const { round: planned } = campaignPlan()
-  if (!planned) throw new Error('the plan of the tests opens no round')
+  if (!planned) throw new Error('the test plan has no round')
   const round = { ...planned, deadlineSeconds: 3600 }
   await call(control.applyModel.bind(control) as never, modelPlan(), operatorToken)
   await call(control.applyCampaign.bind(control) as never, campaignPlan({ round }), operatorToken)
@@ -166,7 +166,7 @@ async function openRound(hub: MortalHub): Promise<void> {
   clients.close()
 }
 
-/** Finite values that no codec of the way could shorten. */
+/** Generates finite pseudo-random values that do not compress. */
 function valuesOf(size: number, seed: number): Float32Array<ArrayBuffer> {
   const values = new Float32Array(size / Float32Array.BYTES_PER_ELEMENT)
   let state = seed

@@ -1,6 +1,6 @@
 /*
- * `make faults T=e2e/faults/upgrade`: a campaign in zones runs while its installation is upgraded from the released chart and images to
- * today's, on a cluster of its own: operator and hub first, then agents, edge controllers and training pods.
+ * `make faults T=e2e/faults/upgrade`: upgrades from the released chart and images to the current ones while a campaign
+ * with zones runs. Operator and hub go first, then agents, edge controllers and training pods.
  */
 import { row } from '#bench/rows.ts'
 import type { FederatedRoundStatus } from '#crds/federated-round.ts'

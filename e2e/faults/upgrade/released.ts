@@ -1,4 +1,4 @@
-// The released version on a cluster: its images, built by its own sources, and its chart.
+// Installs the released version on a cluster, with images and chart built from that release's sources.
 import path from 'node:path'
 import type { Cluster } from '#e2e/cluster/cluster.ts'
 import type { Progress } from '#e2e/cluster/progress.ts'
@@ -8,13 +8,15 @@ import { images } from '#e2e/images/bundle.ts'
 import { installRelease } from '#e2e/product/install.ts'
 import { imagesUp, step } from '#e2e/product/up.ts'
 
-/** What its build gives its images; they get one that says whose they are. */
+/**
+ * The tag that the release's build assigns. The images are retagged so that they do not clash with the current ones.
+ */
 const BUILD_TAG = 'dev'
 const RELEASED_TAG = `release-${RELEASED}`
 
 const BUILD_TIMEOUT_MS = 20 * 60_000
 
-/** Today's images are there as well afterwards, for the upgrade. */
+/** Also loads the current images, for the later upgrade. */
 export async function installReleased(cluster: Cluster, progress: Progress): Promise<void> {
   const sources = await sourcesOf(RELEASED)
   await step(progress, `images of release ${RELEASED}`, async () => {

@@ -1,14 +1,14 @@
 /*
- * Loaded before a process that is to die at an exact point of its work on the disk: `assassin.ts?orders=<path>`. From when a
- * file of orders is found there, operations that change the disk are counted, and the process kills itself without warning
- * before or after the one that the orders name. Orders that replace others leave the count so far at `<path>.counted`.
+ * Preload module (`crash-hook.ts?orders=<path>`) that crashes a process at an exact disk operation. When a crash point
+ * file appears at `<path>`, it restarts its count of operations and sends itself SIGKILL before or after the specified
+ * one. The previous count is written to `<path>.counted`.
  */
 import { existsSync, promises, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import type { FileHandle } from 'node:fs/promises'
 import { syncBuiltinESMExports } from 'node:module'
 
 export interface Orders {
-  /** From 1. */
+  /** 1-based index of the disk operation. */
   readonly operation: number
   readonly when: 'before' | 'after'
 }
@@ -17,7 +17,7 @@ export function assassin(ordersPath: string): URL {
   return new URL(`?orders=${encodeURIComponent(ordersPath)}`, import.meta.url)
 }
 
-/** How many operations were done under the orders that were replaced last. */
+/** Returns the number of disk operations counted under the previous crash point. */
 export function countedAt(ordersPath: string): number {
   return Number(readFileSync(`${ordersPath}.counted`, 'utf8'))
 }

@@ -1,19 +1,19 @@
 /*
- * Wrong hubs and edge controllers, each by one change of a line of the right one, for showing that the oracle notices: loaded before
- * the process as `mutants.ts?mutant=<name>`. A line that is no longer there ends it, so that no mutant is quietly right.
+ * Buggy hubs and edge controllers, each with one changed line, to prove that the oracle detects them. Preload as
+ * `mutants.ts?mutant=<name>`. Loading fails if the line no longer exists, so a mutant cannot silently be correct.
  */
 import { registerHooks } from 'node:module'
 import { CHANGES_SOURCES } from '#federation/process/testing/startable.ts'
 
 export interface Mutant {
-  /** End of the path of the file that is changed. */
+  /** Path suffix of the file to change. */
   readonly file: string
   readonly right: string
   readonly wrong: string
 }
 
 export const HUB_MUTANTS = {
-  /** Acknowledges without a durable record. */
+  /** Acknowledges an update without persisting its record. */
   forgetful: {
     file: '/federation/coordinator/campaign/round.ts',
     right: `await writeRecord(join(this.uploadDirectory(record.participant), 'update.json'), record)`,
@@ -25,13 +25,13 @@ export const HUB_MUTANTS = {
     right: '    updates,\n    kernels,',
     wrong: "updates: [{ ...updates[0], participant: '0' }, ...updates], kernels,",
   },
-  /** Acknowledges other bytes for a key that has an update. */
+  /** Acknowledges a different update from a participant that already has one accepted. */
   agreeable: {
     file: '/federation/coordinator/updates/upload-refusals.ts',
     right: 'if (accepted.digest === digest) return true',
     wrong: 'return true',
   },
-  /** Acknowledges what comes after the merge. */
+  /** Acknowledges updates that arrive after the merge. */
   hospitable: {
     file: '/federation/coordinator/placement.ts',
     right: 'if (round.isCollecting() || isOpenStill(campaign, round)) return',
@@ -40,13 +40,15 @@ export const HUB_MUTANTS = {
 } satisfies Record<string, Mutant>
 
 export const CONTROLLER_MUTANTS = {
-  /** Sends the sum of all that it took, also of what the hub said that it counts already. */
+  /** Sums all of its updates, including those that the hub has already counted. */
   careless: {
     file: '/edge-agent/controller/delivery.ts',
     right: 'all.filter(({ participant }) => wanted.has(participant))',
     wrong: 'all',
   },
-  /** Starts again without the updates that lie on its disk, unless they are committed: then nobody would be asked again, and nothing would end. */
+  /**
+   * Ignores persisted updates after a restart. Committed ones are kept, since losing them would only hang the round.
+   */
   amnesiac: {
     file: '/federation/coordinator/campaign/round.ts',
     right: "await readRecord(join(directory, 'updates', name, 'update.json'), UpdateRecord)",
@@ -69,7 +71,7 @@ if (name !== null) {
       const loaded = nextLoad(url, context)
       if (!url.endsWith(file)) return loaded
       const source = Buffer.from((loaded.source ?? '') as Uint8Array).toString()
-      if (!source.includes(right)) throw new Error(`mutant ${name}: ${file} has no line ${right}`)
+      if (!source.includes(right)) throw new Error(`mutant ${name}: ${file} does not contain ${right}`)
       return { ...loaded, source: source.replace(right, wrong) }
     },
   })

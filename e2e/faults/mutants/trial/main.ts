@@ -1,9 +1,7 @@
 /*
- * One mutant against the suite, in a process of its own, because a module is loaded once:
- *
- *   node e2e/faults/mutants/trial/main.ts SETTINGS    settings as JSON; the last line printed is the outcome as JSON
- *
- * Modules of the operator are imported after the hook that changes them is in place.
+ * Runs the fault plans against one mutant. Each mutant needs its own process, because modules load only once. Operator
+ * modules are imported dynamically, after the mutation hook is installed.
+ * Usage: node e2e/faults/mutants/trial/main.ts SETTINGS_JSON (prints the outcome as JSON on the last line)
  */
 import { readFileSync } from 'node:fs'
 import { loadMutated } from '../mutate.ts'
@@ -26,7 +24,7 @@ const laboratory = await joinLaboratory(settings.kubeconfig, { lanes: 2, prefix:
 const outcome = await trial()
 await laboratory.stop()
 process.stdout.write(`${JSON.stringify(outcome)}\n`)
-// A mutant may leave anything running.
+// Exit explicitly, because a mutant may leave work running.
 process.exit(0)
 
 async function trial(): Promise<Outcome> {
@@ -43,7 +41,7 @@ async function trial(): Promise<Outcome> {
 async function against({ scenario, plans: lines }: Mutant): Promise<Outcome> {
   const states = golden.find((each) => each.scenario === scenario)?.states
   const [lane] = laboratory.lanes
-  if (!states || !lane) throw new Error(`${scenario}: there is no golden run of it`)
+  if (!states || !lane) throw new Error(`no golden run for scenario ${scenario}`)
   try {
     await rehearse({ laboratory, lane, golden: states, ...patience }, scenario)
   } catch (error) {
@@ -58,7 +56,7 @@ async function against({ scenario, plans: lines }: Mutant): Promise<Outcome> {
     ...{ laboratory, golden, ...patience },
     onVerdict: ({ plan, failure }) => {
       outcome.plans += 1
-      if (failure === undefined || outcome.killedBy !== undefined) return 'go on'
+      if (failure === undefined || outcome.killedBy !== undefined) return 'continue'
       outcome.killedBy = inWords(plan)
       outcome.how = failure
       return 'stop'
