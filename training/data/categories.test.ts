@@ -9,7 +9,7 @@ import { modelBytes, node, weight, x } from '../testdata/models.ts'
 const wind = { name: 'wind', categories: ['N', 'E', 'S', 'W'] }
 const COLUMNS = [{ name: 'speed', center: 20, width: 5 }, wind, { name: 'rain' }]
 
-/** Sees each value of its input: x · [1, 10, 100, …]. */
+/** A model whose output reveals each input value: x · [1, 10, 100, …]. */
 function positions(width: number): Uint8Array {
   const factors = Array.from({ length: width }, (_, place) => 10 ** place)
   return modelBytes({
@@ -29,8 +29,8 @@ async function run(model: Uint8Array, rows: readonly (readonly number[])[]): Pro
 const described = (model: Uint8Array, columns: readonly object[]) =>
   describedModel(model, JSON.stringify({ columns }))
 
-describe('a column with categories', () => {
-  it('is its index to clients, and an input for each category to the model', async () => {
+describe('categorical columns', () => {
+  it('one-hot encodes the category index inside the model', async () => {
     const rows = [
       [25, 0, 2],
       [20, 3, 3],
@@ -38,16 +38,16 @@ describe('a column with categories', () => {
     expect(await run(described(positions(6), COLUMNS), rows)).toEqual([200011, 310000])
   })
 
-  it('is 0 in all places where the value is missing', async () => {
+  it('encodes a missing value as all zeros', async () => {
     const columns = [{ ...wind, optional: true }, { name: 'rain' }]
     expect(await run(described(positions(5), columns), [[NaN, 2]])).toEqual([20000])
   })
 
-  it('stays an index where the model has one input for it', async () => {
+  it('passes the index through if the model has one input for the column', async () => {
     expect(await run(described(positions(3), COLUMNS), [[25, 3, 2]])).toEqual([231])
   })
 
-  it('trains the weights that the model had, on rows with a value a column', async () => {
+  it('trains only the original weights, on rows with one value per column', async () => {
     const model = modelBytes({
       nodes: [
         node('Gemm', ['x', 'w1', 'b1'], 'h'),
@@ -67,7 +67,7 @@ describe('a column with categories', () => {
     expect(manifest.input.shape).toEqual([4, 3])
   })
 
-  it('may be the index of an embedding', async () => {
+  it('supports an index that feeds an embedding', async () => {
     const model = modelBytes({
       nodes: [
         node('Gather', ['x', 'first'], 'index', { axis: int(1) }),
@@ -84,24 +84,24 @@ describe('a column with categories', () => {
 
   it.each([
     {
-      what: 'another number of inputs',
+      what: 'the wrong input width',
       model: positions(5),
       columns: COLUMNS,
-      says: '2 columns of numbers and 4 categories, which is 6 inputs, or 3 where each column with categories is an index; the model takes 5',
+      says: '2 numeric columns and 4 categories, which is 6 inputs one-hot encoded, or 3 as indices; the model takes 5',
     },
     {
-      what: 'the same text twice',
+      what: 'a duplicate category',
       model: positions(2),
       columns: [{ name: 'wind', categories: ['N', 'N'] }],
       says: 'column "wind" has the category "N" twice',
     },
     {
-      what: 'an index, which cannot be missing',
+      what: 'an index input for an optional column',
       model: positions(1),
       columns: [{ ...wind, optional: true }],
       says: 'column "wind": missing NoCategory needs an input for each category',
     },
-  ])('cannot be had by a model with $what', ({ model, columns, says }) => {
+  ])('rejects a model with $what', ({ model, columns, says }) => {
     expect(() => described(model, columns)).toThrow(says)
   })
 })

@@ -1,6 +1,6 @@
 /*
- * Models with an input for each category take one number instead, the category's index. The file itself makes ones and
- * zeros of it. So training data and requests have one value a column.
+ * Prepends one-hot encoding to a model that has one input per category. The model then takes a category index, so
+ * training data and inference requests have one value per column.
  */
 import { toBinary } from '@bufbuild/protobuf'
 import { ModelProtoSchema, TensorProto_DataType as DataType } from 'onnx-buf'
@@ -11,7 +11,7 @@ import { int, int64Tensor, type Node, quoted, type ValueInfo } from '../model/gr
 import { constant, inputOf, operator, putBehind } from './input-front.ts'
 import { decodeModel, readModel } from '../model/model.ts'
 
-/** Returns the same bytes for a model that takes an index already, as one with an embedding does. */
+/** Returns the bytes unchanged if the model already takes an index, for example for an embedding. */
 export function withCategories(bytes: Uint8Array, columns: readonly DescribedColumn[]): Uint8Array {
   const listed = columns.filter(({ categories }) => categories)
   if (listed.length === 0) return bytes
@@ -21,21 +21,21 @@ export function withCategories(bytes: Uint8Array, columns: readonly DescribedCol
   if (width === columns.length) return withIndices(bytes, listed)
   if (inputs.length > 1)
     throw new ModelError(
-      `the model has ${inputs.length} inputs: columns with categories need one, or a place each for an index`,
+      `the model has ${inputs.length} inputs; categorical columns need either a single input tensor or one index value per column`,
     )
   const places = columns.flatMap(placesOf)
   if (width !== places.length || inputs[0]?.shape.at(-1) !== width) throw otherWidth(columns, width)
   return spread(bytes, places, columns.length)
 }
 
-/** @param columns values in a row from now on */
+/** @param columns the new width of the input */
 function spread(bytes: Uint8Array, places: readonly Place[], columns: number): Uint8Array {
   const model = decodeModel(bytes)
   const { graph } = model
   const input = graph && inputOf(graph)
   const type = input?.type?.value
   const size = type?.case === 'tensorType' ? type.value.shape?.dim.at(-1) : undefined
-  if (!graph || !input || !size) throw new ModelError('the model has no input of its own for categories')
+  if (!graph || !input || !size) throw new ModelError('the model has no input to one-hot encode')
   size.value = { case: 'dimValue', value: BigInt(columns) }
   putBehind(input.name, graph, `${input.name}.spread`, spreading(input.name, places))
   return toBinary(ModelProtoSchema, model)
@@ -49,10 +49,10 @@ function checkTexts(listed: readonly DescribedColumn[]): void {
   }
 }
 
-/** Where a value of the model's own input comes from. */
+/** Source of one element of the one-hot encoded input. */
 interface Place {
   readonly column: number
-  /** It is 1 where the column has this index; absent: it is the column's value. */
+  /** If set, the element is 1 when the column equals this index. Otherwise it is the column's value. */
   readonly category?: number
 }
 
@@ -60,7 +60,7 @@ function placesOf({ categories }: DescribedColumn, column: number): Place[] {
   return categories ? categories.map((_, category) => ({ column, category })) : [{ column }]
 }
 
-/** A missing value is a NaN, which equals no index: all its places are 0. */
+/** Builds the one-hot nodes. A missing value is NaN, which matches no index and so encodes as all zeros. */
 function spreading(from: string, places: readonly Place[]): Node[] {
   const named = (what: string): string => `${from}.${what}`
   const integers = (what: string, valueOf: (place: Place) => number): Node =>
@@ -68,7 +68,7 @@ function spreading(from: string, places: readonly Place[]): Node[] {
   const flags = Uint8Array.from(places, ({ category }) => Number(category !== undefined))
   return [
     integers('columns', ({ column }) => column),
-    // Whole numbers, as floating-point constants could be taken for weights.
+    // Stored as integers, because float constants could be mistaken for weights.
     integers('categories', ({ category = -1 }) => category),
     constant(named('iscategory'), { type: 'bool', shape: [places.length], data: flags }),
     operator('Gather', [from, named('columns')], named('values'), { axis: int(-1) }),
@@ -79,13 +79,13 @@ function spreading(from: string, places: readonly Place[]): Node[] {
   ]
 }
 
-/** How many values a sample has in an input: NaN where the file does not tell. */
+/** Returns the number of values per sample in an input, or NaN if its shape is dynamic. */
 function widthOf({ shape }: ValueInfo): number {
   const sizes = shape.slice(1).map((size) => (typeof size === 'number' ? size : NaN))
   return sizes.reduce((product, size) => product * size, 1)
 }
 
-/** Each column has one value, and none may be missing. */
+/** Rejects optional categorical columns, because an index cannot represent a missing value. */
 function withIndices(bytes: Uint8Array, listed: readonly DescribedColumn[]): Uint8Array {
   const column = listed.find(({ optional }) => optional)
   if (!column) return bytes
@@ -98,9 +98,9 @@ function withIndices(bytes: Uint8Array, listed: readonly DescribedColumn[]): Uin
 function otherWidth(columns: readonly DescribedColumn[], width: number): ModelError {
   const categories = columns.flatMap((column) => column.categories ?? []).length
   const numbers = columns.filter((column) => !column.categories).length
-  const takes = Number.isNaN(width) ? 'no fixed number of them' : width
+  const takes = Number.isNaN(width) ? 'a variable number' : width
   return new ModelError(
-    `spec.inputs has ${numbers} columns of numbers and ${categories} categories, which is ${numbers + categories} inputs, or ` +
-      `${columns.length} where each column with categories is an index; the model takes ${takes}`,
+    `spec.inputs has ${numbers} numeric columns and ${categories} categories, which is ${numbers + categories} inputs ` +
+      `one-hot encoded, or ${columns.length} as indices; the model takes ${takes}`,
   )
 }

@@ -14,14 +14,14 @@ const data = {
   classes: ['free', 'jammed'],
 }
 
-describe('what a model knows of its data', () => {
-  it('is in the file, and nothing else changes there', () => {
+describe('data description', () => {
+  it('is appended to the file without changing the existing bytes', () => {
     const model = withDescription(plain, data)
     expect(descriptionIn(model)).toEqual(data)
     expect(Buffer.from(model).indexOf(plain)).toBe(0)
   })
 
-  it('is there once, beside what others wrote', () => {
+  it('replaces an earlier description and preserves other metadata', () => {
     const others = create(ModelProtoSchema, { metadataProps: [{ key: 'author', value: 'me' }] })
     const model = Buffer.concat([plain, toBinary(ModelProtoSchema, others)])
     const twice = withDescription(withDescription(model, data), { classes: ['no', 'yes'] })
@@ -31,14 +31,14 @@ describe('what a model knows of its data', () => {
     ])
   })
 
-  it('stays when trained parameters come', async () => {
+  it('is preserved when trained parameters are published', async () => {
     const model = describedModel(plain, JSON.stringify({ ...data, columns: data.columns.map(withWidth) }))
     const settings = { loss: { type: 'MeanSquaredError' }, optimizer: { type: 'SGD' }, batchSize: 4 } as const
     const { manifest, initialParameters } = await compileTraining(readModel(model), settings)
     expect(descriptionIn(await publishModel(model, manifest, initialParameters))).toEqual(data)
   })
 
-  it('has one scale for a column, which holds in every row of a window', () => {
+  it("applies a column's scale to every row of a window", () => {
     const window = { rows: 3, order: 'RowsFirst' } as const
     const model = describedModel(plain, JSON.stringify({ columns: [{ name: 'speed', width: 2 }], window }))
     expect(descriptionIn(model)).toEqual({ columns: [{ name: 'speed' }], window })
@@ -48,7 +48,7 @@ describe('what a model knows of its data', () => {
     )
   })
 
-  it('may have format version 1, which is not written, and no higher one', () => {
+  it('accepts format version 1, never writes it, and rejects newer versions', () => {
     const marked = (formatVersion: number): Uint8Array => {
       const metadataProps = [{ key: 'tributary.data', value: JSON.stringify({ formatVersion, ...data }) }]
       return Buffer.concat([plain, toBinary(ModelProtoSchema, create(ModelProtoSchema, { metadataProps }))])
@@ -58,7 +58,7 @@ describe('what a model knows of its data', () => {
     expect(Buffer.from(withDescription(marked(1), data)).includes('formatVersion')).toBe(false)
   })
 
-  it.each(['no JSON', '{"columns": 3}'])('is ignored if another program wrote %s', (value) => {
+  it.each(['no JSON', '{"columns": 3}'])('is ignored if the metadata value is %s', (value) => {
     const entry = create(ModelProtoSchema, { metadataProps: [{ key: 'tributary.data', value }] })
     expect(descriptionIn(Buffer.concat([plain, toBinary(ModelProtoSchema, entry)]))).toBeUndefined()
     expect(descriptionIn(plain)).toBeUndefined()

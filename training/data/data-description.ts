@@ -1,6 +1,6 @@
 /*
- * What an EdgeModel says of its data, in the metadata of the ONNX file, so that it travels with the model. Runtimes
- * ignore it. Models without a description have none.
+ * Stores an EdgeModel's data description (columns, window, classes) in the ONNX metadata, so that it travels with the
+ * model. Runtimes ignore it. The entry is absent for models without a description.
  */
 import { create, fromBinary, toBinary } from '@bufbuild/protobuf'
 import { BinaryReader } from '@bufbuild/protobuf/wire'
@@ -9,25 +9,25 @@ import { z } from 'zod'
 
 import { ModelError } from '../errors.ts'
 
-/** Published files keep this form for ever. What it does not have is left out. */
+/** Stored in published models, so this format must stay compatible. Unknown keys are stripped. */
 export const DataDescription = z.object({
-  /** In the order of the input, or of each of its rows. */
+  /** In input order. With a window, the order within each row. */
   columns: z
     .array(
       z.object({
         name: z.string(),
-        /** Whether the model fills in what is missing: a NaN stands for that. */
+        /** Whether the model imputes missing values, which are passed as NaN. */
         optional: z.boolean().optional(),
-        /** Texts of the column. The input takes their indices. */
+        /** Category labels. The input takes the label's index. */
         categories: z.array(z.string()).optional(),
       }),
     )
     .optional(),
-  /** Where a sample has several rows of them. */
+  /** Set if a sample is a window of several rows. */
   window: z.object({ rows: z.int().min(1), order: z.enum(['RowsFirst', 'ColumnsFirst']) }).optional(),
-  /** Class 0 first. */
+  /** Class labels, in index order. */
   classes: z.array(z.string()).optional(),
-  /** Above it a model with one output means class 1. */
+  /** A single-output model predicts class 1 when its output exceeds this value. */
   threshold: z.number().optional(),
 })
 export type DataDescription = z.infer<typeof DataDescription>
@@ -39,7 +39,7 @@ const FORMAT_VERSION = 1
 const Marked = z.object({ formatVersion: z.number() })
 const METADATA = ModelProtoSchema.field.metadataProps.number
 
-/** The same file with another description. */
+/** Returns a copy of the model with its description replaced. */
 export function withDescription(model: Uint8Array, description: DataDescription): Uint8Array {
   const { metadata, others } = partsOf(model)
   const value = JSON.stringify(DataDescription.parse(description))
@@ -48,7 +48,7 @@ export function withDescription(model: Uint8Array, description: DataDescription)
   return Buffer.concat([...others, toBinary(ModelProtoSchema, create(ModelProtoSchema, { metadataProps }))])
 }
 
-/** Undefined where the file has none that is understood. Throws a ModelError if a newer release wrote it. */
+/** Returns undefined if the description is missing or malformed. Throws a ModelError if a newer release wrote it. */
 export function descriptionIn(model: Uint8Array): DataDescription | undefined {
   const entry = entriesIn(partsOf(model).metadata).find(({ key }) => key === KEY)
   const stored = entry && parseJson(entry.value)
@@ -73,7 +73,7 @@ function parseJson(text: string): unknown {
 const entriesIn = (metadata: readonly Uint8Array[]) =>
   fromBinary(ModelProtoSchema, Buffer.concat(metadata)).metadataProps
 
-/** The fields of the file's outermost message. Nothing is decoded: weights may be large. */
+/** Splits the top-level protobuf fields into metadata and the rest without decoding them, as weights may be large. */
 function partsOf(model: Uint8Array): { metadata: Uint8Array[]; others: Uint8Array[] } {
   const parts = { metadata: [] as Uint8Array[], others: [] as Uint8Array[] }
   const reader = new BinaryReader(model)

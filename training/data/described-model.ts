@@ -1,6 +1,6 @@
 /*
- * Builds what an EdgeModel says of its data into the file. The file then computes with it, and tells it to whoever
- * serves the model.
+ * Embeds an EdgeModel's data settings in the ONNX file: preprocessing nodes (one-hot encoding, scaling) and the
+ * metadata that the model server reads.
  */
 import { withCategories } from './categories.ts'
 import { type WindowShape, valuesOf } from './windows.ts'
@@ -10,12 +10,12 @@ import { type ColumnStatistics, type Learnt, withStatistics } from './learnt-sca
 import { readModel } from '../model/model.ts'
 import { type Scale, withOtherScales, withScaledInput } from './scaled-input.ts'
 
-/** As the operator writes it into a model's plan, in JSON. */
+/** The data settings that the operator writes into a model's plan as JSON. */
 export interface PlannedData extends DataDescription {
   readonly columns?: (DescribedColumn & Partial<Scale> & { readonly learnt?: Learnt })[]
 }
 
-/** @param data JSON of a PlannedData */
+/** @param data a PlannedData as JSON */
 export function describedModel(model: Uint8Array, data: string): Uint8Array {
   const planned = JSON.parse(data) as PlannedData
   const { columns = [], window } = planned
@@ -30,8 +30,8 @@ export function describedModel(model: Uint8Array, data: string): Uint8Array {
 }
 
 /**
- * @param model as describedModel gave it
- * @param statistics of each column
+ * @param model a result of `applyDataSettings`
+ * @param statistics one entry per column
  */
 export function withLearntScales(
   model: Uint8Array,
@@ -46,7 +46,7 @@ export function withLearntScales(
   return withOtherScales(model, scalesOf(learnt, window))
 }
 
-/** One for each value of a sample. */
+/** Returns one scale per value of a sample. */
 function scalesOf(columns: readonly Partial<Scale>[], window: WindowShape | undefined): Scale[] {
   const scales = columns.map((column) => ({ center: 0, width: 1, ...column }))
   return window ? valuesOf(scales, window).map(({ column }) => column) : scales

@@ -1,4 +1,4 @@
-/* What stands between a file's one input and the nodes that read it. */
+/* Helpers for inserting preprocessing nodes between a model's single input and its consumers. */
 import type { GraphProto } from 'onnx-buf'
 
 import { ModelError } from '../errors.ts'
@@ -6,18 +6,18 @@ import type { Node, TensorValue } from '../model/graph.ts'
 import { writeNode } from '../model/graph-proto.ts'
 import { valuesReadBy } from '../model/graph-values.ts'
 
-/** Old files list initializers among the inputs. */
+/** Returns the first real input. Old files also list initializers as inputs. */
 export function inputOf({ input, initializer }: GraphProto): GraphProto['input'][number] | undefined {
   const initialized = new Set(initializer.map(({ name }) => name))
   return input.find(({ name }) => !initialized.has(name))
 }
 
-/** @param made the value that takes the place of the input for all other nodes; `nodes` make it from the input */
+/** Prepends `nodes`, which compute `replacement` from `input`, and redirects all other consumers to it. */
 export function putBehind(input: string, graph: GraphProto, made: string, nodes: readonly Node[]): void {
   for (const node of graph.node) {
     if (node.attribute.some(({ g }) => g) && valuesReadBy(node).includes(input))
       throw new ModelError(
-        `node ${JSON.stringify(node.name)} reads the input in a body: nothing can be made of the input before`,
+        `cannot preprocess the input: node ${JSON.stringify(node.name)} reads it in a subgraph`,
       )
     node.input = node.input.map((name) => (name === input ? made : name))
   }

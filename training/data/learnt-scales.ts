@@ -1,8 +1,7 @@
-// Scales and substitutes for missing values that the first campaign learns from a survey of its nodes. Later campaigns
-// use them, too.
+// Scales and imputation values that the first campaign computes from a survey of its nodes. Later campaigns reuse them.
 
 export interface ColumnStatistics {
-  /** Values that are not missing. */
+  /** Number of non-missing values. */
   readonly count: number
   readonly mean: number
   /** Standard deviation of all values. */
@@ -10,11 +9,11 @@ export interface ColumnStatistics {
   readonly missing: number
 }
 
-/** Which numbers of a column are placeholders until a survey gives the real ones. */
+/** Marks which of a column's settings are placeholders until the survey completes. */
 export interface Learnt {
-  /** Center and width: the mean and the standard deviation. */
+  /** Set center and width to the mean and standard deviation. */
   readonly scale?: boolean
-  /** The mean. */
+  /** Impute missing values with the mean. */
   readonly substitute?: boolean
 }
 
@@ -26,22 +25,21 @@ interface Scaled {
 }
 
 /**
- * Returns the data if a survey must still set numbers in it.
- *
- * @param data JSON from a model's plan; empty for none
+ * Returns `data` if it still has placeholders that need a survey.
+ * @param data JSON from a model's plan, or '' if there is none
  */
 export function unlearntIn(data: string): string | undefined {
   return learntColumns(data).length > 0 ? data : undefined
 }
 
-/** Columns with numbers that a survey sets, with their places among all. */
+/** Returns the columns that need a survey, with their indices. */
 export function learntColumns(data: string): { readonly name: string; readonly place: number }[] {
   if (data === '') return []
   const { columns = [] } = JSON.parse(data) as { columns?: readonly (Scaled & { name: string })[] }
   return columns.flatMap(({ name, learnt }, place) => (learnt ? [{ name, place }] : []))
 }
 
-/** A column of one value alone has no spread to divide by. */
+/** Fills in a column's placeholders. A constant column gets width 1 to avoid dividing by zero. */
 export function withStatistics<Column extends Scaled>(
   column: Column,
   { mean, deviation }: ColumnStatistics,

@@ -3,5 +3,5 @@ export const CENTERS = 'tributary.centers'
 export const WIDTHS = 'tributary.widths'
 export const SUBSTITUTES = 'tributary.substitutes'
 
-/** They never learn, whatever else stands in such nodes. */
+/** These constants are never trainable, even in a model that stores its weights in Constant nodes. */
 export const isScale = (name: string): boolean => [CENTERS, WIDTHS, SUBSTITUTES].includes(name)

@@ -16,18 +16,18 @@ async function run(model: Uint8Array, row: readonly number[]): Promise<number[]>
   return [...(outputs[session.outputNames[0] ?? '']?.data as Float32Array)]
 }
 
-describe('a model with a scaled input', () => {
+describe('withScaledInput', () => {
   const plain = modelBytes(MLP)
   const scaled = withScaledInput(plain, SCALES)
   const raw = SCALES.map(({ center }, index) => center + index)
   const float = Math.fround
 
-  it('answers raw values as the model answers scaled ones', async () => {
+  it('gives the same output for raw values as the original model gives for scaled values', async () => {
     const byHand = SCALES.map(({ center, width }, index) => float(float(float(raw[index]!) - center) / width))
     expect(await run(scaled, raw)).toEqual(await run(plain, byHand))
   })
 
-  it('learns what the model learned, and keeps its scales when it is published', async () => {
+  it('has the same trainable parameters and keeps its scales when published', async () => {
     const settings = { loss: { type: 'MeanSquaredError' }, optimizer: { type: 'SGD' }, batchSize: 4 } as const
     const [own, other] = [
       await compileTraining(readModel(plain), settings),
@@ -38,7 +38,7 @@ describe('a model with a scaled input', () => {
     expect(await run(published, raw)).toEqual(await run(scaled, raw))
   })
 
-  it('has a substitute for values that are missing, and learns all the same', async () => {
+  it('imputes missing values in both inference and training', async () => {
     const scales = SCALES.map((scale, index) => ({ ...scale, ...(index === 1 && { substitute: 7 }) }))
     const model = withScaledInput(plain, scales)
     expect(await run(model, [raw[0]!, Number.NaN, raw[2]!])).toEqual(await run(model, [raw[0]!, 7, raw[2]!]))
@@ -58,7 +58,7 @@ describe('a model with a scaled input', () => {
     await expect(trained(Infinity)).rejects.toThrow('samples.x[1] is Infinity')
   })
 
-  it('keeps its scales where weights lie in nodes, too', () => {
+  it('does not treat the scales as weights when the weights are in Constant nodes', () => {
     const value = { kind: 'tensor' as const, value: filled(0.5, 3, 1) }
     const nodes = [node('Constant', [], 'w', { value }), node('MatMul', ['x', 'w'], 'y')]
     const model = readModel(withScaledInput(modelBytes({ nodes }), SCALES))
@@ -66,9 +66,14 @@ describe('a model with a scaled input', () => {
   })
 
   it.each([
-    { what: 'another number of values', model: plain, scales: SCALES.slice(1), says: 'the model takes' },
-    { what: 'a scale already', model: scaled, scales: SCALES, says: 'is scaled already' },
-  ])('cannot be made of one that has $what', ({ model, scales, says }) => {
+    {
+      what: 'a different number of input values',
+      model: plain,
+      scales: SCALES.slice(1),
+      says: 'the model takes',
+    },
+    { what: 'an input that is already scaled', model: scaled, scales: SCALES, says: 'is already scaled' },
+  ])('rejects a model with $what', ({ model, scales, says }) => {
     expect(() => withScaledInput(model, scales)).toThrow(says)
   })
 })

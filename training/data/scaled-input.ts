@@ -1,7 +1,7 @@
 /*
- * Lets a model take values in the units that people measure in. Its first nodes compute (value − center) / width, and
- * replace missing values, which are NaN. The scales are constants of the file, so training, every runtime and every
- * client use the same numbers.
+ * Prepends normalization to a model so that it accepts raw values. The new nodes impute missing values (NaN) and
+ * compute (value − center) / width. The scales are constants in the file, so training and every inference runtime use
+ * the same numbers.
  */
 import { toBinary } from '@bufbuild/protobuf'
 import { ModelProtoSchema } from 'onnx-buf'
@@ -15,29 +15,29 @@ import { decodeModel, readModel } from '../model/model.ts'
 import { elementCount } from '../manifest.ts'
 import { CENTERS, isScale, SUBSTITUTES, WIDTHS } from './scale-names.ts'
 
-/** One for each value of a sample, in the order of the input. */
+/** Normalization of one input value. A model has one per value of a sample, in input order. */
 export interface Scale {
   readonly center: number
   readonly width: number
-  /** Absent: a missing value stays what it is. */
+  /** Replaces a missing value. If unset, NaN passes through. */
   readonly substitute?: number
 }
 
-/** Throws a ModelError for a model whose input does not take so many numbers. */
+/** Throws a ModelError if the number of scales differs from the model's input size. */
 export function withScaledInput(bytes: Uint8Array, scales: readonly Scale[]): Uint8Array {
   const shape = shapeOf(readModel(bytes).inputs, scales.length)
   const model = decodeModel(bytes)
   const { graph } = model
   const name = graph && inputOf(graph)?.name
-  if (!graph || name === undefined) throw new ModelError('the model has no input of its own to scale')
+  if (!graph || name === undefined) throw new ModelError('the model has no input to scale')
   if (valuesIn(graph).some(isScale))
-    throw new ModelError('the input of this model is scaled already: declare no further scale')
+    throw new ModelError("the model's input is already scaled; do not declare another scale")
   const scaled = `${name}.scaled`
   putBehind(name, graph, scaled, scaling(name, scaled, scales, shape))
   return toBinary(ModelProtoSchema, model)
 }
 
-/** A model that withScaledInput gave, with other numbers. */
+/** Replaces the scales in a model produced by `withScaledInput`. */
 export function withOtherScales(bytes: Uint8Array, scales: readonly Scale[]): Uint8Array {
   const model = decodeModel(bytes)
   const nodes = scaling('', '', scales, shapeOf(readModel(bytes).inputs, scales.length)).map(writeNode)
@@ -68,16 +68,16 @@ function scaling(from: string, to: string, scales: readonly Scale[], shape: read
   ]
 }
 
-/** Of a sample, with a batch of 1. */
+/** Validates the input against the number of scales and returns its shape with batch size 1. */
 function shapeOf(inputs: readonly ValueInfo[], count: number): number[] {
   const [input] = inputs
   if (!input || inputs.length > 1)
-    throw new ModelError(`the model has ${inputs.length} inputs; columns with a scale need one`)
+    throw new ModelError(`the model has ${inputs.length} inputs; scaled columns require exactly one`)
   if (input.type !== 'float32')
-    throw new ModelError(`the input takes ${input.type}: its columns have no scale`)
+    throw new ModelError(`cannot scale columns: the input has type ${input.type}, expected float32`)
   const sample = input.shape.slice(1).map(Number)
   const wanted = elementCount(sample)
   if (wanted === count) return [1, ...sample]
-  const takes = Number.isNaN(wanted) ? 'no fixed number of values' : `${wanted} values`
-  throw new ModelError(`spec.inputs names ${count} columns; the model takes ${takes} a sample`)
+  const takes = Number.isNaN(wanted) ? 'a variable number of values' : `${wanted} values`
+  throw new ModelError(`spec.inputs names ${count} columns; the model takes ${takes} per sample`)
 }

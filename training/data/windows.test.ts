@@ -5,7 +5,7 @@ import { columnOfValue, valueName, valuesOf } from './windows.ts'
 it.each([
   { order: 'RowsFirst', want: ['a[-2]', 'b[-2]', 'a[-1]', 'b[-1]', 'a[0]', 'b[0]'] },
   { order: 'ColumnsFirst', want: ['a[-2]', 'a[-1]', 'a[0]', 'b[-2]', 'b[-1]', 'b[0]'] },
-] as const)('a window lies $order', ({ order, want }) => {
+] as const)('lays out a window in $order order', ({ order, want }) => {
   const window = { rows: 3, order }
   const values = valuesOf(['a', 'b'], window)
   expect(values.map(({ column, before }) => valueName(column, before))).toEqual(want)
@@ -14,6 +14,6 @@ it.each([
   )
 })
 
-it('without a window each value is a column', () => {
+it('maps each value to its own column when there is no window', () => {
   expect([0, 1, 2].map((place) => columnOfValue(place, 3))).toEqual([0, 1, 2])
 })

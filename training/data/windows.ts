@@ -1,18 +1,18 @@
-// How the rows of a window lie in a sample: operator, hub, nodes and agents agree on it here.
+// Layout of a window's rows within a sample. Shared by the operator, the hub, training pods and agents.
 
 export interface WindowShape {
   readonly rows: number
-  /** RowsFirst: [rows, columns], row after row. ColumnsFirst: [columns, rows], column after column. */
+  /** RowsFirst is [rows, columns] (row-major). ColumnsFirst is [columns, rows]. */
   readonly order: 'RowsFirst' | 'ColumnsFirst'
 }
 
-/** The column that a value of a sample belongs to, by its place in the sample. Without a window a sample is a row. */
+/** Maps an index within a sample to its column. Without a window, a sample is a single row. */
 export function columnOfValue(place: number, columns: number, window?: WindowShape): number {
   if (!window) return place
   return window.order === 'RowsFirst' ? place % columns : Math.floor(place / window.rows)
 }
 
-/** What each value of a sample is: its column, and how many rows before the last one it stands. */
+/** Lists each value of a sample as its column and its lag (the number of rows before the last row). */
 export function valuesOf<T>(columns: readonly T[], window: WindowShape): { column: T; before: number }[] {
   const { length } = columns
   return Array.from({ length: length * window.rows }, (_, place) => {
@@ -21,7 +21,7 @@ export function valuesOf<T>(columns: readonly T[], window: WindowShape): { colum
   })
 }
 
-/** Such as speed[-9], nine rows before the last, which is speed[0]. */
+/** Formats a lagged column: speed[0] is the last row, and speed[-9] is nine rows earlier. */
 export function valueName(column: string, before: number): string {
   return `${column}[${-before}]`
 }

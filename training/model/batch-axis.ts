@@ -1,11 +1,10 @@
 /*
- * Which dimension of an input is the batch. Mostly it is the first. Recurrent layers may take states and sequences with
- * the batch second; then the dimension's name tells it: it contains "batch", or is that of another input's first
- * dimension.
+ * Finds the batch axis of each input. It is usually the first axis, but recurrent layers may have it second. A
+ * dimension is the batch if its name contains "batch" or equals the name of some input's first dimension.
  */
 import type { ValueInfo } from './graph.ts'
 
-/** For each input, in their order. */
+/** Returns the batch axis of each input, in input order. */
 export function batchAxesOf(inputs: readonly ValueInfo[]): number[] {
   const firstOnes = new Set(inputs.map(({ shape }) => shape[0]).filter(isName))
   return inputs.map(({ shape }) => {
@@ -22,7 +21,7 @@ function isName(size: number | string | undefined): size is string {
   return typeof size === 'string' && size !== ''
 }
 
-/** The inputs with a batch of this size; their other sizes are fixed. */
+/** Returns the inputs with the given batch size. All other dimensions must be static. */
 export function sizedInputs(
   inputs: readonly ValueInfo[],
   batchSize: number,
@@ -36,7 +35,7 @@ export function sizedInputs(
   })
 }
 
-/** The axes of an input, its batch first. */
+/** Returns the axis permutation that moves the batch axis first. */
 export function batchFirst(rank: number, batchAxis: number): number[] {
   const axes = Array.from({ length: rank }, (_, axis) => axis)
   return [batchAxis, ...axes.filter((axis) => axis !== batchAxis)]

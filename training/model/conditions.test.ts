@@ -1,4 +1,4 @@
-/* If: the branch that the file tells is taken, in training and in what is published. */
+/* An If with a statically known condition is replaced by its branch, both for training and when publishing. */
 import { InferenceSession, Tensor } from '../runtime/onnx-runtime.ts'
 import { describe, expect, it } from 'vitest'
 
@@ -14,7 +14,7 @@ function branch(nodes: Node[], initializers: Graph['initializers'] = new Map()):
   return { inputs: [], outputs: [{ name: nodes.at(-1)?.outputs[0] ?? '' }], initializers, nodes }
 }
 
-/** x [batch, 1, 3] without its second dimension, if that is 1; the same twice, with the same names in the branches. */
+/** Squeezes axis 1 of x [batch, 1, 3] if its size is 1. Has two If nodes whose branches reuse the same names. */
 function squeezed(condition: Node[], shape: (number | string)[] = ['batch', 1, 3]): ModelParts {
   const decide = (from: string, to: string, taken: Node[]): Node => ({
     ...node('If', ['isOne'], to),
@@ -53,11 +53,11 @@ async function outputOf(bytes: Uint8Array): Promise<number[]> {
   return Array.from(y?.data as Float32Array)
 }
 
-describe('a condition', () => {
+describe('If conditions', () => {
   it.each([
-    { name: 'of constants', condition: BY_CONSTANT },
-    { name: 'of shapes', condition: BY_SHAPE },
-  ])('$name chooses the branch that is trained and published', async ({ condition }) => {
+    { name: 'constants', condition: BY_CONSTANT },
+    { name: 'shapes', condition: BY_SHAPE },
+  ])('trains and publishes the taken branch when the condition depends on $name', async ({ condition }) => {
     const bytes = modelBytes(squeezed(condition))
     const known = await withKnownConditions(bytes)
     expect(findProblems(readModel(known))).toEqual([])
@@ -73,13 +73,13 @@ describe('a condition', () => {
   })
 
   it.each([
-    { name: 'of data', parts: squeezed(BY_DATA) },
-    { name: 'of a size that varies', parts: squeezed(BY_SHAPE, ['batch', 'length', 3]) },
-  ])('$name stays, and is refused', async ({ parts }) => {
+    { name: 'the data', parts: squeezed(BY_DATA) },
+    { name: 'a dynamic dimension', parts: squeezed(BY_SHAPE, ['batch', 'length', 3]) },
+  ])('rejects a condition that depends on $name', async ({ parts }) => {
     const bytes = modelBytes(parts)
     const problems = findProblems(readModel(await withKnownConditions(bytes)))
     expect(problems).toContainEqual(
-      expect.stringMatching(/^If "row" .* and 1 more: .*which branch is taken must not depend on the data/),
+      expect.stringMatching(/^If "row" .* and 1 more: .*the condition must not depend on the data/),
     )
   })
 })

@@ -1,6 +1,6 @@
 /*
- * Conditions of If that depend on shapes alone, as PyTorch's exporter writes them for squeeze. ONNX Runtime computes
- * them, and the file gets the results. Then loops.ts can read which branch is taken.
+ * Constant-folds If conditions that depend only on shapes, such as those PyTorch exports for squeeze. ONNX Runtime
+ * evaluates them and the results are stored as initializers, so that unroll.ts can inline the taken branch.
  */
 import { create, toBinary } from '@bufbuild/protobuf'
 import {
@@ -24,12 +24,10 @@ import { decodeModel, readModel } from './model.ts'
 import * as ort from '../runtime/onnx-runtime.ts'
 import { writeTensor } from './tensor-proto.ts'
 
-/**
- * A condition that is the same for both sizes counts as the same for all. 1 is left out, because it may be squeezed.
- */
+/** A condition that is equal for both batch sizes is assumed constant. Size 1 is avoided because it may be squeezed. */
 const BATCHES = [2, 3]
 
-/** The same bytes where there is no such condition. */
+/** Returns the bytes unchanged if no condition depends only on shapes. */
 export async function withKnownConditions(bytes: Uint8Array): Promise<Uint8Array> {
   const model = decodeModel(bytes)
   const { graph } = model
@@ -66,7 +64,7 @@ function conditionsOfShapes(graph: GraphProto): string[] {
   return [...new Set(conditions)].filter((name) => !ofData.has(name) && !initializers.has(name))
 }
 
-/** Undefined if other sizes than the batch vary, or if the model does not run at this size. */
+/** Returns an empty map if a non-batch dimension is dynamic or the model fails at this batch size. */
 async function valuesOf(
   model: ModelProto,
   conditions: readonly string[],
@@ -88,7 +86,7 @@ async function valuesOf(
   }
 }
 
-/** Keeps the nodes that these values need, and makes the values outputs. */
+/** Prunes the graph to the nodes that compute `values`, and makes those values its outputs. */
 function onWayTo(graph: GraphProto, values: readonly string[]): Pick<GraphProto, 'node' | 'output'> {
   const wanted = new Set(values)
   const node = graph.node.toReversed().filter((each) => {

@@ -1,6 +1,5 @@
 /*
- * Adds types and shapes of outputs that an exporter left out. Runtimes do without, but `onnx.checker` refuses such
- * files.
+ * Fills in output types and shapes that an exporter omitted. Runtimes accept such files, but `onnx.checker` does not.
  */
 import { create, toBinary } from '@bufbuild/protobuf'
 import {
@@ -17,18 +16,16 @@ import { asInput, tensorType } from './listed-initializers.ts'
 import { decodeModel } from './model.ts'
 import { fileOf } from './model-file.ts'
 
-/** Shapes may depend on what a small one holds, never on weights. */
+/** Initializers up to this many bytes may affect shapes. Larger ones are weights, which never do. */
 const SMALL = 1024
 
-/** The same bytes where nothing is missing. */
+/** Returns the bytes unchanged if all outputs already have a type and shape. */
 export async function withDescribedOutputs(bytes: Uint8Array): Promise<Uint8Array> {
   const model = decodeModel(bytes)
   return (await describeOutputs(model)) ? fileOf(model) : bytes
 }
 
-/**
- * Gives outputs the type and shape that ONNX Runtime infers, where they are missing. Returns whether any was missing.
- */
+/** Sets missing output types and shapes using ONNX Runtime's inference. Returns whether any were missing. */
 export async function describeOutputs(model: ModelProto): Promise<boolean> {
   const vague = (model.graph?.output ?? []).filter(({ type }) => !isDescribed(type))
   if (vague.length === 0) return false
@@ -45,7 +42,7 @@ export async function describeOutputs(model: ModelProto): Promise<boolean> {
   return true
 }
 
-/** Weights are inputs here: the runtime would hold them several times over. */
+/** Turns large initializers into inputs, because ONNX Runtime would otherwise hold several copies of them. */
 function withoutWeights(model: ModelProto): ModelProto {
   const { graph } = model
   if (!graph) return model
@@ -65,7 +62,7 @@ function isDescribed(type: TypeProto | undefined): boolean {
   return type.value.case !== 'tensorType' || type.value.value.shape !== undefined
 }
 
-/** ONNX Runtime has ONNX's names in lower case, but for two. */
+/** ONNX Runtime's type names are the ONNX names in lower case, except for float32 and float64. */
 function dataTypeOf(type: string): number {
   const name = { float32: 'FLOAT', float64: 'DOUBLE' }[type] ?? type.toUpperCase()
   return DataType[name as keyof typeof DataType]

@@ -1,16 +1,16 @@
 /*
- * Finds how a classifier ends: a Softmax or Sigmoid, as an operator or written out, and after it only nodes that move,
- * convert or bound probabilities, or take their logarithm.
+ * Finds a classifier's final activation: a Softmax or Sigmoid, as one operator or decomposed, followed only by nodes
+ * that reshape, cast or clamp the probabilities, or take their logarithm.
  */
 import { floatOf, intOf, intsOf, type Node, type TensorValue } from './graph.ts'
 
 interface Activation {
   kind: 'Softmax' | 'Sigmoid'
-  /** The node that makes the probabilities, or their logarithms. */
+  /** The node that produces the probabilities or log-probabilities. */
   node: Node
-  /** What it makes them of. */
+  /** The input of the activation. */
   logits: string
-  /** Of Softmax, counted as the node does. */
+  /** The Softmax axis as written in the node; may be negative. */
   axis: number
   form: Form
 }
@@ -18,7 +18,7 @@ interface Activation {
 type Form = 'probabilities' | 'logarithms'
 
 export interface Ending extends Activation {
-  /** The nodes from the activation to the output, each with the input that brings the probabilities. */
+  /** The nodes between the activation and the output, each with the index of its probability input. */
   after: Step[]
 }
 
@@ -31,7 +31,7 @@ export const MOVES: ReadonlySet<string> = new Set(
   'Identity Cast Reshape Flatten Squeeze Unsqueeze Transpose'.split(' '),
 )
 
-/** What these operators make of probabilities alone still depends on probabilities, and is no logit. */
+/** If all non-constant inputs of these operators derive from probabilities, their result cannot be logits. */
 const MIXES: ReadonlySet<string> = new Set(
   (
     'Abs Add Clip Concat Div Dropout Exp Expand Gather Max Mean Min Mul Neg Pad Pow Reciprocal ReduceMax ReduceMean ReduceMin ' +
@@ -39,7 +39,7 @@ const MIXES: ReadonlySet<string> = new Set(
   ).split(' '),
 )
 
-/** Bounds up to here only keep a logarithm finite. */
+/** A clamp or offset up to this size is assumed to exist only to keep a logarithm finite. */
 const SMALL = 0.01
 
 export class Endings {
@@ -67,7 +67,7 @@ export class Endings {
     return undefined
   }
 
-  /** The activation, if this value is made of its probabilities alone. */
+  /** Returns the activation node if `value` is computed only from its probabilities. */
   probabilitiesIn(value: string): Node | undefined {
     const sources = new Map<string, Node>()
     for (const node of this.nodes) {
@@ -90,7 +90,7 @@ export class Endings {
     return constant < 0 ? undefined : { node, input: 1 - constant }
   }
 
-  /** Whether the nodes after an activation keep probabilities, or their logarithms, as they are, apart from bounds. */
+  /** Checks that the nodes after an activation preserve the probabilities or log-probabilities, apart from clamping. */
   private keepsForm(first: Form, after: readonly Step[]): boolean {
     let form = first
     for (const step of after) {
@@ -124,7 +124,7 @@ export class Endings {
     return { kind: 'Softmax', node, logits, axis: intOf(node, 'axis', -1), form }
   }
 
-  /** 1 / (1 + exp(-x)), and exp(x) / sum(exp(x)) */
+  /** Matches the decomposed forms 1 / (1 + exp(-x)) and exp(x) / sum(exp(x)). */
   private writtenOut(node: Node): Activation | undefined {
     const quotient = this.quotientOf(node)
     if (!quotient) return undefined
@@ -141,7 +141,7 @@ export class Endings {
       : { ...found, kind: 'Softmax', logits: exponential?.inputs[0] ?? '', axis }
   }
 
-  /** a and b of a / b, a · 1/b and 1/b; of the last a is ''. */
+  /** Matches a / b, a · (1/b) and 1/b. For 1/b, the numerator is ''. */
   private quotientOf({ op, inputs }: Node): { above: string; below: string } | undefined {
     const [first = '', second = ''] = inputs
     if (op === 'Div') return { above: first, below: second }
@@ -152,7 +152,7 @@ export class Endings {
     return left?.op === 'Reciprocal' ? { above: second, below: left.inputs[0] ?? '' } : undefined
   }
 
-  /** x of 1 + exp(-x) */
+  /** Matches 1 + exp(-x) and returns x. */
   private oddsOf(value: string): string | undefined {
     const sum = this.makers.get(value)
     if (sum?.op !== 'Add' || !sum.inputs.some((name) => this.number(name) === 1)) return undefined
@@ -160,14 +160,14 @@ export class Endings {
     return power?.op === 'Exp' ? this.negatedBy(this.makers.get(power.inputs[0] ?? '')) : undefined
   }
 
-  /** x of -x, also as a product with -1 */
+  /** Matches -x or x · -1 and returns x. */
   private negatedBy(node: Node | undefined): string | undefined {
     if (node?.op === 'Neg') return node.inputs[0]
     const isNegative = node?.op === 'Mul' && node.inputs.some((name) => this.number(name) === -1)
     return isNegative ? node.inputs.find((name) => this.number(name) === undefined) : undefined
   }
 
-  /** The one axis over which `value` sums the summands, keeping its place. */
+  /** Matches a ReduceSum of `summands` over one axis with keepdims, and returns that axis. */
   private summedAxis(value: string, summands: string): number | undefined {
     let sum = this.makers.get(value)
     while (sum && ['Identity', 'Expand', 'Cast'].includes(sum.op)) sum = this.makers.get(sum.inputs[0] ?? '')
@@ -178,7 +178,7 @@ export class Endings {
     return axes.length === 1 ? axes[0] : undefined
   }
 
-  /** A constant that is one number, whatever its shape. */
+  /** Returns the value of a single-element constant of any rank. */
   private number(name = ''): number | undefined {
     const data = this.constants.get(name)?.data
     return data?.length === 1 ? Number(data[0]) : undefined

@@ -4,34 +4,39 @@ import { describe, expect, it } from 'vitest'
 
 import { notesOf } from './exporter-notes.ts'
 
-describe('the layer of a node', () => {
+describe('layer names', () => {
   it.each([
-    { what: "of PyTorch's older exporter", name: '/head/Gemm', want: 'head' },
+    { what: 'a node from the TorchScript exporter', name: '/head/Gemm', want: 'head' },
     {
-      what: 'in a sequence within a list',
+      what: 'a node in a Sequential inside a ModuleList',
       name: '/0/layers.1/self_attn/MatMul',
       want: '0.layers.1.self_attn',
     },
-    { what: 'in a sequence', name: '/layer1/layer1.0/conv1/Conv', want: 'layer1.0.conv1' },
-    { what: 'of the model itself', name: '/MatMul', want: '' },
-    { what: "of TensorFlow's converter", name: 'model/dense/MatMul', want: 'model/dense' },
-    { what: 'that says nothing', name: 'Conv__126', want: undefined },
+    { what: 'a node in a Sequential', name: '/layer1/layer1.0/conv1/Conv', want: 'layer1.0.conv1' },
+    { what: 'a node of the root module', name: '/MatMul', want: '' },
+    { what: 'a node from tf2onnx', name: 'model/dense/MatMul', want: 'model/dense' },
+    { what: 'a node with a generated name', name: 'Conv__126', want: undefined },
     {
-      what: "of PyTorch's newer exporter",
+      what: 'a node from the dynamo exporter',
       name: 'node_linear',
       scopes: "['', 'body', 'body.0', 'linear']",
       want: 'body.0',
     },
-    { what: 'that runs again', name: 'node_linear_1', scopes: "['', 'body@1', 'linear_1']", want: 'body' },
-    { what: 'without a module', name: 'node_mean', scopes: "['', 'mean']", want: '' },
-  ])('$what is $want', ({ name, scopes, want }) => {
+    {
+      what: 'a repeated call of a layer',
+      name: 'node_linear_1',
+      scopes: "['', 'body@1', 'linear_1']",
+      want: 'body',
+    },
+    { what: 'a node outside any module', name: 'node_mean', scopes: "['', 'mean']", want: '' },
+  ])('resolves $what to $want', ({ name, scopes, want }) => {
     const metadataProps = scopes === undefined ? [] : [{ key: 'pkg.torch.onnx.name_scopes', value: scopes }]
     const model = create(ModelProtoSchema, { graph: { node: [{ name, output: ['y'], metadataProps }] } })
     expect(notesOf(model).layers.get('y')).toBe(want)
   })
 })
 
-describe("the notes of PyTorch's newer exporter", () => {
+describe("metadata of PyTorch's dynamo exporter", () => {
   const kind = (value: string) => [{ key: 'pkg.torch.export.graph_signature.InputSpec.kind', value }]
   const sources = (value: string) => [{ key: 'pkg.onnxscript.optimizer.folded_from', value }]
   const signature = [
@@ -58,12 +63,12 @@ describe("the notes of PyTorch's newer exporter", () => {
     }),
   )
 
-  it('tell parameters, and what does not learn', () => {
+  it('distinguishes parameters from non-trainable initializers', () => {
     expect(notes.parameters).toEqual(new Set(['scale', 'body.0.weight']))
     expect(notes.fixed).toEqual(new Set(['mean', 'cat']))
   })
 
-  it('tell what was computed from which, and what an operation takes', () => {
+  it('records the sources of folded constants and the parameters of each operation', () => {
     expect(notes.madeOf.get('val_0')).toEqual(['body.0.weight', 'val_3'])
     expect(notes.operands).toEqual(new Map([['h', ['body.0.weight']]]))
   })
@@ -72,7 +77,7 @@ describe("the notes of PyTorch's newer exporter", () => {
 it.each([
   { producerVersion: '2.6.0', keepsNames: true },
   { producerVersion: '1.9', keepsNames: false },
-])("PyTorch's older exporter of $producerVersion keeps the names of parameters", (version) => {
+])('reads parameter names from a TorchScript export of PyTorch $producerVersion', (version) => {
   const initializer = ['logit_scale', 'onnx::Mul_17', '23'].map((name) => ({ name }))
   const model = create(ModelProtoSchema, {
     producerName: 'pytorch',

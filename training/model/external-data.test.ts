@@ -1,6 +1,4 @@
-/*
- * Where tensors lie outside of a model's file, before any other file is opened. cli/files.test.ts reads real ones.
- */
+/* Tests external data handling without opening files. The CLI tests cover real files. */
 import { create, fromBinary, toBinary } from '@bufbuild/protobuf'
 import { ModelProtoSchema, StringStringEntryProtoSchema } from 'onnx-buf'
 import { describe, expect, it } from 'vitest'
@@ -17,7 +15,7 @@ const inside = modelBytes({
   initializers: { unused: weight(4) },
 })
 
-/** The same model with every tensor outside, of as many elements. */
+/** Returns the model with all tensors external. If `elements` is positive, each tensor gets that size. */
 function outside(elements: number): Uint8Array {
   const model = fromBinary(ModelProtoSchema, inside)
   const tensors = [model.graph?.initializer[0], model.graph?.node[0]?.attribute[0]?.t]
@@ -31,7 +29,7 @@ function outside(elements: number): Uint8Array {
 }
 
 describe('external data', () => {
-  it('become part of the model, those of constants too', async () => {
+  it('inlines external tensors, including those of Constant nodes', async () => {
     const { buffer } = Float32Array.from(value.data, Number)
     const joined = await selfContained(outside(0), ({ length }) =>
       Promise.resolve(new Uint8Array(buffer, 0, length)),
@@ -39,11 +37,11 @@ describe('external data', () => {
     expect(readModel(joined).nodes[0]?.attributes['value']).toEqual(constant)
   })
 
-  it('leave a model that has none as it is', async () => {
+  it('returns a model without external data unchanged', async () => {
     expect(await selfContained(inside, () => Promise.reject(new Error('nothing to read')))).toBe(inside)
   })
 
-  it('are not read where they are more than a model may have', async () => {
+  it('rejects an oversized model before reading any external data', async () => {
     const read = (): Promise<never> => Promise.reject(new Error('read too early'))
     await expect(selfContained(outside(DEFAULT_LIMITS.bytes / 8), read)).rejects.toThrow(
       /the model has \d+ bytes with its external data; the limit is 268435456/,

@@ -1,6 +1,6 @@
 /*
- * ONNX's external data: tensors whose bytes lie in files beside the model, as PyTorch exports them by default. A model
- * that trains must be one file, and this joins them. The caller opens the files, and decides which may be read.
+ * Inlines ONNX external data (tensors stored in separate files, PyTorch's default), because a model must be a single
+ * file. The caller opens the files and decides which paths are allowed.
  */
 import { toBinary } from '@bufbuild/protobuf'
 import { type GraphProto, ModelProtoSchema, type TensorProto, TensorProto_DataLocation } from 'onnx-buf'
@@ -11,13 +11,13 @@ import { decodeModel, DEFAULT_LIMITS } from './model.ts'
 import { describeTensor, externalDataError, isExternal, sizeOf } from './tensor-proto.ts'
 
 export interface DataPlace {
-  /** A path relative to the model's folder, as the file has it: nobody checked where it leads. */
+  /** Path relative to the model's directory. Untrusted: the caller must validate it. */
   location: string
   offset: number
   length: number
 }
 
-/** @param read gives exactly as many bytes as it is asked for */
+/** @param read must return exactly `length` bytes */
 export async function selfContained(
   bytes: Uint8Array,
   read: (place: DataPlace) => Promise<Uint8Array<ArrayBuffer>>,
@@ -62,7 +62,9 @@ function placeOf(tensor: TensorProto): DataPlace {
   const numberOf = (key: string, otherwise: number): number => {
     const text = entries.get(key) ?? String(otherwise)
     if (/^\d{1,15}$/.test(text)) return Number(text)
-    throw new ModelError(`${what}: external data has the ${key} ${quoted(text)}, expected a whole number`)
+    throw new ModelError(
+      `${what}: external data has the ${key} ${quoted(text)}, expected a non-negative integer`,
+    )
   }
   const location = entries.get('location') ?? ''
   if (location === '') throw new ModelError(`${what}: external data names no file`)

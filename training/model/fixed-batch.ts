@@ -1,7 +1,6 @@
 /*
- * Lets a model that was exported for one batch size run at another. That size stands in the target shapes of Reshape
- * nodes, where a 0 replaces it and copies the size of the input. The initial states of recurrent layers get a row for
- * each sample.
+ * Adapts a model exported with a fixed batch size to another batch size. In Reshape targets the batch size is replaced
+ * by 0, which copies the input dimension. Initial states of recurrent layers are resized to one row per sample.
  */
 import type { Shape } from '../compiler/builder.ts'
 import { ModelError } from '../errors.ts'
@@ -16,13 +15,13 @@ import {
 } from './graph.ts'
 import type { Model } from './model.ts'
 
-/** What the discovery run shows at the batch size of the export. */
+/** Shapes and constants observed by running the model at its exported batch size. */
 interface Observed {
   shapes: ReadonlyMap<string, Shape>
   constants: ReadonlyMap<string, TensorValue>
 }
 
-/** @param batches the size that the model was exported for, and the one that is wanted */
+/** @param batches the exported batch size and the new one */
 export function withoutFixedBatch(
   model: Model,
   { shapes, constants: observed }: Observed,
@@ -44,7 +43,7 @@ export function withoutFixedBatch(
   return { ...model, initializers, nodes }
 }
 
-/** Where a target shape has the batch: first, or second behind the time. */
+/** Finds the batch axis in a Reshape target: axis 0, or axis 1 after a time axis. */
 function fixedAxis(
   node: Node,
   sizes: readonly number[],
@@ -56,9 +55,7 @@ function fixedAxis(
   return isBatch(1) && sizes[0] === data?.[0] ? 1 : undefined
 }
 
-/**
- * Initial states of recurrent layers, with a row for each sample of the new batch. Only if all samples have the same.
- */
+/** Resizes constant initial states of recurrent layers to the new batch size. Throws unless all rows are equal. */
 function statesOf(
   { nodes }: Model,
   constants: Observed['constants'],
@@ -72,7 +69,7 @@ function statesOf(
       const resized = withRows(value, to)
       if (!resized) {
         throw new ModelError(
-          `${describeNode(node)}: each of ${from} samples starts from a state of its own, which is a constant; make the state an input`,
+          `${describeNode(node)}: the constant initial state differs between the ${from} samples of the batch; make the state an input`,
         )
       }
       states.set(name, resized)
@@ -81,7 +78,7 @@ function statesOf(
   return states
 }
 
-/** [directions, rows, hidden] with another number of rows. Undefined if the rows differ. */
+/** Resizes a [directions, rows, hidden] tensor to `rows` rows. Returns undefined if its rows differ. */
 function withRows({ shape, data }: TensorValue, rows: number): TensorValue | undefined {
   const [directions = 0, before = 0, hidden = 0] = shape
   const first = Array.from({ length: directions }, (_, direction) => {
@@ -94,7 +91,7 @@ function withRows({ shape, data }: TensorValue, rows: number): TensorValue | und
   return isSame ? floatTensor(repeated(rows), [directions, rows, hidden]) : undefined
 }
 
-/** Initializers, and what Constant nodes hold as tensors. */
+/** Collects the initializers and the tensor values of Constant nodes. */
 export function constantsOf(model: Pick<Model, 'nodes' | 'initializers'>): Map<string, TensorValue> {
   const constants = new Map(model.initializers)
   for (const { op, outputs, attributes } of model.nodes) {

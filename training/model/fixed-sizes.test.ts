@@ -17,8 +17,8 @@ const PARTS: ModelParts = {
 const shapesWith = (...sizes: string[]) =>
   readModel(withFixedSizes(modelBytes(PARTS), sizes)).inputs.map(({ shape }) => shape)
 
-describe('a size that varies', () => {
-  it('is fixed by its name wherever it occurs, or by its place', () => {
+describe('withFixedSizes', () => {
+  it('pins every occurrence of a dimension, selected by name or by position', () => {
     const all = [
       ['batch', 16, 3],
       ['batch', 16],
@@ -28,7 +28,7 @@ describe('a size that varies', () => {
     expect(shapesWith('x:1=16', 'z:1=4')).toEqual(all)
   })
 
-  it('is no problem once the flag is given that the problem names', () => {
+  it('makes the model trainable when given the --size flags that the errors suggest', () => {
     const problems = findProblems(readModel(modelBytes(PARTS)))
     const flags = problems.map((problem) => /--size (\S+)"/.exec(problem)?.[1] ?? '')
     expect(flags).toEqual(['sequence=128', 'sequence=128', 'z:1=128'])
@@ -43,9 +43,9 @@ describe('a size that varies', () => {
     { size: 'sequence=0', want: /expected a dimension and its size/ },
     {
       size: 'length=3',
-      want: /no dimension "length" varies; these do: "batch", "sequence", "z:1"/,
+      want: /no dynamic dimension "length"; the model has "batch", "sequence", "z:1"/,
     },
-  ])('is refused as $size', ({ size, want }) => {
+  ])('rejects --size $size', ({ size, want }) => {
     expect(() => shapesWith(size)).toThrow(want)
   })
 })

@@ -1,6 +1,4 @@
-/*
- * Dimensions that vary, such as the length of a sequence, at a fixed size: a compiled model has fixed sizes but for the batch.
- */
+/* Pins dynamic dimensions, such as a sequence length, to fixed sizes. Only the batch may be dynamic in training. */
 import { toBinary } from '@bufbuild/protobuf'
 import {
   type GraphProto,
@@ -15,7 +13,7 @@ import { decodeModel } from './model.ts'
 
 const LARGEST = 2 ** 24
 
-/** @param sizes each as `name=size` or `input:axis=size` */
+/** @param sizes entries of the form `name=size` or `input:axis=size` */
 export function withFixedSizes(bytes: Uint8Array, sizes: readonly string[]): Uint8Array {
   if (sizes.length === 0) return bytes
   const model = decodeModel(bytes)
@@ -39,14 +37,16 @@ function fix(graph: GraphProto, given: string): void {
   if (dimensions.size === 0) {
     const varying = dimensionsOf(graph.input).map(({ place, dimension }) => nameOf(dimension) || place)
     throw new ModelError(
-      `--size ${quoted(given)}: no dimension ${quoted(wanted)} varies; ` +
-        (varying.length === 0 ? 'none does' : `these do: ${[...new Set(varying)].map(quoted).join(', ')}`),
+      `--size ${quoted(given)}: no dynamic dimension ${quoted(wanted)}; ` +
+        (varying.length === 0
+          ? 'the model has none'
+          : `the model has ${[...new Set(varying)].map(quoted).join(', ')}`),
     )
   }
   for (const dimension of dimensions) dimension.value = { case: 'dimValue', value: BigInt(size) }
 }
 
-/** Those that vary, each with its place: `input:axis`. */
+/** Lists the dynamic dimensions, each with its `input:axis` position. */
 function dimensionsOf(infos: readonly ValueInfoProto[]): { place: string; dimension: Dimension }[] {
   return infos.flatMap(({ name, type }) => {
     const shape = type?.value.case === 'tensorType' ? type.value.value.shape : undefined

@@ -1,4 +1,4 @@
-// Patterns mean the parameters that the framework has under their names, whatever the exporter called the initializers.
+// Patterns match the framework's parameter names, regardless of how the exporter named the initializers.
 import { describe, expect, it } from 'vitest'
 
 import { compileTraining } from '../compiler/compile.ts'
@@ -17,7 +17,7 @@ const CONFIGURATION = {
 
 const named = (name: string, each: Node): Node => ({ ...each, name })
 
-/** A body of two layers and a head, with names as exporters give them. */
+/** A two-layer body and a head, with exporter-style names. */
 function classifier(names: { first: string; second: string; nodes: string[] }): ModelParts {
   const [first = '', second = '', head = ''] = names.nodes
   return {
@@ -65,22 +65,22 @@ async function learning(model: Model, frozen: string[]): Promise<string[]> {
 }
 
 describe.each([
-  { exporter: "PyTorch's older exporter", model: script, second: 'onnx::MatMul_18' },
-  { exporter: "PyTorch's newer exporter", model: dynamo, second: 'val_2' },
-])('a pattern in a file of $exporter', ({ model, second }) => {
-  it('freezes all of a layer, also what was given another name', async () => {
+  { exporter: 'TorchScript', model: script, second: 'onnx::MatMul_18' },
+  { exporter: 'dynamo', model: dynamo, second: 'val_2' },
+])('parameter patterns with the $exporter exporter', ({ model, second }) => {
+  it('freezes a whole layer, including parameters that the exporter renamed', async () => {
     expect(await learning(model, ['body.*'])).toEqual(['head.weight'])
     expect(await learning(model, ['body.0.*'])).toEqual([second, 'head.weight'])
     expect(await learning(model, ['*.weight', second])).toEqual(['body.0.bias'])
   })
 
-  it('that matches nothing is refused, with names that would match', async () => {
+  it('rejects a pattern that matches nothing and lists the valid names', async () => {
     await expect(learning(model, ['trunk.*'])).rejects.toThrow(
       'frozen: "trunk.*" matches no initializer; the model has "body.0.weight", "body.0.bias", "body.1.weight", "head.weight"',
     )
   })
 
-  it('keeps all of a layer on the node', async () => {
+  it('keeps a whole layer local to the node', async () => {
     const { shared } = await compilePersonalized(model, CONFIGURATION, {
       type: 'LocalParameters',
       names: ['body.*'],
@@ -89,15 +89,15 @@ describe.each([
     expect(local.map(({ shape }) => shape)).toEqual([[3, 4], [4], [4, 4]])
   })
 
-  it('is reported with what it froze and what of the same layers learns', async () => {
+  it('reports the frozen tensors and warns about partially frozen layers', async () => {
     const { report } = await compileTraining(model, { ...CONFIGURATION, frozen: ['*.bias'] })
     expect(report.frozen).toEqual([{ pattern: '*.bias', tensors: 1, elements: 4 }])
-    expect(report.hints).toEqual(['frozen in part; of the same layers still learning: "body.0.weight"'])
+    expect(report.hints).toEqual(['some layers are only partly frozen; still trainable: "body.0.weight"'])
     expect(report.parameters[0]).toMatchObject({ knownAs: 'body.0.weight', kind: 'trained' })
   })
 })
 
-it('a pattern finds a TensorFlow weight whose layer only its neighbours tell', async () => {
+it("matches a TensorFlow weight by the layer of the node's other inputs", async () => {
   const conv = (inputs: string[], name: string) => named(name, node('Conv', inputs, `${name}:0`))
   const model = readModel(
     modelBytes({
@@ -117,7 +117,7 @@ it('a pattern finds a TensorFlow weight whose layer only its neighbours tell', a
   expect(await learning(model, ['net/depthwise/*'])).toEqual(['net/conv/ReadVariableOp:0'])
 })
 
-it('a pattern finds a bias that PaddlePaddle added apart from its convolution', async () => {
+it('matches a bias that PaddlePaddle exported as a separate Add', async () => {
   const nodes = [
     node('Conv', ['x', 'conv2d_0.w_0'], 'c'),
     node('Add', ['c', 'p2o.pd_op.reshape.0.0'], 'h'),
@@ -132,7 +132,7 @@ it('a pattern finds a bias that PaddlePaddle added apart from its convolution', 
   expect(await learning(model, ['conv2d_0.*'])).toEqual(['conv2d_1.w_0'])
 })
 
-it('a pattern freezes a layer, not another one whose equal values the exporter merged with it', async () => {
+it('freezes only the matching layer when the exporter deduplicated equal weights', async () => {
   const parts: ModelParts = {
     nodes: [
       node('Identity', ['body.bias'], 'head.bias'),
@@ -143,11 +143,11 @@ it('a pattern freezes a layer, not another one whose equal values the exporter m
   }
   const model = readModel(modelBytes(parts))
   expect(await learning(model, ['body.*'])).toEqual(['head.weight', 'body.bias.2.2'])
-  // The name of an initializer means all that it holds.
+  // An initializer's exact name matches every parameter stored in it.
   expect(await learning(model, ['body.bias'])).toEqual(['body.weight', 'head.weight'])
 })
 
-it('a weight that two layers share is found in both', async () => {
+it('matches a tied weight through either layer', async () => {
   const nodes = [
     node('MatMul', ['x', 'head.weight'], 'h'),
     node('MatMul', ['h', 'w'], 'g'),
@@ -170,7 +170,7 @@ it('a weight that two layers share is found in both', async () => {
   expect(await learning(model, ['head.*'])).toEqual(['w'])
 })
 
-it('many names are shortened to patterns of their layers', () => {
+it('collapses a long list of names into layer patterns', () => {
   const names = Array.from({ length: 30 }, (_, index) => `encoder.layer.${index}.weight`)
   expect(briefly([...names, 'head.bias'])).toBe('"encoder.layer.*", "head.bias"')
 })

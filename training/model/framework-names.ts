@@ -1,7 +1,7 @@
 /*
- * What the framework calls the parameters of a model. Exporters keep most names, but call a transposed matrix `val_0`
- * or `onnx::MatMul_17`. Then the exporter's notes, or the layer of the node that uses it, tell its name. So `body.*`
- * means the same parameters as in the framework.
+ * Recovers the framework's parameter names, so that a pattern such as `body.*` matches the same parameters as in the
+ * framework. Exporters keep most names but rename a transposed matrix to `val_0` or `onnx::MatMul_17`. Such names are
+ * derived from the exporter metadata or from the layer of the consuming node.
  */
 import { isMadeUp, layerIn } from './exporter-notes.ts'
 import { type Node, quoted, RECURRENT } from './graph.ts'
@@ -14,9 +14,9 @@ export interface Use {
 }
 
 interface NamedParameter {
-  /** The initializer that holds it. */
+  /** The initializer that stores the parameter. */
   initializer: string
-  /** Present if the parameter shares its initializer: the uses that are its own. */
+  /** Set if several parameters share the initializer: the uses that belong to this parameter. */
   uses?: readonly Use[] | undefined
 }
 
@@ -24,12 +24,12 @@ export class FrameworkNames {
   readonly #model: Model
   readonly #uses: ReadonlyMap<string, readonly Use[]>
   readonly #makers: ReadonlyMap<string, Node>
-  /** Worked out before: a pattern is compared with all. */
+  /** Cache of resolved names, because every pattern is matched against every parameter. */
   readonly #known = new Map<string, readonly string[]>()
-  /** Parameters that an operation of the framework takes, by the names that it takes them. */
+  /** Parameter names that appear as operands of a framework operation. */
   readonly #operands: ReadonlySet<string>
 
-  /** @param uses of each initializer */
+  /** @param uses the uses of each initializer */
   constructor(model: Model, uses: ReadonlyMap<string, readonly Use[]>) {
     this.#model = model
     this.#operands = new Set([...model.notes.operands.values()].flat())
@@ -37,7 +37,7 @@ export class FrameworkNames {
     this.#uses = uses
   }
 
-  /** Several names if the exporter joined several parameters. The initializer's name if nothing else is known. */
+  /** Returns several names if the exporter merged parameters. Falls back to the initializer's name. */
   of(parameter: NamedParameter): readonly string[] {
     const [use] = parameter.uses ?? []
     const key = `${use ? `${use.node} ${use.input}` : ''} ${parameter.initializer}`
@@ -53,13 +53,13 @@ export class FrameworkNames {
     return [...new Set(isOwn ? [initializer, ...names] : names)]
   }
 
-  /** What to show beside a parameter's name, where the framework calls it otherwise. */
+  /** Returns the framework's name for display, if it differs from the parameter's name. */
   besides(parameter: NamedParameter & { name: string }): { knownAs?: string } {
     const others = this.of(parameter).filter((name) => name !== parameter.name)
     return others.length === 0 ? {} : { knownAs: others.join(' and ') }
   }
 
-  /** What the parameters of one layer have in common; its own name where it belongs to none. */
+  /** Returns the parameter's layer, or the parameter's own name if it belongs to no layer. */
   layerOf(parameter: NamedParameter): string {
     const [name = ''] = this.of(parameter)
     if (isPath(name)) return name.slice(0, name.lastIndexOf('.'))
@@ -69,7 +69,7 @@ export class FrameworkNames {
     return layer === undefined || layer === '' ? name : layer
   }
 
-  /** The layers that use a parameter. A layer that runs more than once counts once. */
+  /** Lists the layers that use a parameter. A layer that is called repeatedly is listed once. */
   layersAround({ initializer, uses }: NamedParameter): string[] {
     const layers = (uses ?? this.#uses.get(initializer) ?? []).map(({ node, input }) => {
       const found = this.#model.nodes[node]
@@ -79,15 +79,15 @@ export class FrameworkNames {
     return [...new Set(layers)]
   }
 
-  /** Whether the file tells for certain that all uses are of one parameter. */
+  /** Whether the file identifies the owning parameter of every use with certainty. */
   isCertain({ initializer, uses }: NamedParameter): boolean {
     const all = uses ?? this.#uses.get(initializer) ?? []
     return all.every((use) => this.ownerAt(initializer, use) !== undefined)
   }
 
   /**
-   * A pattern also matches names in the file. A name without `*` matches everything that the initializer of this name
-   * holds.
+   * Matches framework names and generated initializer names. A pattern equal to an initializer's name matches every
+   * parameter stored in that initializer.
    */
   matches(pattern: string, parameter: NamedParameter): boolean {
     if (pattern === parameter.initializer) return true
@@ -95,7 +95,7 @@ export class FrameworkNames {
     return this.of(parameter).some((name) => matchesPattern(name, pattern))
   }
 
-  /** The one parameter that a use is of, where the file tells that for certain. */
+  /** Returns the parameter that a use refers to, or undefined if the file does not identify it with certainty. */
   ownerAt(initializer: string, use: Use): string | undefined {
     const { operands, parameters, keepsNames } = this.#model.notes
     const node = this.#model.nodes[use.node]
@@ -104,7 +104,7 @@ export class FrameworkNames {
     const taken = operands.get(node?.outputs[0] ?? '') ?? []
     const sources = [initializer, ...this.#sourcesOf(initializer)]
     if (this.#uses.get(initializer)?.length === 1) return sources.find((name) => parameters.has(name))
-    // An initializer that was merged with equal ones has the notes of one of them.
+    // A deduplicated initializer keeps the metadata of only one of the originals.
     return (
       taken.find((name) => sources.includes(name)) ??
       taken.find((name) => name.endsWith('bias') === sources.some((source) => source.endsWith('bias')))
@@ -124,7 +124,7 @@ export class FrameworkNames {
     const layer = this.#layerAt(node, use.input)
     const isWithin = (name: string): boolean => layer === undefined || name.startsWith(within(layer, ''))
     const isComputed = isMadeUp(initializer) || joined.length > 0
-    // An initializer that two layers share has the notes of one, so a name from another layer does not count here.
+    // A shared initializer has the metadata of only one layer, so ignore names from other layers.
     const known = (isComputed ? joined : [initializer]).filter(
       (name) => !isShared || !isPath(name) || isWithin(name),
     )
@@ -132,9 +132,7 @@ export class FrameworkNames {
     return layer === undefined ? [initializer] : [within(layer, partOf(node, use.input))]
   }
 
-  /**
-   * A parameter that two layers share has two names in PyTorch, and its newer exporter uses one. This finds the other.
-   */
+  /** A tied parameter has two names in PyTorch, but the dynamo exporter uses only one. Returns the other name. */
   #otherNameOf(owner: string, { node }: Use): string[] {
     const { layers, parameters } = this.#model.notes
     const layer = layers.get(this.#model.nodes[node]?.outputs[0] ?? '') ?? ''
@@ -142,7 +140,7 @@ export class FrameworkNames {
     return other !== owner && parameters.has(other) && !this.#operands.has(other) ? [other] : []
   }
 
-  /** The parameters that the exporter computed an initializer from. Its own constants have names without a layer. */
+  /** Lists the parameters that an initializer was folded from. Exporter constants have no layer prefix. */
   #sourcesOf(initializer: string): string[] {
     const { madeOf, parameters } = this.#model.notes
     const sources = madeOf.get(initializer) ?? []
@@ -151,8 +149,8 @@ export class FrameworkNames {
   }
 
   /**
-   * Converters name some nodes themselves. Then another input of the node names the layer, or the product that a bias
-   * is added to.
+   * Finds a node's layer. If the converter generated the node's name, the layer comes from another input of the node
+   * or, for a bias Add, from the weight of the preceding product.
    */
   #layerAt(node: Node, input: number): string | undefined {
     const known = this.#model.notes.layers.get(node.outputs[0] ?? '')
@@ -172,7 +170,7 @@ function layerAmong(names: readonly string[]): string | undefined {
     .find((layer) => layer !== undefined)
 }
 
-/** As `encoder.layer.0.bias`. */
+/** Whether the name is a dotted path such as `encoder.layer.0.bias`. */
 function isPath(name: string): boolean {
   return /^[^./:]+(\.[^./:]+)+$/.test(name)
 }
@@ -189,7 +187,7 @@ function partOf({ op }: Node, input: number): 'weight' | 'bias' {
 
 const LISTED = 20
 
-/** The names, or patterns of their layers if there are many. */
+/** Formats a list of names, collapsing them into layer patterns if there are too many. */
 export function briefly(names: readonly string[]): string {
   const depths = Math.max(0, ...names.map((name) => name.split('.').length))
   for (let depth = depths; depth > 0; depth--) {
@@ -198,7 +196,7 @@ export function briefly(names: readonly string[]): string {
       return [...found].slice(0, LISTED).map(quoted).join(', ') + (found.size > LISTED ? ', …' : '')
     }
   }
-  return 'none that learns'
+  return 'no trainable parameters'
 }
 
 function upTo(name: string, depth: number): string {
@@ -206,7 +204,7 @@ function upTo(name: string, depth: number): string {
   return parts.length > depth ? `${parts.slice(0, depth).join('.')}.*` : name
 }
 
-/** `*` stands for any characters. Linear in the name for each piece: no regular expression from outside. */
+/** `*` matches any characters. Avoids building a regular expression from user input; each piece takes linear time. */
 export function matchesPattern(name: string, pattern: string): boolean {
   const pieces = pattern.split('*')
   const [first = '', ...rest] = pieces

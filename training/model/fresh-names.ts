@@ -1,7 +1,7 @@
-/* Makes names that the graph does not have yet: the base, then the base with .2, .3, … */
+/* Generates names that are unique in a graph: the base name, then the base with .2, .3, … */
 export class FreshNames {
   readonly #taken: Set<string>
-  /** The next number for each base: graphs of many equal parts ask for the same one again and again. */
+  /** Next suffix per base. Avoids quadratic time when a repetitive graph requests the same base many times. */
   readonly #next = new Map<string, number>()
 
   constructor(taken: Iterable<string>) {

@@ -6,7 +6,7 @@ import { type Graph, int, valuesRead } from './graph.ts'
 import { prune } from '../compiler/prune.ts'
 import { COMPILED_OPSET, writeModel } from './write.ts'
 
-it('writes a body that uses a value from outside, and prune keeps what makes that value', async () => {
+it('writes a subgraph that captures an outer value, and pruning keeps its producer', async () => {
   const builder = new GraphBuilder([])
   const start = builder.input('start', [])
   const sequence = builder.input('sequence', [3])
@@ -48,7 +48,7 @@ it('writes a body that uses a value from outside, and prune keeps what makes tha
   expect(each?.data).toEqual(Float32Array.of(2, 4, 6))
 })
 
-it('knows what bodies inside bodies read', () => {
+it('finds the values captured by nested subgraphs', () => {
   const inner: Graph = { inputs: [], outputs: [{ name: 'outer' }], initializers: new Map(), nodes: [] }
   const body: Graph = {
     inputs: [{ name: 'own', type: 'bool', shape: [] }],

@@ -1,7 +1,4 @@
-/*
- * Plain graphs → ONNX GraphProto, with their nodes and attributes. An attribute may hold a graph in turn: the body
- * of a Loop or a Scan.
- */
+/* Converts the graph IR to ONNX GraphProto, including subgraph attributes (Loop and Scan bodies). */
 import { create } from '@bufbuild/protobuf'
 import {
   type AttributeProto,
@@ -35,7 +32,7 @@ export function writeGraph(graph: Graph, name: string): GraphProto {
   })
 }
 
-/** Nodes may lack a name, but ONNX Runtime refuses some graphs in which two have the same. */
+/** Clears duplicate node names. ONNX Runtime accepts unnamed nodes but may reject duplicates. */
 function withoutRepeatedNames(nodes: readonly Node[]): Node[] {
   const taken = new Set<string>()
   return nodes.map((node) => {

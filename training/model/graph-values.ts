@@ -1,22 +1,22 @@
-/* Which values of a file's graph are made, and which are read, also by the bodies of its nodes. */
+/* Lists the values that a GraphProto defines and uses, including uses inside subgraphs. */
 import type { GraphProto, NodeProto } from 'onnx-buf'
 
 export function valuesIn({ input, initializer, node }: GraphProto): string[] {
   return [...[...input, ...initializer].map(({ name }) => name), ...node.flatMap(({ output }) => output)]
 }
 
-/** By a node or as an output of the model. */
+/** Returns the values that a node reads or that are graph outputs. */
 export function valuesUsedIn({ node, output }: GraphProto): Set<string> {
   return new Set([...node.flatMap(valuesReadBy), ...output.map(({ name }) => name)])
 }
 
-/** Its inputs, and what its bodies take from the graph around them. */
+/** Returns a node's inputs plus the outer values that its subgraphs capture. */
 export function valuesReadBy({ input, attribute }: NodeProto): string[] {
   const bodies = attribute.flatMap(({ g }) => g ?? [])
   return [...input, ...bodies.flatMap((body) => [...valuesUsedIn(body).difference(new Set(valuesIn(body)))])]
 }
 
-/** Old files list initializers among the inputs as well, where one without a value would be an input. */
+/** Also removes them from the inputs, where old files list them; otherwise they would become required inputs. */
 export function dropUnusedInitializers(
   graph: GraphProto,
   among: Iterable<string> = graph.initializer.map(({ name }) => name),

@@ -1,8 +1,8 @@
 /*
- * A graph as plain values: what the reader makes of a file, what the compiler works on, and what is written
- * back. Names are unique and nodes are in an order in which they can run.
+ * The graph IR: plain values that the ONNX reader produces, the compiler transforms, and the writer serializes. Value
+ * names are unique and nodes are topologically sorted.
  */
-/** float64 only occurs in constants that are computed when a graph is compiled, int8 only in the base beside adapters. */
+/** float64 occurs only in compile-time constants, and int8 only in the quantized base weights used with adapters. */
 export type ElementType = 'float32' | 'float64' | 'int8' | 'int32' | 'int64' | 'bool'
 
 export type TensorData = Float32Array | Float64Array | Int32Array | BigInt64Array | Uint8Array
@@ -24,7 +24,7 @@ export type Attribute =
   | { kind: 'floats'; value: readonly number[] }
   | { kind: 'strings'; value: readonly string[] }
   | { kind: 'tensor'; value: TensorValue }
-  /** The body of a Loop or Scan, written by the compiler only: models from outside have none. */
+  /** The body of a Loop or Scan. Only the compiler creates these; the reader never does. */
   | { kind: 'graph'; value: Graph }
 
 export type Attributes = Readonly<Record<string, Attribute>>
@@ -33,15 +33,15 @@ export interface Node {
   op: string
   /** For messages only; may be empty. */
   name: string
-  /** '' stands for an optional input that is absent. */
+  /** '' marks an omitted optional input. */
   inputs: readonly string[]
   outputs: readonly string[]
   attributes: Attributes
-  /** Why the node cannot be read whole, and so not be trained: a sentence for the user. */
+  /** User-facing reason why the node could not be fully parsed. Such a node cannot be trained. */
   problem?: string
 }
 
-/** A graph input or output; a dimension without a fixed size has its parameter's name, or ''. */
+/** A graph input or output. A dynamic dimension is its symbolic name, or '' if it has none. */
 export interface ValueInfo {
   name: string
   type: ElementType
@@ -50,22 +50,22 @@ export interface ValueInfo {
 
 export interface Graph {
   inputs: readonly ValueInfo[]
-  /** Outputs may leave their type to be inferred. */
+  /** An output may omit its type, which is then inferred. */
   outputs: readonly (ValueInfo | { name: string })[]
   initializers: ReadonlyMap<string, TensorValue>
   nodes: readonly Node[]
-  /** Type and shape of values between, for whoever rewrites the file; not necessarily of all. */
+  /** Types and shapes of some intermediate values, for passes that rewrite the serialized file. */
   values?: readonly ValueInfo[]
 }
 
-/** Layers that go through a sequence, as operators of their own. */
+/** Recurrent layer operators. */
 export const RECURRENT: ReadonlySet<string> = new Set(['LSTM', 'GRU', 'RNN'])
 
 export const int = (value: number): Attribute => ({ kind: 'int', value })
 export const ints = (value: readonly number[]): Attribute => ({ kind: 'ints', value })
 export const float = (value: number): Attribute => ({ kind: 'float', value })
 
-/** Attribute readers give the operator's default where the attribute is absent. */
+/** The attribute getters return `fallback` if the attribute is absent. */
 export function intOf(node: Node, attribute: string, otherwise: number): number {
   const found = node.attributes[attribute]
   return found?.kind === 'int' ? found.value : otherwise
@@ -97,7 +97,7 @@ export function floatTensor(values: ArrayLike<number>, shape: readonly number[])
   return { type: 'float32', shape, data: Float32Array.from(values) }
 }
 
-/** What a node reads: its inputs, and what the bodies in its attributes take from the graph around them. */
+/** Returns a node's inputs plus the outer values that its subgraphs capture. */
 export function valuesRead(node: Node): Set<string> {
   const read = new Set(node.inputs)
   for (const attribute of Object.values(node.attributes)) {
@@ -119,7 +119,7 @@ function valuesCaptured({ inputs, outputs, initializers, nodes }: Graph): Set<st
   return read.difference(own)
 }
 
-/** Every name in a graph, those in the bodies of its nodes included. */
+/** Lists every value name in a graph, including its subgraphs. */
 export function valuesOf({ inputs, initializers, nodes }: Graph): string[] {
   const bodies = nodes.flatMap(({ attributes }) =>
     Object.values(attributes).flatMap((attribute) =>
@@ -134,7 +134,7 @@ export function valuesOf({ inputs, initializers, nodes }: Graph): string[] {
   ]
 }
 
-/** The graph's nodes with other names for some values, also where the bodies in them read those. */
+/** Returns a copy of the graph with values renamed, including inside subgraphs. */
 export function renamed(graph: Graph, names: ReadonlyMap<string, string>): Graph {
   const other = (name: string): string => names.get(name) ?? name
   const attribute = (value: Attribute): Attribute =>
@@ -155,13 +155,13 @@ export function renamed(graph: Graph, names: ReadonlyMap<string, string>): Graph
   }
 }
 
-/** How a message names a node: operator, name, and the first value it makes. */
+/** Formats a node for messages: its operator, name and first output. */
 export function describeNode(node: Node): string {
   const name = node.name === '' ? '' : ` ${quoted(node.name)}`
   return `${node.op}${name} (output ${quoted(node.outputs.find((output) => output !== '') ?? '')})`
 }
 
-/** Text from outside, made safe to show: bounded, and with control characters escaped. */
+/** Quotes untrusted text for display, truncating it and escaping control characters. */
 export function quoted(text: string): string {
   return JSON.stringify(text.length > 80 ? `${text.slice(0, 77)}...` : text)
 }

@@ -1,6 +1,6 @@
 /*
- * Shapes and types of every value that a graph makes, as the runtime's shape inference knows them, those in the bodies
- * of its loops included. Compiled graphs have fixed sizes, so it knows all of them; nothing is run.
+ * Gets the type and shape of every value in a graph, including loop bodies, from ONNX Runtime's shape inference.
+ * Compiled graphs have static shapes, so inference is complete. The graph is never run.
  */
 import * as ort from '../runtime/onnx-runtime.ts'
 
@@ -14,7 +14,7 @@ export interface Inferred {
 
 export type Shapes = ReadonlyMap<string, Inferred>
 
-/** Names in bodies are other than those around them: one map has them all. */
+/** Returns one map for the graph and all its subgraphs, whose value names must not collide. */
 export async function inferShapes(graph: Graph): Promise<Map<string, Inferred>> {
   const values = await inferOwn(graph)
   for (const node of graph.nodes) {
@@ -32,7 +32,7 @@ export function bodiesOf({ attributes }: Node): Graph[] {
   )
 }
 
-/** The body of a Scan says nothing of the sizes of its inputs: states are as they come, sequences without their axis. */
+/** Adds input shapes to a Scan body: states keep their outer shape, and scan inputs lose their first axis. */
 function withSizes(body: Graph, node: Node, around: Shapes): Graph {
   if (node.op !== 'Scan') return body
   const states = body.inputs.length - intOf(node, 'num_scan_inputs', 0)
@@ -43,7 +43,7 @@ function withSizes(body: Graph, node: Node, around: Shapes): Graph {
   return { ...body, inputs }
 }
 
-/** A body as a graph of its own: what it takes from the graph around it is an input. */
+/** Turns a subgraph into a standalone graph whose captured values are inputs or initializers. */
 function withCaptured(body: Graph, { initializers }: Graph, around: Shapes): Graph {
   const node: Node = {
     op: '',
@@ -81,7 +81,7 @@ async function inferOwn(graph: Graph): Promise<Map<string, Inferred>> {
     for (const [name, { type, shape }] of graph.initializers) values.set(name, { type, shape })
     const given = new Set(graph.outputs.map(({ name }) => name))
     for (const value of session.outputMetadata) {
-      // How often a loop runs is not known, and so neither is the size of what it lists.
+      // A loop's trip count is unknown, so its scan outputs have no static shape.
       if (value.isTensor && given.has(value.name) && value.shape.some((size) => typeof size !== 'number'))
         continue
       if (value.isTensor) values.set(value.name, { type: value.type, shape: sizes(value.name, value.shape) })
@@ -92,7 +92,7 @@ async function inferOwn(graph: Graph): Promise<Map<string, Inferred>> {
   }
 }
 
-/** The values between that have the rank of images, for a graph with convolutions. */
+/** Lists the rank-4 float intermediates (feature maps) of a graph that has convolutions. */
 export function imagesIn({ nodes }: Graph, shapes: ReadonlyMap<string, Inferred>): ValueInfo[] {
   if (!nodes.some(({ op }) => op === 'Conv')) return []
   const names = nodes.flatMap(({ outputs }) => outputs)
@@ -105,6 +105,6 @@ export function imagesIn({ nodes }: Graph, shapes: ReadonlyMap<string, Inferred>
 function sizes(name: string, shape: ValueInfo['shape']): number[] {
   return shape.map((size) => {
     if (typeof size === 'number' && size >= 0) return size
-    throw new Error(`unreachable: the shape [${shape.join(', ')}] of ${name} is not fixed`)
+    throw new Error(`unreachable: the shape [${shape.join(', ')}] of ${name} is not static`)
   })
 }

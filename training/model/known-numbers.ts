@@ -1,6 +1,6 @@
 /*
- * Single whole numbers that a file tells: constants with one element, and what a few operators make of them. That is
- * enough for the conditions on which converters end a loop or choose a branch.
+ * Constant propagation for scalar integers through a few operators. This is enough to evaluate the loop and branch
+ * conditions that converters emit.
  */
 import { type NodeProto, type TensorProto, TensorProto_DataType as DataType } from 'onnx-buf'
 
@@ -8,7 +8,7 @@ import { describeTensor, readTensor } from './tensor-proto.ts'
 
 type Rule = (...values: number[]) => number
 
-/** Truth is 1. */
+/** Booleans are represented as 0 and 1. */
 const RULES: ReadonlyMap<string, Rule> = new Map<string, Rule>([
   ['Identity', (a = NaN) => a],
   ['Add', (a = NaN, b = NaN) => a + b],
@@ -23,7 +23,7 @@ const RULES: ReadonlyMap<string, Rule> = new Map<string, Rule>([
   ['Not', (a = NaN) => Number(a !== 1)],
 ])
 const LIMITS = { rank: 8, elements: 1 }
-/** Whole numbers up to here are exact in every type. Other numbers may round differently where the model runs. */
+/** Integers up to this size are exact even in float32. Larger values might round differently at run time. */
 const LARGEST = 2 ** 24
 const BOOL: number = DataType.BOOL
 

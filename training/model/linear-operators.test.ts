@@ -1,6 +1,4 @@
-/*
- * Linear models as scikit-learn's converter writes them (zoo/make_sklearn.py): written otherwise they predict the same, and train.
- */
+/* Linear models from skl2onnx (zoo/make_sklearn.py) must predict the same after lowering, and must be trainable. */
 import { readFileSync } from 'node:fs'
 
 import { toBinary } from '@bufbuild/protobuf'
@@ -31,7 +29,7 @@ async function outputsOf(model: Uint8Array): Promise<Record<string, number[]>> {
   )
 }
 
-/** The model with what a ZipMap is made of as its output: maps cannot be read here. */
+/** Removes the ZipMap and outputs its input, because the Node.js binding cannot read maps. */
 function withoutMaps(bytes: Uint8Array): Uint8Array {
   const model = decodeModel(bytes)
   const map = model.graph!.node.find(({ opType }) => opType === 'ZipMap')
@@ -56,8 +54,8 @@ const models = [
   },
 ] as const
 
-describe('a linear model of scikit-learn', () => {
-  it.each(models)('$name predicts what it did', async ({ name, outputs }) => {
+describe('scikit-learn linear models', () => {
+  it.each(models)('preserves the predictions of $name', async ({ name, outputs }) => {
     const bytes = fileOf(name)
     const [was, is] = [await outputsOf(withoutMaps(bytes)), await outputsOf(withLinearOperators(bytes))]
     expect(Object.keys(is)).toEqual(outputs)
@@ -67,7 +65,7 @@ describe('a linear model of scikit-learn', () => {
     }
   })
 
-  it.each(models)('$name trains its weights and nothing else', async ({ name, outputs, learns, loss }) => {
+  it.each(models)('trains only the weights of $name', async ({ name, outputs, learns, loss }) => {
     const bytes = withLinearOperators(fileOf(name))
     const compiled = await compileTraining(readModel(bytes), {
       ...{ loss: { type: loss }, optimizer: { type: 'SGD' }, batchSize: COUNT, output: outputs.at(-1)! },
@@ -92,8 +90,8 @@ describe('a linear model of scikit-learn', () => {
   })
 })
 
-describe('a linear model that takes integers', () => {
-  it('still does', async () => {
+describe('linear model with integer input', () => {
+  it('still accepts integers after lowering', async () => {
     const model = decodeModel(fileOf('pipeline'))
     const type = model.graph!.input[0]!.type!.value
     if (type.case === 'tensorType') type.value.elemType = TensorProto_DataType.INT64
@@ -110,8 +108,8 @@ describe('a linear model that takes integers', () => {
   })
 })
 
-describe('a scaler before a network', () => {
-  it('is refused with the command that writes it otherwise', () => {
+describe('Scaler in front of a network', () => {
+  it('is rejected with a hint to run "tributary model pack"', () => {
     const one = { kind: 'floats' as const, value: [1] }
     const scaler = node('ai.onnx.ml.Scaler', ['x'], 'scaled', { offset: one, scale: one })
     expect(withoutGradient([scaler])).toEqual([
@@ -120,15 +118,17 @@ describe('a scaler before a network', () => {
   })
 })
 
-describe('a forest', () => {
-  it('is refused with what to take in its place', () => {
+describe('tree ensemble', () => {
+  it('is rejected with a suggested alternative', () => {
     const forest = node('ai.onnx.ml.TreeEnsembleClassifier', ['x'], 'label')
-    expect(withoutGradient([forest])).toEqual([expect.stringMatching(/take a network or a linear model/)])
+    expect(withoutGradient([forest])).toEqual([
+      expect.stringMatching(/use a neural network or a linear model/),
+    ])
   })
 })
 
-describe('any other model', () => {
-  it('stays as it is', () => {
+describe('model without ai.onnx.ml operators', () => {
+  it('is returned unchanged', () => {
     const bytes = modelBytes(MLP)
     expect(withLinearOperators(bytes)).toBe(bytes)
   })

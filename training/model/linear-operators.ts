@@ -1,13 +1,13 @@
 /*
- * Linear models of ONNX's domain ai.onnx.ml, as scikit-learn's converter writes linear and logistic regression, in operators that
- * have a gradient. What else there is of that domain stays as it is, and is refused where it would be trained.
+ * Lowers the ai.onnx.ml operators that skl2onnx emits for linear and logistic regression to differentiable standard
+ * operators. Other ai.onnx.ml operators are left in place, and the compiler rejects them if they need a gradient.
  *
  *     LinearRegressor                  Gemm
- *     LinearClassifier with SOFTMAX    Gemm, Softmax; with LOGISTIC too where there are two classes, which is the same function
- *     the class that it says           ArgMax, Gather
- *     Normalizer after that            Identity: probabilities have the sum 1
- *     Scaler                           Sub, Mul, by constants that do not learn
- *     ZipMap                           Identity: a tensor in place of a list of maps
+ *     LinearClassifier with SOFTMAX    Gemm, Softmax; also LOGISTIC with two classes, which is equivalent
+ *     its predicted label              ArgMax, Gather
+ *     a following Normalizer           Identity, because probabilities already sum to 1
+ *     Scaler                           Sub, Mul with non-trainable constants
+ *     ZipMap                           Identity; the output becomes a tensor instead of a list of maps
  */
 import { create, toBinary } from '@bufbuild/protobuf'
 import {
@@ -37,18 +37,18 @@ import { MACHINE_LEARNING as DOMAIN, readNode } from './node-proto.ts'
 import { writeTensor } from './tensor-proto.ts'
 import { listInitializers } from './listed-initializers.ts'
 
-/** These of ONNX's own operators mean the same in every opset. */
+/** Standard operators whose semantics are the same in every opset. */
 const UNCHANGED = new Set(['Cast', 'Identity'])
 
-/** The first in which the operators below are what they are today. */
+/** The first opset in which the emitted operators have their current semantics. */
 const OPSET = 13n
 
-/** Returns the same bytes if there is nothing to rewrite. An output that was a list of maps has no shape yet. */
+/** Returns the bytes unchanged if there is nothing to rewrite. A former ZipMap output is left without a shape. */
 export function withLinearOperators(bytes: Uint8Array): Uint8Array {
   const model = decodeModel(bytes)
   const { graph } = model
   if (!graph?.node.some(isOfDomain)) return bytes
-  // The converter imports no newer opset than its operators need: of Cast alone, one that is too old for those below.
+  // skl2onnx imports the oldest opset it needs. With only Cast, that is too old for the operators emitted here.
   const mayRaise = graph.node.every((node) => isOfDomain(node) || UNCHANGED.has(node.opType))
   const rewriting = new Rewriting(graph)
   graph.node = graph.node.flatMap((node) => {
@@ -75,9 +75,9 @@ function importOperators(model: ModelProto, mayRaise: boolean): void {
 class Rewriting {
   readonly #graph: GraphProto
   readonly #names: FreshNames
-  /** Values that are known to be float32: operators of the domain take integers too, and a matrix product does not. */
+  /** Values known to be float32. Others need a Cast, because ai.onnx.ml operators also accept integers. */
   readonly #floats: Set<string>
-  /** Values whose rows have the sum 1. */
+  /** Values whose rows sum to 1. */
   readonly #probabilities = new Set<string>()
 
   constructor(graph: GraphProto) {
@@ -86,7 +86,7 @@ class Rewriting {
     this.#floats = new Set(graph.input.filter(isFloat).map(({ name }) => name))
   }
 
-  /** Undefined where the node stays as it is. */
+  /** Returns the replacement nodes, or undefined to keep the node. */
   of(node: Node): Node[] | undefined {
     switch (node.op) {
       case `${DOMAIN}.LinearRegressor`:
@@ -124,7 +124,7 @@ class Rewriting {
     ]
   }
 
-  /** x · weightᵀ + bias, both of them initializers: they learn. */
+  /** Emits x · weightᵀ + bias. Weight and bias are initializers, so they are trainable. */
   #product(node: Node, made: { rows: number; output: string; factor: number }): Node[] {
     const { rows, output, factor } = made
     const parameter = (name: string, attribute: string, columns: readonly number[]): string[] => {
@@ -179,7 +179,7 @@ class Rewriting {
     ]
   }
 
-  /** The same values under the node's name; where that is an output, it is a tensor from now on. */
+  /** Replaces the node with Identity. If its result is a graph output, that output becomes a tensor. */
   #passedOn({ inputs: [from = ''], outputs: [to = ''] }: Node): Node[] {
     if (this.#probabilities.has(from)) this.#probabilities.add(to)
     const output = this.#graph.output.find(({ name }) => name === to)
@@ -195,7 +195,7 @@ function operator(op: string, inputs: readonly string[], output: string, attribu
   return { op, name: output, inputs, outputs: [output], attributes }
 }
 
-/** Whether this operator is rewritten: one of a linear model, or one before it. */
+/** Whether `lowerLinearOperators` rewrites this node (a linear model or a Scaler). */
 export function hasLinearForm(node: Node): boolean {
   if (node.op === `${DOMAIN}.LinearRegressor`) return isPlainRegressor(node)
   if (node.op === `${DOMAIN}.Scaler`) return isWholeScaler(node)
@@ -219,13 +219,13 @@ function isFloat({ type }: GraphProto['input'][number]): boolean {
 interface Classifier {
   classes: readonly number[]
   hasProbabilities: boolean
-  /** Of the coefficients: what Softmax takes. */
+  /** Multiplier for the coefficients, so that Softmax reproduces the original probabilities. */
   factor: number
 }
 
 /**
- * Undefined for classifiers that stay as they are: those with strings as classes, as training and agents take numbers,
- * and those that decide about each class by itself, as their probabilities are no Softmax.
+ * Returns undefined for unsupported classifiers: those with string labels (training and serving need numbers), and
+ * one-vs-rest classifiers, whose probabilities are not a Softmax.
  */
 function kindOf(node: Node): Classifier | undefined {
   const classes = intsOf(node, 'classlabels_ints') ?? []
@@ -237,7 +237,7 @@ function kindOf(node: Node): Classifier | undefined {
     case 'SOFTMAX':
       return { classes, hasProbabilities: true, factor: 1 }
     case 'LOGISTIC': {
-      // Softmax of -z and z is the logistic function of 2 z.
+      // Softmax over (-z, z) equals the logistic function of 2z.
       const isSoftmax =
         classes.length === 2 &&
         [coefficients, floatsOf(node, 'intercepts')].every((values) => isAntisymmetric(values))
@@ -248,7 +248,7 @@ function kindOf(node: Node): Classifier | undefined {
   }
 }
 
-/** The second half is the first one negated. */
+/** Whether the second half is the negation of the first. */
 function isAntisymmetric(values: readonly number[]): boolean {
   const half = values.length / 2
   return values.slice(half).every((value, index) => value === -(values[index] ?? NaN))

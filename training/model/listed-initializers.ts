@@ -1,6 +1,6 @@
 /*
- * In old versions of the format each initializer is an input as well. Runtimes load files that leave it out, and
- * `onnx.checker` refuses them.
+ * Before IR version 4, every initializer must also be listed as a graph input. Runtimes tolerate the omission, but
+ * `onnx.checker` rejects it.
  */
 import { create } from '@bufbuild/protobuf'
 import {
@@ -15,7 +15,7 @@ import {
   ValueInfoProtoSchema,
 } from 'onnx-buf'
 
-/** The first version of the format in which an initializer need not be an input as well. */
+/** The first IR version in which an initializer need not be a graph input. */
 const FREE_INITIALIZERS = 4n
 
 export function listInitializers({ irVersion, graph }: ModelProto): void {
@@ -29,7 +29,7 @@ export function asInput({ name, dataType, dims }: TensorProto): GraphProto['inpu
   return create(ValueInfoProtoSchema, { name, type: tensorType(dataType, dims.map(Number)) })
 }
 
-/** @param shape a name, or nothing, stands for a size that varies */
+/** @param shape a string or a negative number marks a dynamic dimension */
 export function tensorType(elemType: number, shape: readonly (number | string)[]): TypeProto {
   const dim = shape.map((size) => {
     const isKnown = typeof size === 'number' && size >= 0

@@ -1,4 +1,4 @@
-/* Loops of models from outside: as plain nodes they give what ONNX Runtime makes of the loop. */
+/* An unrolled loop must give the same output as ONNX Runtime running the original Loop. */
 import { toBinary } from '@bufbuild/protobuf'
 import { InferenceSession, Tensor } from '../runtime/onnx-runtime.ts'
 import { ModelProtoSchema } from 'onnx-buf'
@@ -14,7 +14,7 @@ const TRUE: TensorValue = { type: 'bool', shape: [], data: Uint8Array.of(1) }
 const number = (value: number): TensorValue => int64Tensor([value], [])
 const scalar = (name: string, type: ValueInfo['type']): ValueInfo => ({ name, type, shape: [] })
 
-/** h ← tanh(h · w + b), which each iteration also adds to `rows`; goes on while `goesOn` makes `next` true. */
+/** Loop body h ← tanh(h · w + b), with h as a scan output. `conditionNodes` compute the condition `next`. */
 function recurrence(goesOn: Node[]): Graph {
   return {
     inputs: [scalar('i', 'int64'), scalar('c', 'bool'), { name: 'h', type: 'float32', shape: ['batch', 3] }],
@@ -63,14 +63,14 @@ const WHILE_SHORT = [
 ]
 const seconds = (value: number): TensorValue => ({ ...filled(value, 1), shape: [] })
 
-/** Of what another loop made, by a body with the same names. */
+/** Chains two loops whose bodies use the same names. */
 function twice(parts: ModelParts): ModelParts {
   const [loop, ...others] = parts.nodes
   const second = { ...loop!, inputs: ['four', 'start', 'first'] }
   return { ...parts, nodes: [{ ...loop!, outputs: ['first', 'unread'] }, second, ...others] }
 }
 
-/** ReduceSum had its axes as an attribute. */
+/** Before opset 13, ReduceSum takes its axes as an attribute. */
 function oldForm(parts: ModelParts): ModelParts {
   const nodes = parts.nodes.map((each) =>
     each.op === 'ReduceSum'
@@ -87,17 +87,17 @@ const countedByData: ModelParts = {
 }
 const constantCount = node('Constant', [], 'five', { value: { kind: 'tensor', value: number(5) } })
 const loops = [
-  { name: 'that counts', parts: counted, products: 4 },
-  { name: 'that a condition ends', parts: looped('', recurrence(WHILE_BELOW_TWO)), products: 3 },
-  { name: 'that comes after another', parts: twice(counted), products: 8 },
-  { name: 'of an old opset', parts: { ...oldForm(counted), opset: 12 }, products: 4 },
+  { name: 'with a trip count', parts: counted, products: 4 },
+  { name: 'with an exit condition', parts: looped('', recurrence(WHILE_BELOW_TWO)), products: 3 },
+  { name: 'that follows another loop', parts: twice(counted), products: 8 },
+  { name: 'in an old opset', parts: { ...oldForm(counted), opset: 12 }, products: 4 },
   {
-    name: 'whose count is a node',
+    name: 'whose trip count is a Constant node',
     parts: { ...counted, nodes: [constantCount, ...looped('five', recurrence(ALWAYS)).nodes] },
     products: 5,
   },
   {
-    name: 'with constants',
+    name: 'with constants in its body',
     parts: looped('four', recurrence([node('Constant', [], 'unused', { value_int: int(1) }), ...ALWAYS])),
     products: 4,
   },
@@ -110,8 +110,8 @@ async function run(bytes: Uint8Array): Promise<number[]> {
   return Array.from(y?.data as Float32Array)
 }
 
-describe('a loop', () => {
-  it.each(loops)('$name gives the same as plain nodes', async ({ parts, products }) => {
+describe('loop unrolling', () => {
+  it.each(loops)('preserves the output of a loop $name', async ({ parts, products }) => {
     const bytes = modelBytes(parts)
     const plain = decodeWithoutLoops(bytes)
     const operators = plain.graph?.node.map(({ opType }) => opType) ?? []
@@ -122,10 +122,10 @@ describe('a loop', () => {
   })
 
   it.each([
-    { name: 'of the model', parts: counted },
+    { name: 'in the outer graph', parts: counted },
     { name: 'with one element', parts: looped('four', recurrence(ALWAYS), { b: filled(0, 1) }) },
     {
-      name: 'of the loop itself',
+      name: 'in the loop body',
       parts: looped('four', {
         ...recurrence(ALWAYS),
         initializers: new Map([
@@ -134,7 +134,7 @@ describe('a loop', () => {
         ]),
       }),
     },
-  ])('has weights that learn once, also those that are all 0: $name', async ({ parts }) => {
+  ])('shares an all-zero weight $name across iterations', async ({ parts }) => {
     const { manifest } = await compileTraining(readModel(modelBytes(parts)), {
       loss: { type: 'MeanSquaredError' },
       optimizer: { type: 'SGD' },
@@ -144,33 +144,31 @@ describe('a loop', () => {
   })
 
   it.each([
-    { name: 'whose end depends on the data', parts: looped('four', recurrence(WHILE_POSITIVE)) },
-    { name: 'whose count is no number of the file', parts: countedByData },
+    { name: 'whose exit condition depends on the data', parts: looped('four', recurrence(WHILE_POSITIVE)) },
+    { name: 'whose trip count is not a constant', parts: countedByData },
     {
-      name: 'whose end depends on how numbers round',
+      name: 'whose exit condition depends on floating-point rounding',
       parts: looped('', recurrence(WHILE_SHORT), { tenth: seconds(0.1), end: seconds(0.3) }),
     },
-  ])('$name is refused', ({ parts }) => {
+  ])('rejects a loop $name', ({ parts }) => {
     const [first, ...others] = findProblems(readModel(modelBytes(parts)))
-    expect(first).toMatch(
-      /^Loop .*"body" is a subgraph; only loops whose number of iterations the file tells/,
-    )
+    expect(first).toMatch(/^Loop .*"body" is a subgraph; only loops with a static iteration count/)
     expect(others).toEqual([
       'the model has no parameter to train: no float32 initializer is used as a weight',
     ])
   })
 
   it.each([
-    { name: 'that never ends', body: recurrence(ALWAYS) },
+    { name: 'an infinite loop', body: recurrence(ALWAYS) },
     {
-      name: 'without nodes that never ends',
+      name: 'an infinite loop with an empty body',
       body: {
         ...recurrence([]),
         nodes: [],
         outputs: [{ name: 'c' }, ...Array.from({ length: 99 }, () => ({ name: 'h' }))],
       },
     },
-  ])('$name is refused', ({ body }) => {
+  ])('rejects $name', ({ body }) => {
     expect(() => readModel(modelBytes(looped('', body)))).toThrow(/loops have more than 20000 nodes/)
   })
 })

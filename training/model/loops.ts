@@ -1,7 +1,7 @@
 /*
- * Unrolls loops whose number of iterations the file tells, as converters from TensorFlow write recurrent layers.
- * Replaces an If whose condition the file tells by its branch. Publishing does the same, so that nodes keep their
- * places. Other loops and conditions stay, and are refused.
+ * Unrolls loops with a statically known trip count (tf2onnx exports recurrent layers this way) and inlines If nodes
+ * with a known condition. Publishing applies the same pass, so node indices match. Other control flow is left in place
+ * for the compiler to reject.
  */
 import { clone, create, toBinary } from '@bufbuild/protobuf'
 import {
@@ -23,11 +23,11 @@ import { writeTensor } from './tensor-proto.ts'
 import { mayLearn } from './weights-in-nodes.ts'
 
 const TRUE: TensorValue = { type: 'bool', shape: [], data: Uint8Array.of(1) }
-/** Bytes of all unrolled nodes together: attributes may be large. */
+/** Limit on the total size of the unrolled nodes, whose attributes may be large. */
 const BYTES_LIMIT = 2 ** 25
 
 interface Settings {
-  /** How many nodes all loops together may still become, roughly. */
+  /** Approximate limit on the number of nodes that all loops may expand to. */
   nodes: number
   opset: number
 }
@@ -36,7 +36,7 @@ export function withoutLoops(graph: GraphProto, settings: Settings): void {
   if (!graph.node.some((node) => isLoop(node) || isCondition(node))) return
   const unrolling = new Unrolling(graph, settings)
   graph.node = graph.node.flatMap((node) => unrolling.of(node))
-  // Nothing reads conditions and numbers of iterations any more.
+  // Conditions and trip counts are now unused.
   dropUnusedInitializers(graph)
 }
 
@@ -52,9 +52,9 @@ type Names = ReadonlyMap<string, string>
 
 interface Iterations {
   nodes: NodeProto[]
-  /** The loop's values after the last iteration. */
+  /** The loop-carried values after the last iteration. */
   carried: string[]
-  /** What each iteration adds to each of the loop's further outputs. */
+  /** For each scan output, the value produced by each iteration. */
   collected: string[][]
 }
 
@@ -77,7 +77,7 @@ class Unrolling {
     this.#true = this.#constant('true', TRUE)
   }
 
-  /** The nodes that take this node's place. */
+  /** Returns the nodes that replace `node`. */
   of(node: NodeProto): NodeProto[] {
     const branch = isCondition(node) ? this.#branchOf(node) : undefined
     if (branch) return this.#taken(branch, node)
@@ -99,7 +99,7 @@ class Unrolling {
     return node
   }
 
-  /** Undefined if the file does not tell which branch is taken. */
+  /** Returns the taken branch, or undefined if the condition is unknown or the branch has nested subgraphs. */
   #branchOf(node: NodeProto): GraphProto | undefined {
     const condition = this.#numbers.get(node.input[0] ?? '')
     if (condition === undefined) return undefined
@@ -118,7 +118,7 @@ class Unrolling {
     return [...nodes, ...results]
   }
 
-  /** Undefined if the file does not tell how many iterations there are, or what they read. */
+  /** Returns undefined if the trip count is not statically known or the body has nested subgraphs. */
   #iterations({ input }: NodeProto, body: GraphProto): Iterations | undefined {
     const [count = '', condition = '', ...given] = input
     const trips = this.#numberOr(Infinity, count)
@@ -134,7 +134,7 @@ class Unrolling {
     }
     let trip = 0
     for (; trip < trips && goesOn === 1; trip++) {
-      // Also counts iterations without nodes.
+      // The + 1 ensures that a loop with an empty body also reaches the limit.
       this.#charge(repeated.length + body.output.length + 1, bytes)
       goesOn = this.#numbers.get(this.#iterate({ body, repeated, names, trip }, done))
     }
@@ -152,11 +152,11 @@ class Unrolling {
     const { nodes: limit } = this.#settings
     if (this.#nodes <= limit && this.#bytes <= BYTES_LIMIT) return
     throw new ModelError(
-      `the model's loops have more than ${limit} nodes in all their iterations, or ${BYTES_LIMIT} bytes, the limits`,
+      `the model's loops have more than ${limit} nodes or ${BYTES_LIMIT} bytes when unrolled, which exceeds the limit`,
     )
   }
 
-  /** What all iterations share: constants and weights. */
+  /** Hoists the constants and weights that all iterations share. */
   #once(body: GraphProto, given: readonly string[]): { nodes: NodeProto[]; names: Map<string, string> } {
     const names = new Map<string, string>()
     const nodes: NodeProto[] = []
@@ -176,8 +176,8 @@ class Unrolling {
   }
 
   /**
-   * Leads a weight into the loop through one node, so that all iterations count as one use. A weight that is all 0
-   * would otherwise be separated for each.
+   * Routes a weight through a single no-op Cast, so that all iterations count as one use. Otherwise an all-zero weight
+   * would be split into one parameter per iteration.
    */
   #entering(name: string, nodes: NodeProto[]): string {
     const entered = this.#names.from(name)
@@ -185,7 +185,7 @@ class Unrolling {
     return entered
   }
 
-  /** @returns the value that says whether there is another iteration */
+  /** @returns the name of the condition value for the next iteration */
   #iterate(
     of: { body: GraphProto; repeated: readonly NodeProto[]; names: Names; trip: number },
     done: Iterations,
@@ -204,13 +204,13 @@ class Unrolling {
     return next
   }
 
-  /** @param own names of this iteration; gets those that the node makes */
+  /** @param own renames for this iteration; the node's outputs are added to it */
   #copy(node: NodeProto, names: Names, own?: Map<string, string>): NodeProto {
     const { opType, domain, attribute } = node
     const input = node.input.map((name) => renamed(name, names, own))
     for (const name of own ? node.output : []) own?.set(name, this.#names.from(name))
     const output = node.output.map((name) => renamed(name, names, own))
-    // ONNX Runtime takes nodes without a name, but no two of the same.
+    // Leave the copy unnamed, because ONNX Runtime rejects duplicate node names.
     return this.#noted(create(NodeProtoSchema, { opType, domain, attribute, input, output }))
   }
 
@@ -230,7 +230,7 @@ class Unrolling {
     return this.#initializer(writeTensor(name, value))
   }
 
-  /** Adds it under a name that is not taken yet. */
+  /** Adds the initializer under a unique name and returns that name. */
   #initializer(given: TensorProto): string {
     const tensor = clone(TensorProtoSchema, given)
     tensor.name = this.#names.from(given.name)
@@ -240,7 +240,7 @@ class Unrolling {
   }
 }
 
-/** '' stands for what is absent. */
+/** '' marks an omitted input or output and is never renamed. */
 function renamed(name: string, names: Names, own?: Names): string {
   return name === '' ? '' : (own?.get(name) ?? names.get(name) ?? name)
 }

@@ -7,12 +7,12 @@ import { fileOf } from './model-file.ts'
 import { MLP, modelBytes } from '../testdata/models.ts'
 
 it.each([
-  { name: 'a model of ours', bytes: async () => Promise.resolve(modelBytes(MLP)) },
+  { name: 'a generated model', bytes: async () => Promise.resolve(modelBytes(MLP)) },
   {
-    name: "PyTorch's",
+    name: 'a PyTorch export',
     bytes: async () => readFile(new URL('../../examples/digits/model.onnx', import.meta.url)),
   },
-])("$name has the bytes that protobuf's own writer gives", async ({ bytes }) => {
+])('produces the same bytes as the protobuf library for $name', async ({ bytes }) => {
   const model = decodeModel(await bytes())
   expect(Buffer.from(fileOf(model)).equals(toBinary(ModelProtoSchema, model))).toBe(true)
 })

@@ -1,6 +1,6 @@
 /*
- * Writes the bytes of an ONNX file with one copy of the weights. The protobuf library copies a message once for each
- * message around it, and weights lie three deep.
+ * Serializes a ModelProto while copying the weights only once. The protobuf library copies a message once per nesting
+ * level, and weights are nested three levels deep.
  */
 import {
   create,
@@ -38,7 +38,7 @@ function piecesOfTensor(tensor: TensorProto): Uint8Array[] {
   return around(TensorProtoSchema, tensor, RAW_DATA, rawData)
 }
 
-/** Puts a message around a field that is written already. Fields must be in the order of their numbers. */
+/** Serializes a message around one pre-encoded field, keeping the fields in field-number order. */
 function around<Schema extends DescMessage>(
   schema: Schema,
   message: MessageShape<Schema>,

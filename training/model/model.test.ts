@@ -19,15 +19,15 @@ import { readModel } from './model.ts'
 import { findProblems } from '../compiler/prepare.ts'
 import { MLP, modelBytes, node, weight, x } from '../testdata/models.ts'
 
-/** The MLP with one thing changed. */
+/** Returns the MLP after applying `change` to its protobuf. */
 function changed(change: (model: ModelProto, graph: NonNullable<ModelProto['graph']>) => void): Uint8Array {
   const model = fromBinary(ModelProtoSchema, modelBytes(MLP))
   if (model.graph) change(model, model.graph)
   return toBinary(ModelProtoSchema, model)
 }
 
-describe('a good model', () => {
-  it('is read whole', () => {
+describe('readModel', () => {
+  it('reads the opset, inputs, nodes and initializers', () => {
     const model = readModel(modelBytes(MLP))
     expect(model.opset).toBe(17)
     expect(model.inputs).toEqual([{ name: 'x', type: 'float32', shape: ['batch', 3] }])
@@ -35,7 +35,7 @@ describe('a good model', () => {
     expect(model.initializers.get('w1')).toEqual(weight(3, 4))
   })
 
-  it('may hold its numbers as float_data instead of raw_data', () => {
+  it('accepts float_data instead of raw_data', () => {
     const bytes = changed((_, graph) => {
       graph.initializer[0] = create(TensorProtoSchema, {
         name: 'w1',
@@ -47,7 +47,7 @@ describe('a good model', () => {
     expect(readModel(bytes).initializers.get('w1')?.data).toEqual(new Float32Array(12).fill(0.5))
   })
 
-  it('may have integers beyond ±2^53, which stay beyond any size', () => {
+  it('clamps integer attributes to the safe integer range', () => {
     const bytes = changed((_, graph) => {
       const ends = create(AttributeProtoSchema, {
         name: 'ends',
@@ -61,30 +61,30 @@ describe('a good model', () => {
     expect(relu?.attributes['ends']).toEqual({ kind: 'ints', value })
   })
 
-  it('may list initializers among its inputs, as old exporters do', () => {
+  it('ignores initializers that old exporters list as inputs', () => {
     const model = readModel(modelBytes({ ...MLP, inputs: [x('batch', 3), { ...x(4), name: 'b1' }] }))
     expect(model.inputs.map(({ name }) => name)).toEqual(['x'])
   })
 
-  it('may have a batch of -1, which stands for any size', () => {
+  it('treats a batch size of -1 as dynamic', () => {
     const model = readModel(modelBytes({ ...MLP, inputs: [x(-1, 3)] }))
     expect(model.inputs).toEqual([x('', 3)])
     expect(findProblems(model)).toEqual([])
   })
 })
 
-describe('a model is refused', () => {
+describe('model validation', () => {
   const table: { name: string; bytes: Uint8Array; want: RegExp }[] = [
-    { name: 'when it is empty', bytes: new Uint8Array(), want: /0 bytes; expected an ONNX file/ },
+    { name: 'that is empty', bytes: new Uint8Array(), want: /0 bytes; expected an ONNX file/ },
     {
-      name: 'when it is something else',
+      name: 'that is not ONNX',
       bytes: new TextEncoder().encode('<html><body>not found</body></html>'),
       want: /not an ONNX model/,
     },
     {
-      name: 'when it is cut short',
+      name: 'that is truncated',
       bytes: modelBytes(MLP).subarray(0, 100),
-      want: /not an ONNX model.*cut short/,
+      want: /not an ONNX model.*truncated/,
     },
     {
       name: 'with an opset that is too old',
@@ -93,7 +93,7 @@ describe('a model is refused', () => {
     },
     { name: 'with an opset that is too new', bytes: modelBytes({ ...MLP, opset: 25 }), want: /opset is 25/ },
     {
-      name: 'with an ir_version that is unknown',
+      name: 'with an unknown ir_version',
       bytes: changed((model) => (model.irVersion = 99n)),
       want: /ir_version is 99; supported are 3 to 13/,
     },
@@ -109,7 +109,7 @@ describe('a model is refused', () => {
           create(StringStringEntryProtoSchema, { key: 'location', value: '../../etc/passwd' }),
         )
       }),
-      want: /"w1" is external data: it lies in the file "..\/..\/etc\/passwd".*external_data=False.*tributary model pack/,
+      want: /"w1" is external data stored in the file "..\/..\/etc\/passwd".*external_data=False.*tributary model pack/,
     },
     {
       name: 'with functions',
@@ -122,29 +122,29 @@ describe('a model is refused', () => {
       want: /sparse/,
     },
     {
-      name: 'with two values of one name',
+      name: 'with a duplicate value name',
       bytes: modelBytes({ ...MLP, nodes: [...MLP.nodes, node('Relu', ['h'], 'r')] }),
       want: /value "r" is defined twice/,
     },
     {
-      name: 'with two initializers of one name',
+      name: 'with a duplicate initializer name',
       bytes: changed((_, graph) => graph.initializer.push(...graph.initializer.slice(0, 1))),
       want: /initializer "w1" occurs twice/,
     },
     {
-      name: 'with an input that nothing defines',
+      name: 'with an undefined node input',
       bytes: modelBytes({ nodes: [node('Relu', ['missing'], 'y')] }),
-      want: /node "y" \(Relu\) uses "missing", which nothing before it defines/,
+      want: /node "y" \(Relu\) uses "missing", which no earlier node defines/,
     },
     {
-      name: 'with nodes in a circle',
+      name: 'with a cycle',
       bytes: modelBytes({ nodes: [node('Add', ['x', 'b'], 'a'), node('Relu', ['a'], 'b')], output: 'b' }),
-      want: /uses "b", which nothing before it defines; .* without a circle/,
+      want: /uses "b", which no earlier node defines; .* acyclic/,
     },
     {
-      name: 'with an output that nothing defines',
+      name: 'with an undefined output',
       bytes: modelBytes({ ...MLP, output: 'z' }),
-      want: /graph output "z" is defined by no node/,
+      want: /graph output "z" is not defined by any node/,
     },
     {
       name: 'with half-precision weights',
@@ -155,7 +155,7 @@ describe('a model is refused', () => {
       want: /initializer "w1" has element type float16; supported are float \(float32\)/,
     },
     {
-      name: 'with a shape that its data do not have',
+      name: 'with a tensor whose data does not match its shape',
       bytes: changed((_, graph) => {
         const [first] = graph.initializer
         if (first) first.dims = [3n, 5n]
@@ -172,7 +172,7 @@ describe('a model is refused', () => {
     },
   ]
 
-  it.each(table)('$name', ({ bytes, want }) => {
+  it.each(table)('rejects a file $name', ({ bytes, want }) => {
     expect(() => readModel(bytes)).toThrow(ModelError)
     expect(() => readModel(bytes)).toThrow(want)
   })
@@ -185,13 +185,13 @@ describe('a model is refused', () => {
     { limits: { elements: 11 }, want: /more than 11 elements/ },
     { limits: { nameLength: 1 }, want: /name of 2 characters; the limit is 1/ },
     { limits: { tokens: 20 }, want: /more than 20 fields and integers/ },
-  ])('beyond the limits $limits', ({ limits, want }) => {
+  ])('rejects a file that exceeds the limits $limits', ({ limits, want }) => {
     expect(() => readModel(modelBytes(MLP), limits)).toThrow(want)
   })
 })
 
-describe('a node that cannot be read', () => {
-  it('is a problem of the model, and hides no other one', () => {
+describe('unsupported nodes', () => {
+  it('reports every unsupported node, not only the first', () => {
     const bytes = changed((_, graph) => {
       const [first, second, third] = graph.node
       first?.attribute.push(
@@ -206,15 +206,15 @@ describe('a node that cannot be read', () => {
     })
     expect(findProblems(readModel(bytes))).toEqual([
       'Gemm "h" (output "h"): its attribute "then_branch" is a subgraph',
-      'com.microsoft.Relu "fused" (output "r"): it is of the domain "com.microsoft", which is not ONNX\'s own; give the file as it ' +
-        'was before ONNX Runtime optimised it',
+      'com.microsoft.Relu "fused" (output "r"): its domain "com.microsoft" is not a standard ONNX domain; use the file ' +
+        'from before ONNX Runtime optimized it',
       expect.stringMatching(/^operator without a gradient: Det "y"/),
     ])
   })
 })
 
-describe('bytes from outside', () => {
-  it('are a model or a ModelError, whatever they are', () => {
+describe('untrusted input', () => {
+  it('throws only ModelError for arbitrary bytes', () => {
     const bytes = modelBytes(MLP)
     const flips = fc.array(fc.tuple(fc.nat(bytes.length - 1), fc.nat(255)), { minLength: 1, maxLength: 8 })
     const broken = flips.map((changes) => {
@@ -234,7 +234,7 @@ describe('bytes from outside', () => {
     )
   })
 
-  it('cannot make the reader allocate many times their size', () => {
+  it('rejects a file that would decode into millions of objects', () => {
     // 4 million empty nodes in 8 MB: each would become an object.
     const nodes = new Uint8Array(8_000_000)
     for (let at = 0; at < nodes.length; at += 2) nodes[at] = 0x0a
@@ -242,7 +242,7 @@ describe('bytes from outside', () => {
     expect(() => readModel(Uint8Array.from([...header, ...nodes]))).toThrow(/more than 2097152 fields/)
   })
 
-  it('cannot make one byte a large integer a million times over', () => {
+  it('rejects a file that would decode into millions of bigints', () => {
     const bytes = changed((_, graph) => {
       const int64Data = Array<bigint>(3_000_000).fill(1n)
       const dataType = TensorProto_DataType.INT64
@@ -253,8 +253,8 @@ describe('bytes from outside', () => {
     expect(() => readModel(bytes)).toThrow(/more than 2097152 fields and integers/)
   })
 
-  it('cannot exhaust the stack by nesting', () => {
-    // A type that is a sequence of a type that is a sequence …
+  it('rejects deep nesting without overflowing the stack', () => {
+    // A sequence type nested 200 levels deep.
     let type: number[] = []
     for (let depth = 0; depth < 200; depth++)
       type = [

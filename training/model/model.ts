@@ -1,7 +1,7 @@
 /*
- * Reads an ONNX file from outside. The result has a bounded size, is self-contained and acyclic, uses operators of
- * ONNX's own domains, and has unique, defined names. Anything else is a ModelError that says what is wrong. Whether the
- * operators can be trained is for the compiler to say.
+ * Reads and validates an untrusted ONNX file. The result is bounded in size, self-contained and acyclic, and all its
+ * values are defined exactly once. Violations throw a ModelError. Unsupported nodes are only marked (`Node.problem`);
+ * the compiler decides whether the model can be trained.
  */
 import { fromBinary } from '@bufbuild/protobuf'
 import { type ModelProto, ModelProtoSchema, type ValueInfoProto } from 'onnx-buf'
@@ -21,9 +21,9 @@ export interface ModelLimits extends TensorLimits {
   initializers: number
   outputs: number
   nameLength: number
-  /** Numbers outside raw_data. */
+  /** Maximum number of floats stored outside raw_data. */
   floats: number
-  /** Protobuf fields and integers in lists. */
+  /** Maximum number of protobuf fields and integer list elements. */
   tokens: number
 }
 
@@ -44,12 +44,12 @@ const IR_VERSIONS = { lowest: 3, highest: 13 }
 
 export interface Model extends Graph {
   opset: number
-  /** The opset of the file. Absent if the nodes still have its form. */
+  /** The opset of the original file. Set only after the nodes have been upgraded. */
   exportedOpset?: number
   notes: ExporterNotes
 }
 
-/** Decodes within the limits, and nothing more. */
+/** Decodes the protobuf within the size limits, without further validation. */
 export function decodeModel(bytes: Uint8Array, limits: ModelLimits = DEFAULT_LIMITS): ModelProto {
   if (bytes.length === 0) throw new ModelError('the model has 0 bytes; expected an ONNX file')
   if (bytes.length > limits.bytes) {
@@ -65,7 +65,7 @@ export function decodeModel(bytes: Uint8Array, limits: ModelLimits = DEFAULT_LIM
   }
 }
 
-/** The model as it is compiled and published: with loops unrolled where the file tells their length. */
+/** Decodes the model and unrolls its static loops. Compiling and publishing both start from this form. */
 export function decodeWithoutLoops(bytes: Uint8Array, limits: ModelLimits = DEFAULT_LIMITS): ModelProto {
   const proto = decodeModel(bytes, limits)
   if (proto.graph) withoutLoops(proto.graph, { nodes: limits.nodes, opset: opsetOf(proto) })
@@ -95,7 +95,7 @@ export function readModel(bytes: Uint8Array, limits: Partial<ModelLimits> = {}):
     weightsInNodes(graph),
     initializers,
   )
-  // Old exporters list initializers among the inputs as well: those are not inputs.
+  // Old exporters also list initializers as inputs; exclude them.
   const inputs = graph.input.filter(({ name }) => !initializers.has(name))
   const model: Model = {
     opset,
@@ -109,7 +109,7 @@ export function readModel(bytes: Uint8Array, limits: Partial<ModelLimits> = {}):
   return model
 }
 
-/** Turns weights in nodes into initializers. The nodes stay, without outputs, so that others keep their places. */
+/** Moves weights from Constant nodes to initializers. The emptied nodes remain so that node indices do not change. */
 function withoutWeights(
   nodes: readonly Node[],
   weights: ReadonlyMap<string, unknown>,
@@ -133,13 +133,13 @@ function readVersions(proto: ModelProto): number {
   if (opset < OPSETS.lowest || opset > OPSETS.highest) {
     const found = opset === 0 ? 'opset_import does not name the default domain' : `opset is ${opset}`
     const remedy =
-      'choose one of them at the export, or convert the file with onnx.version_converter.convert_version(model, 21)'
+      'export with one of these, or convert the file with onnx.version_converter.convert_version(model, 21)'
     throw new ModelError(`${found}; supported are opsets ${OPSETS.lowest} to ${OPSETS.highest}: ${remedy}`)
   }
   return opset
 }
 
-/** 0 where the file does not tell it. */
+/** Returns the opset of the default domain, or 0 if the file does not import it. */
 function opsetOf({ opsetImport }: ModelProto): number {
   return Number(opsetImport.find(({ domain }) => domain === '' || domain === 'ai.onnx')?.version ?? 0n)
 }
@@ -154,7 +154,7 @@ function readValueInfo(info: ValueInfoProto, role: string, limits: ModelLimits):
   if (dim.length > limits.rank) {
     throw new ModelError(`${what} has ${dim.length} dimensions; the limit is ${limits.rank}`)
   }
-  // Some exporters write a size that varies as -1.
+  // Some exporters write a dynamic dimension as -1.
   const shape = dim.map(({ value }) => {
     if (value.case !== 'dimValue') return value.value ?? ''
     return value.value === -1n ? '' : Number(value.value)
@@ -162,7 +162,7 @@ function readValueInfo(info: ValueInfoProto, role: string, limits: ModelLimits):
   return { name: info.name, type: elementType(type.value.elemType, what), shape }
 }
 
-/** Every value has one definition, and it comes before its uses. */
+/** Checks that every value is defined exactly once, before it is used. */
 function checkNames(model: Model, limits: ModelLimits): void {
   const defined = new Set<string>(model.initializers.keys())
   const define = (name: string, what: string): void => {
@@ -176,14 +176,14 @@ function checkNames(model: Model, limits: ModelLimits): void {
     for (const input of node.inputs) {
       if (input !== '' && !defined.has(input)) {
         throw new ModelError(
-          `${what} uses ${quoted(input)}, which nothing before it defines; nodes must stand in the order in which they run, without a circle`,
+          `${what} uses ${quoted(input)}, which no earlier node defines; nodes must be topologically sorted and acyclic`,
         )
       }
     }
     for (const output of node.outputs) if (output !== '') define(output, what)
   }
   for (const { name } of model.outputs) {
-    if (!defined.has(name)) throw new ModelError(`graph output ${quoted(name)} is defined by no node`)
+    if (!defined.has(name)) throw new ModelError(`graph output ${quoted(name)} is not defined by any node`)
   }
 }
 

@@ -1,7 +1,4 @@
-/*
- * ONNX NodeProto → plain nodes. A node outside ONNX's own domains, or with an attribute that no supported operator has,
- * notes that as its problem.
- */
+/* Converts ONNX NodeProto to IR nodes. A non-standard domain or an unsupported attribute is recorded in `problem`. */
 import { type AttributeProto, AttributeProto_AttributeType as Type, type NodeProto } from 'onnx-buf'
 
 import { ModelError } from '../errors.ts'
@@ -12,12 +9,12 @@ import { readTensor, type TensorLimits } from './tensor-proto.ts'
 const text = new TextDecoder()
 
 /**
- * Operators of ONNX for inference only, as scikit-learn's converter makes labels of probabilities. None has a gradient; the
- * domain becomes part of the name, so that none is taken for another.
+ * Domain of inference-only operators, used by skl2onnx. None has a gradient. Their `op` is prefixed with the domain to
+ * avoid clashes with standard operators.
  */
 export const MACHINE_LEARNING = 'ai.onnx.ml'
 
-/** Notes a problem instead of throwing, so that one problem hides no other. Whoever trains the model refuses it. */
+/** Records a problem instead of throwing, so that the compiler can report all unsupported nodes at once. */
 export function readNode(proto: NodeProto, limits: TensorLimits): Node {
   const { name, output: outputs } = proto
   const op = isStandard(proto) ? proto.opType : `${proto.domain}.${proto.opType}`
@@ -36,11 +33,11 @@ function isStandard({ domain }: NodeProto): boolean {
 function readAttributes(proto: NodeProto, limits: TensorLimits): Node['attributes'] {
   if (!isStandard(proto) && proto.domain !== MACHINE_LEARNING) {
     const remedy = proto.domain.startsWith('com.microsoft')
-      ? 'give the file as it was before ONNX Runtime optimised it'
-      : 'export without operators of your own'
-    throw new ModelError(`it is of the domain ${quoted(proto.domain)}, which is not ONNX's own; ${remedy}`)
+      ? 'use the file from before ONNX Runtime optimized it'
+      : 'export without custom operators'
+    throw new ModelError(`its domain ${quoted(proto.domain)} is not a standard ONNX domain; ${remedy}`)
   }
-  // No prototype: an attribute may have any name.
+  // Null prototype, because attribute names are untrusted.
   const attributes = Object.create(null) as Record<string, Attribute>
   for (const attribute of proto.attribute) {
     if (Object.hasOwn(attributes, attribute.name)) {
@@ -72,11 +69,11 @@ function readAttribute(proto: AttributeProto, limits: TensorLimits): Attribute {
     case Type.GRAPH:
       throw new ModelError(`${what} is a subgraph`)
     default:
-      throw new ModelError(`${what} is of the kind ${Type[proto.type]}, which is not supported`)
+      throw new ModelError(`${what} has the unsupported type ${Type[proto.type]}`)
   }
 }
 
-/** Integers are kept within ±2^53: exporters write "to the end" as 2^63 - 1 or -2^63, which stay beyond any size. */
+/** Clamps to ±(2^53 - 1). Exporters write "to the end" as 2^63 - 1 or -2^63; clamped, these still exceed any size. */
 function readInteger(value: bigint): number {
   const limit = BigInt(Number.MAX_SAFE_INTEGER)
   if (value > limit) return Number.MAX_SAFE_INTEGER

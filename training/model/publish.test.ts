@@ -33,7 +33,7 @@ async function trained(bytes: Uint8Array, size: number) {
   return { compiled, samples, metrics, published }
 }
 
-/** Mean cross-entropy and accuracy of a published model, computed here. */
+/** Independently computes the mean cross-entropy and accuracy of a published model. */
 async function judge(
   model: Uint8Array,
   samples: { x: Float32Array; y: Int32Array; count: number },
@@ -57,11 +57,11 @@ function graphOf(bytes: Uint8Array): GraphProto {
   return fromBinary(ModelProtoSchema, bytes).graph ?? create(GraphProtoSchema)
 }
 
-describe('a published model', () => {
+describe('publishModel', () => {
   it.each([
     { name: 'an MLP', file: 'mlp.onnx', shape: [6] },
     { name: 'a CNN that was exported in training mode', file: 'cnn.onnx', shape: [1, 8, 8] },
-  ])('of $name infers what evaluation measured', async ({ file, shape }) => {
+  ])('publishes $name with the loss and accuracy that evaluation measured', async ({ file, shape }) => {
     const bytes = readFileSync(new URL(`../testdata/${file}`, import.meta.url))
     const size = shape.reduce((product, length) => product * length, 1)
     const { published, samples, metrics } = await trained(bytes, size)
@@ -71,7 +71,7 @@ describe('a published model', () => {
     expect(await judge(published, samples, shape)).toEqual(judged)
   })
 
-  it('is in inference mode, whatever the export was', async () => {
+  it('switches a model exported in training mode to inference mode', async () => {
     const bytes = readFileSync(new URL('../testdata/cnn.onnx', import.meta.url))
     const { published } = await trained(bytes, 64)
     const { node: nodes } = graphOf(published)
@@ -81,11 +81,11 @@ describe('a published model', () => {
     expect(norm?.attribute.map(({ name }) => name)).toEqual(['epsilon', 'momentum'])
     expect(norm?.output.length).toBe(1)
     expect(dropout?.input.length).toBe(2)
-    // The constant that switched it on is gone, the ratio is not.
+    // The training_mode constant is removed; the ratio constant remains.
     expect(nodes.filter(({ opType }) => opType === 'Constant').length).toBe(1)
   })
 
-  it('changes nothing but initializers', async () => {
+  it('changes only the initializers', async () => {
     const bytes = modelBytes(MLP)
     const { published } = await trained(bytes, 3)
     const [before, after] = [graphOf(bytes), graphOf(published)]
@@ -96,14 +96,14 @@ describe('a published model', () => {
     expect(after.initializer).not.toEqual(before.initializer)
   })
 
-  it('with its own parameters is the same function as before', async () => {
+  it('preserves the outputs when given the initial parameters', async () => {
     const bytes = modelBytes(MLP)
     const { compiled, samples } = await trained(bytes, 3)
     const same = await publishModel(bytes, compiled.manifest, compiled.initialParameters)
     expect(await judge(same, samples, [3])).toEqual(await judge(bytes, samples, [3]))
   })
 
-  it('has an initializer for each use that was separated', async () => {
+  it('writes a separate initializer for each use of a deduplicated weight', async () => {
     const bytes = modelBytes({
       nodes: [
         node('Gemm', ['x', 'w1', 'zeros'], 'h'),
@@ -119,13 +119,13 @@ describe('a published model', () => {
     expect(model.initializers.get('zeros.0.2')).not.toEqual(model.initializers.get('zeros.2.2'))
   })
 
-  it('can be compiled and trained again', async () => {
+  it('produces a model that can be compiled and trained again', async () => {
     const { published, metrics } = await trained(modelBytes(MLP), 3)
     const again = await trained(published, 3)
     expect(again.metrics.loss).toBeLessThan(metrics.loss ?? NaN)
   })
 
-  it('lists the initializers of an old file as inputs, and nothing that it dropped', async () => {
+  it('lists exactly the remaining initializers as inputs in an IR version 3 file', async () => {
     const { published } = await trained(oldFile(), 3)
     const { input, initializer } = decodeModel(published).graph!
     const names = initializer.map(({ name }) => name)
@@ -133,7 +133,7 @@ describe('a published model', () => {
     expect(input.map(({ name }) => name).toSorted()).toEqual(['x', ...names].toSorted())
   })
 
-  it('is refused when vector or model do not fit the manifest', async () => {
+  it('rejects parameters or a model that do not match the graph descriptor', async () => {
     const bytes = modelBytes(MLP)
     const { compiled } = await trained(bytes, 3)
     const { manifest, initialParameters } = compiled

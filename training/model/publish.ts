@@ -1,7 +1,6 @@
 /*
- * Writes trained parameters back into the user's model. The graph stays the user's; only the weights change, and
- * BatchNormalization and Dropout are put into inference mode. The file is self-contained and loads wherever the user's
- * model loads.
+ * Writes trained parameters back into the user's model. Only the weights change, and BatchNormalization and Dropout are
+ * switched to inference mode. The result is self-contained and loads wherever the original model loads.
  */
 import type { GraphProto, NodeProto } from 'onnx-buf'
 
@@ -54,7 +53,7 @@ function readVector(parameters: Uint8Array, manifest: TrainingManifest): Float32
   return vector
 }
 
-/** Adapters go into their weights, and are not written themselves. */
+/** Merges adapters into their base weights. The adapters themselves are not written. */
 function writeParameters(
   weights: StoredWeights,
   { parameters, adapted = [] }: TrainingManifest,
@@ -63,7 +62,7 @@ function writeParameters(
   const places = new Map(parameters.map((parameter) => [parameter.name, parameter]))
   const valuesOf = (name: string): Float32Array => {
     const place = places.get(name)
-    if (!place) throw new ModelError(`training manifest: adapter ${name} is none of its parameters`)
+    if (!place) throw new ModelError(`training manifest: adapter ${name} is not among the parameters`)
     return vector.subarray(place.offset, place.offset + elementCount(place.shape))
   }
   for (const each of adapted) {
@@ -71,7 +70,7 @@ function writeParameters(
     const merged = mergedWeight(each, { weight, down: valuesOf(each.down), up: valuesOf(each.up) })
     if (firstNotFinite(merged) >= 0)
       throw new ModelError(
-        `${describeTensor(each.name)} is not finite with its adapter; lower the learning rate`,
+        `${describeTensor(each.name)} is not finite after merging its adapter; lower the learning rate`,
       )
     writeParameter(weights, each, merged)
   }
@@ -103,12 +102,12 @@ function putInInferenceMode(graph: GraphProto): void {
       node.attribute = node.attribute.filter(({ name }) => name !== 'training_mode')
       node.output.splice(1)
     }
-    // Without its third input, training_mode, Dropout passes its input on.
+    // Without its third input (training_mode), Dropout is the identity.
     if (node.opType === 'Dropout') dropInputs(graph, node, 2)
   }
 }
 
-/** Also drops the constants that only these inputs used. */
+/** Removes a node's inputs from index `first` onward, and any constants that only those inputs used. */
 function dropInputs(graph: GraphProto, node: NodeProto, first: number): void {
   const dropped = new Set(node.input.splice(first).filter((name) => name !== ''))
   const used = valuesUsedIn(graph)

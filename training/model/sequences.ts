@@ -1,7 +1,7 @@
 /*
- * torch.export writes torch.chunk and torch.split as a sequence: SplitToSequence makes it, SequenceAt reads it. If
- * sizes and positions are constants, each SequenceAt becomes a Slice of the original value. Nodes keep their places.
- * Other sequences stay and are refused.
+ * torch.export emits torch.chunk and torch.split as SplitToSequence followed by SequenceAt. If sizes and positions are
+ * constant, this pass replaces each SequenceAt with a Slice, preserving node indices. Other sequences are left for the
+ * compiler to reject.
  */
 import { constantsOf } from './fixed-batch.ts'
 import { int64Tensor, intOf, type Node, type TensorValue } from './graph.ts'
@@ -30,7 +30,7 @@ export function withoutSequences(
   })
 }
 
-/** Where the part at a position starts and ends: parts of one size, or of a list of sizes. */
+/** Returns the start and end of the chunk at `position`. `sizes` is a scalar chunk size or a list of sizes. */
 function boundsOf(sizes: TensorValue | undefined, position: number): [number, number] | undefined {
   if (!sizes || position < 0) return undefined
   const numbers = Array.from(sizes.data, Number)

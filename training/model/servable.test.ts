@@ -8,12 +8,12 @@ import { readModel } from './model.ts'
 import { assertLoadable, assertServable, countParameters } from './servable.ts'
 import { MLP, modelBytes, node, weight } from '../testdata/models.ts'
 
-/** Its output y trains. */
+/** Adds a second output to the MLP. The output y remains trainable. */
 function withSecondOutput(second: Node): Uint8Array {
   return modelBytes({ ...MLP, nodes: [...MLP.nodes, second], outputs: ['y', 'second'] })
 }
 
-/** As scikit-learn's converter ends a classifier unless told otherwise. */
+/** Adds the ZipMap that skl2onnx appends to a classifier by default. */
 function withZipMap(): Uint8Array {
   const names = { classlabels_int64s: ints([0, 1]) }
   const model = fromBinary(ModelProtoSchema, withSecondOutput(node('ZipMap', ['y'], 'second', names)))
@@ -22,34 +22,34 @@ function withZipMap(): Uint8Array {
   return toBinary(ModelProtoSchema, model)
 }
 
-describe('a model of which one output can be trained', () => {
+describe('assertServable', () => {
   it.each([
     {
-      name: 'is no tensor',
+      name: 'is not a tensor',
       bytes: withZipMap(),
       want: /output "second" is not a tensor; .*zipmap=False/,
     },
     {
-      name: 'has elements that nodes do not serve',
+      name: 'has an unsupported element type',
       bytes: withSecondOutput(node('Cast', ['y'], 'second', { to: int(10) })),
       want: /output "second" has elements of type float16; nodes serve float32, /,
     },
     {
-      name: 'needs an operator that ONNX Runtime does not know',
+      name: 'needs an operator unknown to ONNX Runtime',
       bytes: withSecondOutput(node('Nonsense', ['y'], 'second')),
       want: /ONNX Runtime does not accept the model: .*No Op registered for Nonsense/,
     },
-  ])('is refused if another one $name', async ({ bytes, want }) => {
+  ])('rejects a trainable model whose second output $name', async ({ bytes, want }) => {
     await assertTrainable(readModel(bytes))
     await expect(assertServable(bytes)).rejects.toThrow(want)
   })
 
-  it('is served if ONNX Runtime has the others, with a gradient or without', async () => {
+  it('accepts a second output that ONNX Runtime supports, with or without a gradient', async () => {
     await expect(assertServable(withSecondOutput(node('Sinh', ['y'], 'second')))).resolves.toBeUndefined()
   })
 })
 
-it('a model that the compiler cannot read may still be served', async () => {
+it('serves a model that the compiler cannot read', async () => {
   const parts = { nodes: [node('MatMul', ['x', 'w'], 'y')], initializers: { w: weight(3, 2) }, opset: 9 }
   const bytes = modelBytes(parts)
   expect(() => readModel(bytes)).toThrow(/opset is 9/)
@@ -58,7 +58,7 @@ it('a model that the compiler cannot read may still be served', async () => {
   expect(countParameters(bytes)).toBe(6)
 })
 
-it('a model whose Constant node refers to another file never reaches ONNX Runtime', () => {
+it('rejects external data in a Constant node before ONNX Runtime loads the model', () => {
   const constant = node('Constant', [], 'second', { value: { kind: 'tensor', value: weight(2) } })
   const model = fromBinary(ModelProtoSchema, withSecondOutput(constant))
   const tensor = model.graph?.node.at(-1)?.attribute[0]?.t

@@ -1,6 +1,6 @@
 /*
- * Whether nodes can serve a model. This is all that admission checks: whether a model can be trained depends on a
- * campaign's settings, and is reported there.
+ * Checks whether edge nodes can serve a model. Admission checks only this, because trainability depends on a campaign's
+ * settings and is reported on the campaign.
  */
 import { TensorProto_DataType } from 'onnx-buf'
 
@@ -16,8 +16,8 @@ import type * as ort from '../runtime/onnx-runtime.ts'
 const FLOAT: number = TensorProto_DataType.FLOAT
 
 /**
- * Throws a ModelError unless the bytes are an ONNX file within the limits that refers to no other file. Call it before
- * ONNX Runtime gets a path, because the runtime would open those files.
+ * Throws a ModelError unless the bytes are a self-contained ONNX file within the limits. Call this before passing a
+ * path to ONNX Runtime, which would open any external data files.
  */
 export function assertLoadable(bytes: Uint8Array): void {
   const { graph } = decodeModel(bytes)
@@ -30,7 +30,7 @@ export function assertLoadable(bytes: Uint8Array): void {
   }
 }
 
-/** Counts the elements of all float32 weights, also in a model that the compiler cannot read. */
+/** Counts the elements of all float32 weights, even if the compiler cannot read the model. */
 export function countParameters(bytes: Uint8Array): number {
   const sum = (counts: readonly number[]): number => counts.reduce((total, count) => total + count, 0)
   try {
@@ -44,16 +44,16 @@ export function countParameters(bytes: Uint8Array): number {
 }
 
 /**
- * Throws a ModelError that names what ONNX Runtime does not know, or an input or output that is not served. Loads the model, and runs
- * nothing.
- * @param file what `assertLoadable` has accepted, or its path: then the bytes need not be in memory
+ * Loads the model without running it. Throws a ModelError if ONNX Runtime rejects it or if an input or output has an
+ * unsupported type.
+ * @param file bytes that passed `assertLoadable`, or their path, which avoids holding them in memory
  */
 export async function assertServable(file: Uint8Array | string): Promise<void> {
   const session = await load(file)
   try {
     for (const input of session.inputMetadata) assertServed('input', input, 'export it as a tensor')
     for (const output of session.outputMetadata)
-      assertServed('output', output, 'leave it out, or export without ZipMap (zipmap=False)')
+      assertServed('output', output, 'remove it, or export without ZipMap (zipmap=False)')
   } finally {
     await session.release()
   }

@@ -1,4 +1,4 @@
-/* Element types that a served model may take and give: all that the Open Inference Protocol's JSON can write. */
+/* Input and output types that can be served: all that the Open Inference Protocol can represent in JSON. */
 export const SERVED_TYPES = [
   'float32',
   'float64',

@@ -1,6 +1,6 @@
 /*
- * Replaces the weights of a file, in initializers or, where a file has them there, in Constant nodes. Nodes keep their
- * places until `finish`.
+ * Edits the weights of a GraphProto, whether they are initializers or Constant nodes. Node indices stay valid until
+ * `finish` is called.
  */
 import { create } from '@bufbuild/protobuf'
 import {
@@ -50,7 +50,7 @@ export class StoredWeights {
     if (index >= 0) this.#graph.initializer[index] = create(TensorProtoSchema, { ...tensor, docString })
   }
 
-  /** Gives these uses of a weight one of their own. */
+  /** Gives the listed uses of a shared weight their own tensor. */
   separate(name: string, tensor: TensorProto, uses: NonNullable<Parameter['uses']>): void {
     this.#separated.add(name)
     if (this.#inNodes.has(name)) this.#newNodes.push(constantNode(tensor))
@@ -66,7 +66,7 @@ export class StoredWeights {
     }
   }
 
-  /** Drops what was separated and has no use left; Identity nodes that shared it may still name it. */
+  /** Removes split weights that are now unused. An Identity node may still refer to one, which keeps it. */
   finish(): void {
     dropUnusedInitializers(this.#graph, this.#separated)
     const used = valuesUsedIn(this.#graph)

@@ -1,6 +1,6 @@
 /*
- * Inputs that a converter forgot to remove, as tf2onnx does with Keras's Normalization. Nothing reads them, and no
- * sample holds them. But clients would have to send them.
+ * Removes unused inputs that a converter left behind, as tf2onnx does for Keras Normalization. They are not part of a
+ * sample, but clients would otherwise have to send them.
  */
 import { toBinary } from '@bufbuild/protobuf'
 import { ModelProtoSchema } from 'onnx-buf'
@@ -19,7 +19,7 @@ export function strayInputs({
   return inputs.filter((input) => !varies(input) && !used.has(input.name)).map(({ name }) => name)
 }
 
-/** The same bytes where there are none. */
+/** Returns the bytes unchanged if there are no unused inputs. */
 export function withoutStrayInputs(bytes: Uint8Array): Uint8Array {
   const stray = strayInputs(readModel(bytes))
   const model = decodeModel(bytes)

@@ -1,6 +1,6 @@
 /*
- * ONNX TensorProto ↔ plain tensors, for the element types that a model may hold. Sizes are checked before
- * anything is allocated. Little-endian throughout, as ONNX's raw_data is.
+ * Converts between ONNX TensorProto and IR tensors. Sizes are validated before any allocation. All data is
+ * little-endian, like ONNX's raw_data.
  */
 import { create } from '@bufbuild/protobuf'
 import {
@@ -63,7 +63,7 @@ export function readTensor(proto: TensorProto, what: string, limits: TensorLimit
   return { type, shape, data }
 }
 
-/** Whether the elements lie in another file (external-data.ts). */
+/** Whether the tensor's data is stored in a separate file (see external-data.ts). */
 export function isExternal({ dataLocation, externalData }: TensorProto): boolean {
   return dataLocation === DataLocation.EXTERNAL || externalData.length > 0
 }
@@ -71,18 +71,18 @@ export function isExternal({ dataLocation, externalData }: TensorProto): boolean
 export function externalDataError({ externalData }: TensorProto, what: string): ModelError {
   const file = externalData.find(({ key }) => key === 'location')?.value ?? ''
   return new ModelError(
-    `${what} is external data: it lies in the file ${quoted(file)}, and a model must be one file. Export with ` +
+    `${what} is external data stored in the file ${quoted(file)}, but a model must be a single file. Export with ` +
       'external_data=False, or join the files with "tributary model pack"',
   )
 }
 
-/** The bytes of a tensor's elements, from its type and shape. */
+/** Computes the byte size of a tensor from its type and shape. */
 export function sizeOf(proto: TensorProto, what: string, limits: TensorLimits): number {
   const shape = readShape(proto, what, limits)
   return shape.reduce((product, size) => product * size, BYTES[elementType(proto.dataType, what)])
 }
 
-/** Refers to the values' own bytes. */
+/** The result shares memory with the tensor's data. */
 export function writeTensor(name: string, { type, shape, data }: TensorValue): TensorProto {
   const rawData = new Uint8Array(data.buffer as ArrayBuffer, data.byteOffset, data.byteLength)
   return create(TensorProtoSchema, { name, dataType: DATA_TYPES[type], dims: shape.map(BigInt), rawData })
@@ -94,10 +94,10 @@ function readShape(proto: TensorProto, what: string, limits: TensorLimits): numb
   }
   let count = 1
   for (const size of proto.dims) {
-    if (size < 0n) throw new ModelError(`${what} has a dimension of ${size}; sizes are 0 or more`)
+    if (size < 0n) throw new ModelError(`${what} has a dimension of ${size}; dimensions must not be negative`)
     count *= Number(size)
     if (count > limits.elements) {
-      throw new ModelError(`${what} has more than ${limits.elements} elements, the limit`)
+      throw new ModelError(`${what} has more than ${limits.elements} elements, which exceeds the limit`)
     }
   }
   return proto.dims.map(Number)

@@ -1,4 +1,4 @@
-/* Files of old opsets: what is compiled computes what ONNX Runtime makes of the file itself. */
+/* A model compiled from an old opset must compute the same as ONNX Runtime running the original file. */
 import { InferenceSession, Tensor } from '../runtime/onnx-runtime.ts'
 import { describe, expect, it } from 'vitest'
 
@@ -14,7 +14,7 @@ function several(op: string, input: string, outputs: string[], attributes: Attri
   return { op, name: '', inputs: [input], outputs, attributes }
 }
 
-/** [batch, 2, 6] through everything that had another form, to [batch, 3]. */
+/** Maps [batch, 2, 6] to [batch, 3] using the operators whose signatures changed in later opsets. */
 function oldForms(opset: number): ModelParts {
   const dropout =
     opset < 12
@@ -59,7 +59,7 @@ const SAMPLES = {
   count: 2,
 }
 
-/** Mean squared error of the file, as ONNX Runtime runs it. */
+/** Computes the model's mean squared error with ONNX Runtime. */
 async function lossOf(bytes: Uint8Array): Promise<number> {
   const session = await InferenceSession.create(bytes, { intraOpNumThreads: 1, logSeverityLevel: 4 })
   const { y } = await session.run({ x: new Tensor('float32', SAMPLES.x, [2, 2, 6]) })
@@ -68,8 +68,8 @@ async function lossOf(bytes: Uint8Array): Promise<number> {
   return errors.reduce((sum, error) => sum + error, 0) / errors.length
 }
 
-describe('a file of an old opset', () => {
-  it.each([11, 12])('%i trains as it is, and is published in the same one', async (opset) => {
+describe('opset upgrade', () => {
+  it.each([11, 12])('trains an opset %i model and publishes it in the same opset', async (opset) => {
     const bytes = modelBytes(oldForms(opset))
     const compiled = await compileTraining(readModel(bytes), {
       loss: { type: 'MeanSquaredError' },
@@ -92,7 +92,7 @@ describe('a file of an old opset', () => {
     expect(decodeModel(published).opsetImport.map(({ version }) => version)).toEqual([BigInt(opset)])
   })
 
-  it('is refused where its Softmax goes over several dimensions together', async () => {
+  it('rejects an old Softmax that normalizes over several dimensions', async () => {
     const parts: ModelParts = {
       inputs: [x('batch', 2, 3)],
       opset: 12,
@@ -105,7 +105,7 @@ describe('a file of an old opset', () => {
       batchSize: 2,
     } as const
     await expect(compileTraining(readModel(modelBytes(parts)), configuration)).rejects.toThrow(
-      /Softmax "s" .*in opset 12 it goes over all dimensions from its axis 1 on, of \[2, 2, 3\]; export with opset 13/,
+      /Softmax "s" .*in opset 12 it normalizes over all dimensions of \[2, 2, 3\] from axis 1 onward; export with opset 13/,
     )
     await expect(
       compileTraining(readModel(modelBytes({ ...parts, opset: 13 })), configuration),
@@ -113,8 +113,8 @@ describe('a file of an old opset', () => {
   })
 })
 
-describe('a weight that a sequence shares out, as torch.chunk is exported', () => {
-  it('learns, also where a file is only looked into', () => {
+describe('weight split by SplitToSequence (torch.chunk)', () => {
+  it('is listed as trainable without compiling the model', () => {
     const initializers = { w: weight(3, 4), two: int64Tensor([2], []), first: int64Tensor([0], []) }
     const nodes = [
       node('SplitToSequence', ['w', 'two'], 'parts', { axis: int(1) }),

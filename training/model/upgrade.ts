@@ -1,13 +1,12 @@
 /*
- * Puts a model of any supported opset into the form of the compiled graph's opset, so that everything after it knows
- * one form only. Node stays node: indices keep their meaning, and published models keep the user's own graph.
- *
- * What changed between opsets 11 and 21, for operators that occur here: Dropout got its ratio as an input (12); so did Squeeze,
- * Unsqueeze, ReduceSum and Split what were attributes (13), and the other reductions (18); Split needs num_outputs where sizes are
- * not given (18); Resize takes either scales or sizes (13); BatchNormalization lost the outputs that only training had (14).
- * Softmax and its like took all dimensions from their axis on together (13). GroupNormalization's scale has an element for each
- * channel instead of each group (21): the operator takes both, but the runtime must be told the opset. Other changes only add
- * element types and operators.
+ * Upgrades a model to COMPILED_OPSET, so that later passes handle only one form of each operator. Nodes map one to one,
+ * so their indices stay valid for publishing. Apart from new types and operators, these changes apply:
+ *   12  Dropout takes its ratio as an input.
+ *   13  Squeeze, Unsqueeze, ReduceSum and Split take inputs instead of attributes. Resize takes scales or sizes, not
+ *       both. Softmax, LogSoftmax and Hardmax no longer flatten the dimensions from their axis onward.
+ *   14  BatchNormalization drops its training-only outputs.
+ *   18  The other reductions take their axes as an input. Split needs num_outputs if it has no sizes.
+ *   21  GroupNormalization has one scale per channel, not per group. Older models that use it stay at opset 20.
  */
 import type { Shape } from '../compiler/builder.ts'
 import { ModelError } from '../errors.ts'
@@ -51,7 +50,7 @@ interface Context {
   constant: (value: TensorValue) => string
 }
 
-/** Each takes the node to its form in the opset that it is named by, from any before. */
+/** Each change converts a node from any earlier opset to the given opset. */
 const CHANGES: readonly { opset: number; change: (node: Node, constant: Context['constant']) => Node }[] = [
   { opset: 12, change: withRatioInput },
   { opset: 13, change: withInputsOfOpset13 },
@@ -100,7 +99,7 @@ function withInputsOfOpset18(node: Node, constant: Context['constant']): Node {
   return { ...node, attributes: { ...node.attributes, num_outputs: int(node.outputs.length) } }
 }
 
-/** An attribute of integers as the second input. */
+/** Moves an integer-list attribute to the node's second input. */
 function withInput(node: Node, attribute: string, constant: Context['constant']): Node {
   const { [attribute]: given, ...attributes } = node.attributes as Record<string, Attribute | undefined>
   if (given?.kind !== 'ints') return node
@@ -108,7 +107,7 @@ function withInput(node: Node, attribute: string, constant: Context['constant'])
   return { ...node, inputs, attributes: attributes as Node['attributes'] }
 }
 
-/** Throws where Softmax of an old opset is another function than today's: its results have the sum 1 over other elements. */
+/** Before opset 13, Softmax normalizes over all dimensions from its axis onward. Throws if that changes the result. */
 export function assertSameSoftmax({ exportedOpset, nodes }: Model, shapes: ReadonlyMap<string, Shape>): void {
   if (exportedOpset === undefined || exportedOpset >= 13) return
   for (const node of nodes) {
@@ -117,8 +116,8 @@ export function assertSameSoftmax({ exportedOpset, nodes }: Model, shapes: Reado
     const axis = intOf(node, 'axis', 1)
     if (!shape || elementCount(shape.slice(axis < 0 ? axis + shape.length : axis).slice(1)) === 1) continue
     throw new ModelError(
-      `${describeNode(node)}: in opset ${exportedOpset} it goes over all dimensions from its axis ${axis} on, of [${shape.join(', ')}]; ` +
-        'export with opset 13 or newer',
+      `${describeNode(node)}: in opset ${exportedOpset} it normalizes over all dimensions of [${shape.join(', ')}] from ` +
+        `axis ${axis} onward; export with opset 13 or newer`,
     )
   }
 }

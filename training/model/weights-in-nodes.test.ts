@@ -1,4 +1,4 @@
-/* Files without initializers, as PaddlePaddle's exporter writes them, train like the same model with initializers. */
+/* A file whose weights are Constant nodes (Paddle2ONNX) must train like the same model with initializers. */
 import { InferenceSession, Tensor } from '../runtime/onnx-runtime.ts'
 import { describe, expect, it } from 'vitest'
 
@@ -8,7 +8,7 @@ import { publishModel } from './publish.ts'
 import { LocalTrainer } from '../runtime/session.ts'
 import { filled, modelBytes, type ModelParts, node, someNumbers, weight } from '../testdata/models.ts'
 
-/** Two layers that share zeros, and a number of the exporter's own. */
+/** Two layers that share a zero bias, plus an exporter-generated constant. */
 const PARTS: ModelParts = {
   nodes: [
     node('MatMul', ['x', 'w1'], 'product'),
@@ -61,7 +61,7 @@ async function outputOf(bytes: Uint8Array): Promise<number[]> {
 }
 
 describe('weights in Constant nodes', () => {
-  it('learn as initializers do, and are published in such nodes, trained', async () => {
+  it('trains them like initializers and publishes them as Constant nodes', async () => {
     const plain = await trained(modelBytes(PARTS), ['helper.constant.0'])
     const given = await trained(modelBytes(inNodes(PARTS)))
     expect(given.names).toEqual(plain.names)
@@ -74,7 +74,7 @@ describe('weights in Constant nodes', () => {
     expect((await trained(given.published)).names).toHaveLength(4)
   })
 
-  it('are the numbers of formulas where the file has initializers', async () => {
+  it('treats them as constants if the file also has initializers', async () => {
     const [first, ...others] = inNodes(PARTS).nodes
     const { w1 } = PARTS.initializers!
     expect(first?.outputs).toEqual(['w1'])

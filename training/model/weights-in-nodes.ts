@@ -1,6 +1,6 @@
 /*
- * PaddlePaddle's exporter writes all weights as Constant nodes, and no initializers. In a file with initializers,
- * Constant nodes hold the numbers of formulas.
+ * Paddle2ONNX stores all weights as Constant nodes and writes no initializers. If a file does have weight initializers,
+ * its Constant nodes are treated as true constants.
  */
 import { type AttributeProto, type GraphProto, type TensorProto, TensorProto_DataType } from 'onnx-buf'
 
@@ -8,7 +8,7 @@ import { isScale } from '../data/scale-names.ts'
 
 const FLOAT: number = TensorProto_DataType.FLOAT
 
-/** The name of each weight that a node holds, with the attribute that it lies in. */
+/** Maps the name of each weight stored in a Constant node to the attribute that holds it. */
 export function weightsInNodes({ initializer, node }: GraphProto): Map<string, AttributeProto> {
   if (initializer.some(mayLearn)) return new Map()
   return new Map(
@@ -20,7 +20,7 @@ export function weightsInNodes({ initializer, node }: GraphProto): Map<string, A
   )
 }
 
-/** Single numbers without dimensions never do. */
+/** Only float32 tensors of rank 1 or more can be trainable. */
 export function mayLearn({ dataType, dims }: TensorProto): boolean {
   return dataType === FLOAT && dims.length > 0
 }

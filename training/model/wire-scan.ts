@@ -1,6 +1,6 @@
 /*
- * A first look at a model's bytes, before they are decoded. One pass over the protobuf wire format counts what decoding
- * would allocate, and allocates nothing itself. It refuses parts of ONNX that are not accepted, and ends on any input.
+ * Pre-scans a model's protobuf wire format before decoding. One allocation-free pass counts what decoding would
+ * allocate and rejects unsupported ONNX features. The scan terminates on any input.
  */
 import { ModelError } from '../errors.ts'
 
@@ -9,7 +9,7 @@ type Message = ReadonlyMap<number, Kind>
 
 const refuse = (what: string): Kind => ({ refuse: what })
 
-/** A message of which only the fields are counted. */
+/** A message whose fields are counted but not descended into. */
 const LEAF: Message = new Map<number, Kind>()
 const SHAPE: Message = new Map<number, Kind>([[1, LEAF]])
 const TENSOR_TYPE: Message = new Map<number, Kind>([[2, SHAPE]])
@@ -35,7 +35,7 @@ const TENSOR: Message = new Map<number, Kind>([
   [13, LEAF],
   [16, LEAF],
 ])
-/** @param body what an attribute that holds a graph may hold */
+/** @param body how to treat a subgraph attribute */
 function graphMessage(body: Kind): Message {
   const attribute: Message = new Map<number, Kind>([
     [5, TENSOR],
@@ -66,14 +66,14 @@ function graphMessage(body: Kind): Message {
   ])
 }
 
-const INNERMOST = graphMessage(refuse('subgraphs within subgraphs, more than three deep'))
+const INNERMOST = graphMessage(refuse('subgraphs nested more than three levels deep'))
 const GRAPH = graphMessage(graphMessage(graphMessage(INNERMOST)))
 const MODEL: Message = new Map<number, Kind>([
   [7, GRAPH],
   [8, LEAF],
   [14, LEAF],
   [26, 'integer'],
-  [20, refuse('training_info: give the inference model')],
+  [20, refuse('training_info: provide the inference model')],
   [25, refuse('model-local functions: export with functions inlined')],
 ])
 
@@ -113,7 +113,7 @@ class Scanner {
 
   private field(kind: Kind | undefined, wireType: number, end: number): void {
     if (typeof kind === 'object' && 'refuse' in kind) {
-      throw new ModelError(`the model has ${kind.refuse}; that is not supported`)
+      throw new ModelError(`unsupported feature: the model has ${kind.refuse}`)
     }
     if (wireType === 0) this.varint(end)
     else if (wireType === 1) this.skip(8, end)
@@ -153,13 +153,13 @@ class Scanner {
     this[what] += by
     if (this[what] > this.limits[what]) {
       const item = what === 'floats' ? 'numbers outside raw_data' : 'fields and integers'
-      throw new ModelError(`the model has more than ${this.limits[what]} ${item}, the limit`)
+      throw new ModelError(`the model has more than ${this.limits[what]} ${item}, which exceeds the limit`)
     }
   }
 }
 
 function notProtobuf(position: number): ModelError {
   return new ModelError(
-    `the bytes are not an ONNX model: no valid protobuf at byte ${position}; the file may be cut short, or be of another format`,
+    `the bytes are not an ONNX model: invalid protobuf at byte ${position}; the file may be truncated or in another format`,
   )
 }

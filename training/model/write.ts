@@ -1,6 +1,4 @@
-/*
- * Writes a plain graph as an ONNX file.
- */
+/* Serializes an IR graph as an ONNX file. */
 import { create } from '@bufbuild/protobuf'
 import { ModelProtoSchema } from 'onnx-buf'
 
@@ -8,7 +6,7 @@ import type { Graph } from './graph.ts'
 import { writeGraph } from './graph-proto.ts'
 import { fileOf } from './model-file.ts'
 
-/** The opset of compiled graphs, and the IR version that came with it. */
+/** The opset of compiled graphs, and the matching IR version. */
 export const COMPILED_OPSET = 21
 export const IR_VERSION = 10n
 
