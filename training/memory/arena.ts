@@ -1,11 +1,11 @@
 /*
- * ONNX Runtime's arena on the CPU (BFCArena), as far as it decides how much memory a run touches. Regions double in
- * size. A value takes the smallest free chunk that is large enough, and all of it unless the chunk is at least twice as
- * large. Freed neighbours are joined. So a run may touch twice the memory of the values that are alive together.
+ * Simulates ONNX Runtime's CPU allocator (BFCArena) to predict how much memory a run touches. Regions double in size.
+ * An allocation takes the smallest free chunk that fits, and splits it only if it is at least twice the request.
+ * Adjacent free chunks are coalesced. A run can therefore touch twice the size of its live values.
  */
 const ALIGNMENT = 256
 const FIRST_REGION = 2 ** 20
-/** A chunk with this much to spare is split in any case. */
+/** A chunk is always split if at least this many bytes would be wasted. */
 const LARGEST_REST = 2 ** 27
 
 interface Chunk {
@@ -15,16 +15,16 @@ interface Chunk {
   isFree: boolean
 }
 
-/** What `allocate` gave; to be given back once. */
+/** Handle returned by `allocate`. Free it exactly once. */
 export type Allocation = Chunk
 
 export class Arena {
   private readonly regions: Chunk[][] = []
-  /** For each region, the end of what was ever in use. */
+  /** High-water mark of each region. */
   private readonly touchedOf: number[] = []
   private nextRegion = FIRST_REGION
 
-  /** Bytes that were ever in use, gaps included. */
+  /** Sum of the regions' high-water marks in bytes, including gaps. */
   get touched(): number {
     return this.touchedOf.reduce((sum, bytes) => sum + bytes, 0)
   }
@@ -74,7 +74,7 @@ export class Arena {
     chunks.splice(chunks.indexOf(chunk) + 1, 0, rest)
   }
 
-  /** Takes the chunk after this one into it, if both are free. */
+  /** Merges the chunk at `at` with the next chunk if both are free. */
   private join(chunks: Chunk[], at: number): void {
     const [chunk, next] = [chunks[at], chunks[at + 1]]
     if (!chunk?.isFree || !next?.isFree) return

@@ -1,7 +1,7 @@
 /*
- * Estimates from above the memory that training adds to a process, beside the samples, ONNX Runtime's code and the
- * interpreter. It holds for the runtime that package.json pins, as LocalTrainer runs it (one thread within an operator,
- * or one a shard). testing/training-process.ts measures it.
+ * Upper bound on the memory that training adds to a process, excluding samples, ONNX Runtime's code and Node.js itself.
+ * Valid for the ONNX Runtime version pinned in package.json as LocalTrainer runs it (one intra-op thread, or one thread
+ * per shard). training/testing/training-process.ts measures the real value.
  */
 import type { Optimizer } from '../configuration.ts'
 import type { Graph, ValueInfo } from '../model/graph.ts'
@@ -11,30 +11,30 @@ import { elementCount, type TrainingManifest } from '../manifest.ts'
 import { peakBytes } from './peak-memory.ts'
 
 /**
- * The arena takes more than the simulation says, because of fused operators and other places of chunks. Convolutions on
- * blocks of channels also hold images in two layouts.
+ * Safety factors: the real arena exceeds the simulation because of fused operators and different chunk placement.
+ * Blocked convolutions also hold feature maps in two layouts.
  */
 const ARENA_MARGIN = 1.2
 const ARENA_MARGIN_OF_CONVOLUTIONS = 1.5
-/** A session, its allocator, and garbage of the interpreter between two collections. */
+/** Overhead of a session, its allocator, and JavaScript garbage between collections. */
 const FIXED = 4 * 2 ** 20
-/** A thread's interpreter and session. */
+/** Overhead of one worker thread: its V8 isolate and its session. */
 const OF_A_THREAD = 36 * 2 ** 20
-/** A session's own graph, in multiples of the file. */
+/** Size of a session's in-memory graph, as a multiple of the file size. */
 const BYTES_A_FILE_BYTE = 12
 
 const FLOAT_BYTES = 4
 
 export interface TrainingSize {
-  /** Elements of float32 outside the arenas (`heldElements`). */
+  /** Number of float32 elements outside the arenas (see `countHeldElements`). */
   held: number
-  /** Bytes of the base beside adapters, which all sessions share. */
+  /** Bytes of frozen base weights when training adapters. Shared by all sessions. */
   base: number
-  /** Bytes of both files. */
+  /** Combined size of the training and evaluation graph files, in bytes. */
   files: number
   /** Bytes in the arenas of all sessions. */
   arenas: number
-  /** Each but the first has a thread of its own. */
+  /** Every shard except the first runs on a worker thread. */
   shards: number
 }
 
@@ -44,8 +44,8 @@ export function trainingBytes({ held, base, files, arenas, shards }: TrainingSiz
 }
 
 /**
- * Parameters and optimiser state before and after a step. If the host updates: parameters and state once, and gradients
- * for each shard. Also the objective's vectors, and the copy that onnxruntime-node makes of each output.
+ * Counts parameters and optimizer state before and after a step. With host-side updates, counts them once, plus
+ * gradients per shard. Also includes the objective's vectors and onnxruntime-node's copy of each output.
  */
 export function heldElements(
   optimizer: Optimizer,
@@ -66,8 +66,8 @@ export function heldElements(
 }
 
 /**
- * Most bytes in the arena of a session.
- * @param samples rows of a data set, of which nothing is counted but the batch that is cut out
+ * Estimates the peak arena size of one session.
+ * @param samples number of rows in the data set; only the gathered batch counts towards the estimate
  */
 export async function arenaBytes(graph: Graph, samples: number): Promise<number> {
   const sized = (shape: ValueInfo['shape']): ValueInfo['shape'] =>

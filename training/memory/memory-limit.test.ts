@@ -1,4 +1,4 @@
-/* Under a memory limit all plans give the same results, and the process stays below the limit. */
+/* Checks that all memory plans give the same results and that training stays below the memory limit. */
 import { execFileSync } from 'node:child_process'
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -43,7 +43,7 @@ const SUBJECTS: Subject[] = [
     'bilstm-script',
     'tcn-script',
   ].map((name) => ({
-    name: `the zoo's ${name}`,
+    name: `zoo model ${name}`,
     file: readFileSync(new URL(`../zoo/torch/${name}.onnx`, import.meta.url)),
     configuration: {},
   })),
@@ -62,7 +62,7 @@ function chain({ width, layers }: { width: number; layers: number }): Uint8Array
   })
 }
 
-/** Nothing where no graph can be made by the plan. */
+/** Returns undefined if the plan does not apply to the model. */
 async function trainedBy(plan: MemoryPlan, { file, configuration, classes }: Subject) {
   const given: TrainingConfigurationInput = {
     loss: classes === undefined ? { type: 'MeanSquaredError' } : { type: 'SoftmaxCrossEntropy' },
@@ -89,7 +89,7 @@ async function trainedBy(plan: MemoryPlan, { file, configuration, classes }: Sub
     shape.slice(1).reduce((product, size) => product * size, 10),
   )
   const y = someNumbers(sizes[1]!, 3)
-  // Two batches, and one that is not full.
+  // Two full batches and one partial batch.
   const result = await trainer.trainEpochs({
     parameters: new Float32Array(initialParameters.buffer),
     samples: {
@@ -105,8 +105,8 @@ async function trainedBy(plan: MemoryPlan, { file, configuration, classes }: Sub
   return { ...result, recomputedNodes: step.recomputedNodes }
 }
 
-describe('every plan trains the same', () => {
-  it.each(SUBJECTS)('$name, to the bit where activations are computed again', async (subject) => {
+describe('memory plans', () => {
+  it.each(SUBJECTS)('gives bit-identical results with activation recomputation: $name', async (subject) => {
     const want = await trainedBy(SINGLE, subject)
     const again = await Promise.all([2, 3].map((segments) => trainedBy({ ...SINGLE, segments }, subject)))
     expect(again.some((each) => (each?.recomputedNodes ?? 0) > 0)).toBe(true)
@@ -118,7 +118,7 @@ describe('every plan trains the same', () => {
   })
 
   it.each(SUBJECTS.filter(({ name }) => !/resnet|mobilenet|unet/.test(name)))(
-    '$name, within 2e-6 where the batch is trained in parts',
+    'gives results within 2e-6 with micro-batches: $name',
     async (subject) => {
       const want = await trainedBy(SINGLE, subject)
       for (const plan of [{ microBatches: 2 }, { microBatches: 4 }, { microBatches: 2, segments: 2 }]) {
@@ -139,10 +139,10 @@ const CHAIN: TrainingConfigurationInput = {
   batchSize: 4096,
 }
 
-describe('a memory limit', () => {
+describe('memory limit', () => {
   const wide = readModel(chain({ width: 128, layers: 12 }))
 
-  it('takes the first plan that stays below, and says which', async () => {
+  it('selects and reports the first plan that fits', async () => {
     const { report: free } = await compileTraining(wide, CHAIN)
     expect(free.plan).toEqual({ microBatches: 1, segments: 1, recomputedNodes: 0 })
     const limits = [1.1, 0.7, 0.35].map((share) => Math.floor(share * free.memory.peak))
@@ -163,7 +163,7 @@ describe('a memory limit', () => {
     ])
   })
 
-  it('that no plan keeps is refused, with the least that training takes', async () => {
+  it('rejects a limit that no plan meets and reports the minimum', async () => {
     await expect(
       compileTraining(wide, { ...CHAIN, batchSize: 8, memoryLimitBytes: 1_000_000 }),
     ).rejects.toThrow(
@@ -171,7 +171,7 @@ describe('a memory limit', () => {
     )
   })
 
-  it('says that BatchNormalization keeps a batch from being trained in parts', async () => {
+  it('explains that BatchNormalization prevents micro-batching', async () => {
     const cnn = readModel(readFileSync(new URL('../testdata/cnn.onnx', import.meta.url)))
     const configuration: TrainingConfigurationInput = {
       loss: { type: 'SoftmaxCrossEntropy' },
@@ -183,31 +183,37 @@ describe('a memory limit', () => {
       /BatchNormalization mixes the rows of a batch/,
     )
     await expect(compileTraining(cnn, { ...configuration, frozen: ['*.running_*'] })).rejects.toThrow(
-      /the batch in 4 parts|the batch in 2 parts|the batch at once/,
+      /4 micro-batches|2 micro-batches|full batch/,
     )
   })
 
-  it.skipIf(process.platform !== 'linux')('is kept by the process that trains', async () => {
-    const free = await compileTraining(wide, CHAIN)
-    const memoryLimitBytes = Math.floor(0.7 * free.report.memory.peak)
-    const limited = await compileTraining(wide, { ...CHAIN, memoryLimitBytes })
-    expect(limited.report.plan).toMatchObject({
-      microBatches: 1,
-      recomputedNodes: expect.any(Number) as number,
-    })
-    // 12 layers of 4096 x 128 values of 4 bytes are 24 MiB once; a backward pass has them more than once.
-    expect(grownBy(free)).toBeGreaterThan(memoryLimitBytes)
-    expect(grownBy(limited)).toBeLessThan(memoryLimitBytes)
-  })
+  it.skipIf(process.platform !== 'linux')(
+    'keeps the resident memory of the training process below the limit',
+    async () => {
+      const free = await compileTraining(wide, CHAIN)
+      const memoryLimitBytes = Math.floor(0.7 * free.report.memory.peak)
+      const limited = await compileTraining(wide, { ...CHAIN, memoryLimitBytes })
+      expect(limited.report.plan).toMatchObject({
+        microBatches: 1,
+        recomputedNodes: expect.any(Number) as number,
+      })
+      // The activations (12 layers of 4096 x 128 float32) take 24 MiB, and the backward pass needs more than one copy.
+      expect(grownBy(free)).toBeGreaterThan(memoryLimitBytes)
+      expect(grownBy(limited)).toBeLessThan(memoryLimitBytes)
+    },
+  )
 
-  it.skipIf(process.platform !== 'linux')('counts what further threads take', async () => {
-    const { manifest, ...compiled } = await compileTraining(wide, { ...CHAIN, threads: 4 })
-    expect(manifest.shards).toBe(4)
-    expect(grownBy({ manifest, ...compiled })).toBeLessThan(compiled.report.memory.peak)
-  })
+  it.skipIf(process.platform !== 'linux')(
+    'includes the memory of additional threads in the estimate',
+    async () => {
+      const { manifest, ...compiled } = await compileTraining(wide, { ...CHAIN, threads: 4 })
+      expect(manifest.shards).toBe(4)
+      expect(grownBy({ manifest, ...compiled })).toBeLessThan(compiled.report.memory.peak)
+    },
+  )
 })
 
-/** Bytes that training adds at most to the resident memory of a process. */
+/** Measures the peak increase in resident memory, in bytes, of a child process that trains the model. */
 function grownBy({ manifest, trainingStep, evaluation, initialParameters }: CompiledModel): number {
   const folder = mkdtempSync(path.join(tmpdir(), 'tributary-memory-'))
   try {

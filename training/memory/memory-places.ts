@@ -1,15 +1,15 @@
 /*
- * Where ONNX Runtime's planner puts the values of a run. A view shares the memory of its source. A result may overwrite
- * an operand that nothing else reads, or take the place of an unused value of the same shape. A place is held from its
+ * Simulates buffer reuse in ONNX Runtime's allocation planner. A view shares its source's buffer. A result may
+ * overwrite an operand that has no other consumer, or reuse a dead buffer of the same shape. A buffer is held from its
  * first use to its last.
  */
 import { type Node, valuesRead } from '../model/graph.ts'
 import type { Shapes } from '../model/infer.ts'
 import { elementCount } from '../manifest.ts'
 
-/** These give their first input in another shape, without a copy. */
+/** Operators that return a view of their first input without copying. */
 const VIEWS: ReadonlySet<string> = new Set(['Reshape', 'Squeeze', 'Unsqueeze', 'Flatten', 'Identity'])
-/** These write over an operand that nothing else reads. */
+/** Operators that can overwrite an operand that has no other consumer. */
 const IN_PLACE: ReadonlySet<string> = new Set(
   (
     'Abs Add Cast Ceil Clip Div Elu Exp Floor HardSigmoid LeakyRelu Log Mul Neg Reciprocal Relu Selu Sigmoid Softplus ' +
@@ -18,11 +18,9 @@ const IN_PLACE: ReadonlySet<string> = new Set(
 )
 
 /**
- * Maps a value to the one whose memory it shares. Others have memory of their own.
- *
- * @param order nodes as they run
- *
- * @param outside values that the caller holds
+ * Maps each value that reuses a buffer to the buffer's owner. Values not in the map have their own buffer.
+ * @param order nodes in execution order
+ * @param outside values owned by the caller
  */
 export function placesOf(
   order: readonly Node[],
@@ -44,10 +42,10 @@ class Planner {
   private readonly shapes: Shapes
   private readonly outside: ReadonlySet<string>
   private readonly views = new Map<string, string>()
-  /** How often each value is read, directly or through a view, and how often it still will be. */
+  /** Total and remaining reads of each value, including reads through views. */
   private readonly uses = new Map<string, number>()
   private readonly remaining = new Map<string, number>()
-  /** Values that nothing reads any more, the last first. */
+  /** Dead values whose buffers can be reused, most recent first. */
   private readonly unused: string[] = []
 
   constructor(order: readonly Node[], shapes: Shapes, outside: ReadonlySet<string>) {
@@ -74,7 +72,7 @@ class Planner {
     for (const name of node.outputs) if (this.remaining.get(name) === 0) this.release(name)
   }
 
-  /** Finds the place of an output. */
+  /** Assigns a buffer to an output. */
   private settle(name: string, node: Node): void {
     const view = this.views.get(name)
     if (view === undefined) this.remaining.set(name, this.uses.get(name) ?? 0)

@@ -1,16 +1,16 @@
 /*
- * How a training step stays below a memory limit, from the cheapest plan to the dearest: as it is; one step a call;
- * activations computed again in the backward pass; the batch in parts; both. These are pure decisions. Compiling a plan
- * shows what it needs.
+ * Pure planning logic for fitting a training step into a memory limit. From cheapest to most expensive, the plans are:
+ * unchanged, one step per call, activation recomputation, micro-batching, and both. The compiler builds each candidate
+ * to estimate its memory.
  */
 import { ModelError } from '../errors.ts'
 
 export interface MemoryPlan {
-  /** Parts that a batch is trained in; 1: the whole at once. */
+  /** Number of micro-batches per batch. 1 disables micro-batching. */
   microBatches: number
-  /** Segments of the forward pass, of which all but the last are computed again; 1: none. */
+  /** Number of forward-pass segments; all but the last are recomputed. 1 disables recomputation. */
   segments: number
-  /** Whether a call takes one step, whatever a step costs. */
+  /** Forces one step per call, however cheap a step is. */
   singleStep: boolean
 }
 
@@ -19,16 +19,16 @@ export const UNLIMITED: MemoryPlan = { microBatches: 1, segments: 1, singleStep:
 const SEGMENTS = [2, 3, 4, 6, 8, 12, 16] as const
 const SEGMENTS_OF_PARTS = [2, 4] as const
 
-/** The plans after the unlimited one, in the order in which they are tried. */
+/** Lists the plans to try, in order, when the unlimited plan does not fit. */
 export function plansFor({
   batchSize,
   mixesRows,
   isPrivate,
 }: {
   batchSize: number
-  /** Whether rows of a batch depend on one another, as with BatchNormalization. */
+  /** Whether the rows of a batch interact, as in BatchNormalization. */
   mixesRows: boolean
-  /** A private step goes through the batch row by row already. */
+  /** A differentially private step already processes one row at a time. */
   isPrivate: boolean
 }): MemoryPlan[] {
   const single = { ...UNLIMITED, singleStep: true }
@@ -42,7 +42,7 @@ export function plansFor({
   return [single, ...again, ...parts, ...both]
 }
 
-/** Divisors above 1, each at least half as much again as the one before, and at the end one row a part. */
+/** Returns divisors of the batch size above 1, each at least 1.5 times the previous, ending with the batch size. */
 function countsOf(batchSize: number): number[] {
   const divisors = Array.from({ length: batchSize }, (_, index) => index + 1).filter(
     (each) => batchSize % each === 0,
@@ -55,13 +55,13 @@ function countsOf(batchSize: number): number[] {
   })
 }
 
-/** In words, for messages and reports. */
+/** Describes a plan for messages and reports. */
 export function planText({ microBatches, segments }: Omit<MemoryPlan, 'singleStep'>): string {
   const parts = [
-    ...(microBatches > 1 ? [`the batch in ${microBatches} parts`] : []),
-    ...(segments > 1 ? [`activations computed again in ${segments} segments`] : []),
+    ...(microBatches > 1 ? [`${microBatches} micro-batches`] : []),
+    ...(segments > 1 ? [`activations recomputed in ${segments} segments`] : []),
   ]
-  return parts.length === 0 ? 'the batch at once, activations kept' : parts.join(', ')
+  return parts.length === 0 ? 'full batch, no recomputation' : parts.join(', ')
 }
 
 export function doesNotFit(
@@ -70,10 +70,10 @@ export function doesNotFit(
   { mixesRows, isPrivate }: { mixesRows: boolean; isPrivate: boolean },
 ): ModelError {
   const reason = mixesRows
-    ? ' BatchNormalization mixes the rows of a batch, which therefore cannot be trained in parts: freeze its running ' +
-      'statistics, or use another normalisation.'
+    ? ' BatchNormalization mixes the rows of a batch, which prevents micro-batching: freeze its running statistics, or ' +
+      'use another normalization.'
     : ''
-  const way = isPrivate ? 'a private step' : planText(smallest.plan)
+  const way = isPrivate ? 'differentially private step' : planText(smallest.plan)
   return new ModelError(
     `memoryLimit is ${limit} bytes; training needs about ${smallest.bytes} at least (${way}): raise the limit, or ` +
       `lower batchSize.${reason}`,

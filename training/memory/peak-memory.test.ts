@@ -5,7 +5,7 @@ import type { Inferred } from '../model/infer.ts'
 import { peakBytes } from './peak-memory.ts'
 import { node } from '../testdata/models.ts'
 
-/** 64 elements: 256 bytes, the least that the arena gives. */
+/** The tests use 64 elements, or 256 bytes, which is the arena's minimum allocation. */
 const float = (...shape: number[]): Inferred => ({ type: 'float32', shape })
 const info = (name: string, ...shape: number[]): ValueInfo => ({ name, type: 'float32', shape })
 
@@ -21,9 +21,9 @@ function graphOf(nodes: Node[], outputs = ['y']): Graph {
 const SHAPES = new Map(['x', 'a', 'b', 'c', 'v', 'i', 'o', 'y'].map((name) => [name, float(64)] as const))
 
 const CASES: { name: string; graph: Graph; shapes?: [string, Inferred][]; want: number }[] = [
-  { name: 'is nothing where all is given', graph: graphOf([node('Relu', ['x'], 'y')]), want: 0 },
+  { name: 'is zero when the caller owns all values', graph: graphOf([node('Relu', ['x'], 'y')]), want: 0 },
   {
-    name: 'is the operand and the result of a chain, which take turns',
+    name: 'counts two alternating buffers for a chain of operators',
     graph: graphOf([
       node('Erf', ['x'], 'a'),
       node('Erf', ['a'], 'b'),
@@ -33,7 +33,7 @@ const CASES: { name: string; graph: Graph; shapes?: [string, Inferred][]; want: 
     want: 512,
   },
   {
-    name: 'is one value where each is written over the one before',
+    name: 'counts one buffer for a chain of in-place operators',
     graph: graphOf([
       node('Exp', ['x'], 'a'),
       node('Exp', ['a'], 'b'),
@@ -43,7 +43,7 @@ const CASES: { name: string; graph: Graph; shapes?: [string, Inferred][]; want: 
     want: 256,
   },
   {
-    name: 'has what is read once more later',
+    name: 'keeps a value live until its last use',
     graph: graphOf([
       node('Erf', ['x'], 'a'),
       node('Erf', ['a'], 'b'),
@@ -53,7 +53,7 @@ const CASES: { name: string; graph: Graph; shapes?: [string, Inferred][]; want: 
     want: 768,
   },
   {
-    name: 'counts a view not at all, and what it shows for as long as the view is read',
+    name: 'counts nothing for a view but keeps its source live',
     graph: graphOf([
       node('Erf', ['x'], 'a'),
       node('Reshape', ['a', 'shape'], 'v'),
@@ -63,7 +63,7 @@ const CASES: { name: string; graph: Graph; shapes?: [string, Inferred][]; want: 
     want: 512,
   },
   {
-    name: 'goes by the order in which nodes run, not by that in which they are listed',
+    name: 'follows execution order instead of listing order',
     graph: graphOf(
       [node('Erf', ['x'], 'a'), node('Erf', ['x'], 'b'), node('Erf', ['b'], 'y'), node('Erf', ['a'], 'z')],
       ['y', 'z'],
@@ -71,13 +71,13 @@ const CASES: { name: string; graph: Graph; shapes?: [string, Inferred][]; want: 
     want: 256,
   },
   {
-    name: 'knows the size of an element',
+    name: 'accounts for the element size',
     graph: graphOf([node('Greater', ['x', 'zero'], 'a'), node('Cast', ['a'], 'y', { to: int(1) })]),
     shapes: [['a', { type: 'bool', shape: [1024] }]],
     want: 1024,
   },
   {
-    name: 'does not put a value where one of another shape was',
+    name: 'does not reuse a buffer of a different shape',
     graph: graphOf([
       node('Erf', ['x'], 'a'),
       node('Erf', ['a'], 'b'),
@@ -91,7 +91,7 @@ const CASES: { name: string; graph: Graph; shapes?: [string, Inferred][]; want: 
     want: 256 + 512 + 768,
   },
   {
-    name: 'has the columns of a convolution, or its images on blocks of channels',
+    name: 'includes the scratch memory of a convolution',
     graph: graphOf([node('Conv', ['x', 'w'], 'y')]),
     shapes: [
       ['x', float(1, 1, 8, 8)],
@@ -101,7 +101,7 @@ const CASES: { name: string; graph: Graph; shapes?: [string, Inferred][]; want: 
     want: 4 * 9 * 64,
   },
   {
-    name: 'has what two iterations of a loop give out, and what the second makes',
+    name: 'includes the outputs of two loop iterations and the intermediates of one',
     graph: graphOf([
       node('Loop', ['count', '', 'x'], 'y', {
         body: {
@@ -119,7 +119,7 @@ const CASES: { name: string; graph: Graph; shapes?: [string, Inferred][]; want: 
   },
 ]
 
-describe('the peak of a graph’s values', () => {
+describe('estimatePeakBytes', () => {
   it.each(CASES)('$name', ({ graph, shapes = [], want }) => {
     expect(peakBytes(graph, new Map([...SHAPES, ...shapes]))).toBe(want)
   })

@@ -1,7 +1,6 @@
 /*
- * How many bytes a run of a graph takes. It follows ONNX Runtime's order of nodes, its planner and its arena, and
- * counts the scratch memory of convolutions and the bodies of loops. Inputs and outputs are the caller's, and are not
- * counted.
+ * Estimates the peak memory of one graph run by simulating ONNX Runtime's execution order, allocation planner and
+ * arena. Includes convolution scratch memory and loop bodies. Excludes inputs and outputs, which the caller owns.
  */
 import { type Allocation, Arena } from './arena.ts'
 import { type Graph, intOf, type Node, valuesRead } from '../model/graph.ts'
@@ -11,7 +10,7 @@ import { bytesOf, placesOf } from './memory-places.ts'
 
 const FLOAT_BYTES = 4
 
-/** @param shapes of all values, those of bodies included */
+/** @param shapes shapes of all values, including those in subgraphs */
 export function peakBytes(graph: Graph, shapes: Shapes): number {
   const arena = new Arena()
   new Run(graph, shapes, arena).take()
@@ -22,11 +21,11 @@ class Run {
   private readonly order: readonly Node[]
   private readonly shapes: Shapes
   private readonly arena: Arena
-  /** The caller's: nothing of it is in the arena. */
+  /** Values owned by the caller, which are not allocated in the arena. */
   private readonly outside: ReadonlySet<string>
-  /** Value → the one that has its memory. */
+  /** Maps a value to the owner of the buffer that it reuses. */
   private readonly places: ReadonlyMap<string, string>
-  /** Values that have memory → the last node that uses it. */
+  /** Maps each buffer owner to the index of the last node that uses the buffer. */
   private readonly lastUses = new Map<string, number>()
   private readonly held = new Map<string, Allocation>()
 
@@ -66,7 +65,7 @@ class Run {
     }
   }
 
-  /** Runs the body twice, because the results of one iteration live until the next has made its own. */
+  /** Simulates two iterations, because an iteration's outputs stay live until the next iteration finishes. */
   private iterate(body: Graph): void {
     const given = [0, 1].map(() => {
       const outputs = body.outputs.map(({ name }) => this.arena.allocate(bytesOf(name, this.shapes)))
@@ -81,7 +80,7 @@ class Run {
   }
 }
 
-/** Depth first from the results, beginning with the last, and from the last input of each node. */
+/** Orders nodes depth-first from the outputs, visiting later nodes first. */
 function inOrderOfExecution({ nodes }: Graph): Node[] {
   const makers = new Map(nodes.flatMap((node, index) => node.outputs.map((name) => [name, index] as const)))
   makers.delete('')
@@ -104,8 +103,8 @@ function inOrderOfExecution({ nodes }: Graph): Node[] {
 }
 
 /**
- * What an operator takes beside its operands and results: the columns of a convolution of one sample; or, where it runs
- * on blocks of channels, its operand and result in that layout.
+ * Returns an operator's scratch memory. For a convolution this is the im2col buffer of one sample or, if larger, its
+ * input and output in the blocked channel layout.
  */
 function scratchBytes(node: Node, shapes: Shapes): number {
   const { op, inputs, outputs } = node

@@ -1,6 +1,6 @@
 /*
- * Turns elementwise nodes into a program for vectors. Intermediate results share registers. A result overwrites its
- * vector as soon as nothing reads the old values, or at the end.
+ * Compiles elementwise nodes into an ElementwiseProgram, reusing registers for intermediate results. A result is
+ * written directly to its target vector if the old values are no longer needed, and otherwise copied there at the end.
  */
 import { type ElementwiseProgram, type Operation, OPERATIONS } from '#kernels/elementwise.ts'
 
@@ -8,14 +8,14 @@ import type { Node } from '../model/graph.ts'
 
 export interface Assembly {
   program: ElementwiseProgram
-  /** Values that the program takes as scalars, in its order. */
+  /** Names of the program's scalar inputs, in order. */
   scalars: string[]
 }
 
 /**
- * @param nodes in order; each has one output, and reads vectors, scalars and results of earlier ones
- * @param vectors names of the program's vectors, in its order
- * @param targets result → the vector that it replaces
+ * @param nodes topologically sorted, single-output nodes that read vectors, scalars and earlier results
+ * @param vectors names of the program's vectors, in order
+ * @param targets maps a result to the vector that it overwrites
  */
 export function assemble(
   nodes: readonly Node[],
@@ -58,7 +58,7 @@ export function assemble(
 
 function numberOf(op: string): number {
   const number = OPERATIONS.indexOf(op as Operation)
-  if (number < 0) throw new Error(`unreachable: ${op} does not work element by element`)
+  if (number < 0) throw new Error(`unreachable: ${op} is not an elementwise operator`)
   return number
 }
 
@@ -75,7 +75,7 @@ class Registers {
     return this.free.pop() ?? this.first + this.count++
   }
 
-  /** Does nothing for the place of a vector or a scalar. */
+  /** No-op if the slot is a vector or a scalar. */
   release(place: number): void {
     if (place >= this.first) this.free.push(place)
   }

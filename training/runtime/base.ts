@@ -1,10 +1,10 @@
-/* The base file of a model with adapters as the tensors that its graphs take. Nothing is copied unless it has to be. */
+/* Exposes the frozen base weights of an adapter model as graph inputs, copying only when necessary. */
 import { Tensor } from './onnx-runtime.ts'
 
 import { elementCount, type TrainingManifest } from '../manifest.ts'
 import type { Tensors } from './feeds.ts'
 
-/** Checks the file's size. Threads need it in shared memory, and float32 values need it aligned. */
+/** Validates the size. Copies the data if it is misaligned for float32, or if shards need it in shared memory. */
 export function usableBase(
   { base, shards }: TrainingManifest,
   file: Uint8Array = new Uint8Array(),

@@ -4,8 +4,8 @@ import { gradientWeight, nextClientControl, nextDynamicGradient } from './client
 
 const plain = { momentum: 0, nesterov: false }
 
-describe("SCAFFOLD's new control variate", () => {
-  it('is the mean of the gradients that the steps followed', () => {
+describe('nextClientControl (SCAFFOLD)', () => {
+  it('returns the mean of the local gradients', () => {
     // Gradients of two parameters in four steps; each step moved along g + c - cᵢ.
     const gradients = [
       [1, -2],
@@ -33,7 +33,7 @@ describe("SCAFFOLD's new control variate", () => {
     expect([...controls.clientControl]).toEqual([0.25, 2])
   })
 
-  it('refuses vectors of different lengths', () => {
+  it('rejects vectors of different lengths', () => {
     const short = { reference: new Float32Array(3), parameters: new Float32Array(3) }
     const controls = { serverControl: new Float32Array(3), clientControl: new Float32Array(2) }
     expect(() => nextClientControl(short, controls, { steps: 1, learningRate: 1, optimizer: plain })).toThrow(
@@ -42,19 +42,19 @@ describe("SCAFFOLD's new control variate", () => {
   })
 })
 
-describe('the weight of the gradients in a result', () => {
+describe('gradientWeight', () => {
   it.each([
-    { name: 'without momentum is the number of steps', optimizer: plain, steps: 7, want: 7 },
+    { name: 'equals the step count without momentum', optimizer: plain, steps: 7, want: 7 },
     {
       // Moments 1, 1.5, 1.75.
-      name: 'with momentum is the sum of the moments',
+      name: 'equals the sum of the moments with momentum',
       optimizer: { momentum: 0.5, nesterov: false },
       steps: 3,
       want: 4.25,
     },
     {
       // 1 + 0.5 · each moment.
-      name: "with Nesterov's momentum looks one step ahead",
+      name: 'looks one step ahead with Nesterov momentum',
       optimizer: { momentum: 0.5, nesterov: true },
       steps: 3,
       want: 5.125,
@@ -64,14 +64,14 @@ describe('the weight of the gradients in a result', () => {
   })
 })
 
-describe("FedDyn's new gradient", () => {
-  it('moves against the way that the parameters went', () => {
+describe('nextDynamicGradient (FedDyn)', () => {
+  it('moves opposite to the change in the parameters', () => {
     const result = { reference: Float32Array.of(1, 2, 3), parameters: Float32Array.of(2, 2, 1) }
     const next = nextDynamicGradient(result, Float32Array.of(0.5, 0.5, 0.5), 0.25)
     expect([...next]).toEqual([0.25, 0.5, 1])
   })
 
-  it('refuses vectors of different lengths', () => {
+  it('rejects vectors of different lengths', () => {
     const result = { reference: new Float32Array(3), parameters: new Float32Array(3) }
     expect(() => nextDynamicGradient(result, new Float32Array(4), 1)).toThrow(
       'dynamicGradient has 4 elements, reference has 3',

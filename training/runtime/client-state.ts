@@ -1,18 +1,18 @@
 /*
- * What a client keeps between rounds, computed from the result of a round. Vectors hold the part of the parameters that
- * learns (`trainableCount` float32 elements). Sums are float64. Arguments are not modified.
+ * Computes the state that a participant keeps between rounds (SCAFFOLD, FedDyn). Vectors cover only the trainable
+ * parameters (`trainableCount` float32 elements). Arithmetic is float64. Arguments are not modified.
  */
 import type { OptimizerOf } from '../compiler/optimizers/optimizer.ts'
 
 export interface LocalResult {
   /** The global parameters that training started from. */
   reference: Float32Array
-  /** The parameters that it ended with. */
+  /** The parameters after local training. */
   parameters: Float32Array
 }
 
 export interface LocalSteps {
-  /** Steps of the optimiser. */
+  /** Number of optimizer steps. */
   steps: number
   learningRate: number
   optimizer: Pick<OptimizerOf<'SGD'>, 'momentum' | 'nesterov'>
@@ -24,9 +24,9 @@ export interface Controls {
 }
 
 /**
- * SCAFFOLD's new control variate of a client, option II of Karimireddy et al. (2020), algorithm 1, line 12:
- * cᵢ⁺ = cᵢ - c + (reference - parameters) / (K · learningRate). With momentum K is not the number of steps but the
- * sum of the weights that the gradients have in the result, so that cᵢ⁺ remains their mean.
+ * Computes SCAFFOLD's new client control variate (Karimireddy et al., 2020, algorithm 1, line 12, option II):
+ * cᵢ⁺ = cᵢ - c + (reference - parameters) / (K · learningRate). With momentum, K is the total weight of the gradients
+ * instead of the step count, so that cᵢ⁺ remains their mean.
  */
 export function nextClientControl(
   { reference, parameters }: LocalResult,
@@ -42,9 +42,7 @@ export function nextClientControl(
   })
 }
 
-/**
- * FedDyn's new gradient of a client, Acar et al. (2021), algorithm 1: h⁺ = h - α(parameters - reference).
- */
+/** Computes FedDyn's new client gradient (Acar et al., 2021, algorithm 1): h⁺ = h - α(parameters - reference). */
 export function nextDynamicGradient(
   { reference, parameters }: LocalResult,
   dynamicGradient: Float32Array,
@@ -55,9 +53,8 @@ export function nextDynamicGradient(
 }
 
 /**
- * By how much `steps` equal gradients move a parameter, in units of the learning rate: the number of steps without
- * momentum. With momentum μ the gradient of step k counts for 1 + μ + … + μ^(steps - k), with Nesterov's for one
- * power more.
+ * Returns how far `steps` unit gradients move a parameter, in units of the learning rate. Without momentum this is
+ * `steps`. With momentum μ, step k contributes 1 + μ + … + μ^(steps - k); Nesterov momentum adds one more term.
  */
 export function gradientWeight({ momentum, nesterov }: LocalSteps['optimizer'], steps: number): number {
   let [moment, sum] = [0, 0]

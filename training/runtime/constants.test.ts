@@ -38,19 +38,19 @@ async function loaded(objective: Objective, frozen?: string[]) {
 const rolesOf = ({ constants }: TrainingManifest) =>
   constants.map(({ role, parameter }) => `${role} ${parameter}`)
 
-describe('the constants of a local objective', () => {
-  it('are one for each parameter that learns', async () => {
+describe('objective constants', () => {
+  it('declares one constant per trainable parameter', async () => {
     const { manifest } = await loaded({ type: 'Proximal', mu: 1 }, ['w1', 'b2'])
     expect(rolesOf(manifest)).toEqual(['reference b1', 'reference w2'])
     expect(manifest.trainableCount).toBe(12)
   })
 
-  it('are none when the loss alone is minimised', async () => {
+  it('declares no constants for the Plain objective', async () => {
     const { manifest } = await loaded({ type: 'Plain' })
     expect(manifest.constants).toEqual([])
   })
 
-  it('pull a parameter as far as it is away from its reference', async () => {
+  it('pulls each parameter toward its reference in proportion to the distance', async () => {
     const plain = await loaded({ type: 'Plain' })
     const pulled = await loaded({ type: 'Proximal', mu: 0.5 })
     const start = plain.parameters
@@ -64,30 +64,30 @@ describe('the constants of a local objective', () => {
 
   const refused: { name: string; objective: Objective; constants?: Constants; want: string }[] = [
     {
-      name: 'when one is missing',
+      name: 'a missing vector',
       objective: { type: 'Scaffold' },
       constants: { serverControl: new Float32Array(26) },
       want: 'constants.clientControl is missing; objective Scaffold needs 26 elements',
     },
     {
-      name: 'when none is given',
+      name: 'a request without any vectors',
       objective: { type: 'FedDyn', alpha: 1 },
       want: 'constants.reference is missing; objective FedDyn needs 26 elements',
     },
     {
-      name: 'when one is not used',
+      name: 'an unused vector',
       objective: { type: 'Plain' },
       constants: { reference: new Float32Array(26) },
       want: 'constants.reference was given, but objective Plain does not use it',
     },
     {
-      name: 'when one has another length',
+      name: 'a vector of the wrong length',
       objective: { type: 'Proximal', mu: 1 },
       constants: { reference: new Float32Array(25) },
       want: 'constants.reference has 25 elements, expected 26',
     },
   ]
-  it.each(refused)('are refused $name', async ({ objective, constants, want }) => {
+  it.each(refused)('rejects $name', async ({ objective, constants, want }) => {
     const { train } = await loaded(objective)
     await expect(train(constants)).rejects.toThrow(want)
   })

@@ -1,11 +1,11 @@
 /*
- * The vectors of a local objective: which ones a compiled model needs, cut into the graph's tensors. A vector that
- * is missing, of another length, or not used is an error.
+ * Validates the constant vectors of a local objective (such as the proximal reference) and slices them into graph
+ * inputs.
  */
 import { tensor, type Tensors } from './feeds.ts'
 import { ConstantRole, elementCount, type TrainingManifest } from '../manifest.ts'
 
-/** Each as long as the part of the parameter vector that learns (`trainableCount`), in its order. */
+/** Each vector has `trainableCount` elements, in the order of the trainable parameters. */
 export type Constants = Partial<Record<ConstantRole, Float32Array>>
 
 export function constantTensors(manifest: TrainingManifest, given: Constants = {}): Tensors {
@@ -22,7 +22,7 @@ export function constantTensors(manifest: TrainingManifest, given: Constants = {
   return tensors
 }
 
-/** Throws a RangeError where a vector is missing, not wanted, or of another length. */
+/** Throws a RangeError if a vector is missing, unexpected, or has the wrong length. */
 export function checkConstants(
   { constants, objective, trainableCount }: TrainingManifest,
   given: Constants,

@@ -1,4 +1,4 @@
-/* Loads a compiled model on the CPU: in this thread, or in several that divide each batch. */
+/* Loads a compiled model on the CPU, either on this thread or sharded across worker threads. */
 import { referenceKernels } from '#kernels/reference-kernels.ts'
 
 import { fittedToMachine } from '../compiler/blocked/index.ts'
@@ -11,9 +11,9 @@ import { TrainingRun } from './training-run.ts'
 import type { Host } from './training-state.ts'
 
 export interface TrainerOptions {
-  /** What takes the optimiser's step where the graph does not: compiled kernels, or, when absent, TypeScript. Same bits. */
+  /** Kernels for host-side optimizer steps. Defaults to the bit-identical TypeScript kernels. */
   kernels?: Host['kernels']
-  /** The module that threads start from, where this code is part of a bundle: it imports data-parallel/worker-thread.ts. */
+  /** Worker entry module when this code is bundled. It must import data-parallel/worker-thread.ts. */
   threadEntry?: URL
 }
 
@@ -22,7 +22,7 @@ export async function loadCpuEngine(artifacts: TrainingArtifacts, options: Train
   const base = usableBase(manifest, artifacts.base)
   const file = await fittedToMachine(artifacts.evaluation)
   const evaluation = await loadOnCpu(file, manifest.threads, baseTensors(manifest, base))
-  // Comes last, because its threads would have to be ended if a later step failed.
+  // Load this last, so that no later failure can leak its worker threads.
   const training = await loadTraining(artifacts, base, options)
   return {
     manifest,

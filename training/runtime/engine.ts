@@ -1,4 +1,4 @@
-/* A compiled model that is loaded on some device. */
+/* Interface of a compiled model that is loaded on a CPU or GPU. */
 import type { InferenceSession } from './onnx-runtime.ts'
 
 import type { TrainingManifest } from '../manifest.ts'
@@ -9,9 +9,9 @@ import type { Run } from './run.ts'
 export interface TrainingArtifacts {
   trainingStep: Uint8Array
   evaluation: Uint8Array
-  /** With adapters. It is not copied if it lies in a SharedArrayBuffer, or if one thread reads it. */
+  /** Base weights for adapter training. Not copied if they are in a SharedArrayBuffer or there is only one shard. */
   base?: Uint8Array | undefined
-  /** With `manifest.gpu`. */
+  /** Required if `manifest.gpu` is set. */
   gpuStep?: Uint8Array | undefined
   manifest: TrainingManifest
 }
@@ -22,7 +22,7 @@ export interface Engine {
   begin: (request: TrainRequest) => Run
   /** Runs the evaluation graph on one batch. */
   evaluate: (feeds: Tensors) => Promise<InferenceSession.ReturnType>
-  /** On a GPU, after the first step: the operators that it left to the CPU. */
+  /** GPU only, valid after the first step: the operators that fell back to the CPU. */
   operatorsOnCpu?: () => readonly string[]
   close: () => Promise<void>
 }

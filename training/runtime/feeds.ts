@@ -1,7 +1,4 @@
-/*
- * Typed arrays as the tensors that ONNX Runtime takes. Nothing is copied: a tensor shows what its array holds
- * when a graph runs.
- */
+/* Wraps typed arrays as ONNX Runtime tensors without copying, so a graph sees the array's contents at run time. */
 import { Tensor } from './onnx-runtime.ts'
 
 import { elementCount, type TrainingManifest } from '../manifest.ts'
@@ -23,7 +20,7 @@ export function batchTensors(manifest: TrainingManifest, batch: Batch): Tensors 
   }
 }
 
-/** The flat vector cut into the graphs' tensors, under the names of their inputs or of the step's outputs. */
+/** Slices the flat parameter vector into tensors, keyed by graph input name or by step output name. */
 export function parameterTensors(
   manifest: TrainingManifest,
   vector: Float32Array,

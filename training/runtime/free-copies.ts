@@ -1,8 +1,8 @@
 import type { InferenceSession, Tensor } from 'onnxruntime-node'
 
 /**
- * The binding writes outputs where they are wanted and, beside that, makes a copy of each. Left to the garbage collector
- * these copies pile up, and the next ones meet memory that is not mapped yet, which costs more than copying.
+ * Frees the redundant copy that onnxruntime-node makes of each preallocated output. Left to the garbage collector, the
+ * copies pile up and new ones land on unmapped pages; the page faults cost more than the copying.
  */
 export function freeCopies(
   outputs: InferenceSession.OnnxValueMapType,

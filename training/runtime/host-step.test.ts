@@ -1,6 +1,6 @@
 /*
- * The host's optimiser step gives the bits of the step in the graph, for every optimiser, with padding, Dropout,
- * running statistics, clipping and objectives, compiled and in TypeScript.
+ * The host-side optimizer step must be bit-identical to the in-graph step for every optimizer, with native and
+ * TypeScript kernels, including padding, Dropout, running statistics, clipping and objectives.
  */
 import { readFileSync } from 'node:fs'
 
@@ -25,7 +25,7 @@ const [compiledKernel] = compiledKernels()
 const OPTIMIZERS: { name: string; optimizer: TrainingConfigurationInput['optimizer'] }[] = [
   { name: 'SGD with weight decay', optimizer: { type: 'SGD', weightDecay: 0.01 } },
   { name: 'SGD with momentum', optimizer: { type: 'SGD', momentum: 0.9 } },
-  { name: "SGD with Nesterov's momentum", optimizer: { type: 'SGD', momentum: 0.9, nesterov: true } },
+  { name: 'SGD with Nesterov momentum', optimizer: { type: 'SGD', momentum: 0.9, nesterov: true } },
   { name: 'Adam', optimizer: { type: 'Adam' } },
   { name: 'Adam with weight decay', optimizer: { type: 'Adam', weightDecay: 0.01 } },
   { name: 'AdamW', optimizer: { type: 'AdamW' } },
@@ -33,13 +33,13 @@ const OPTIMIZERS: { name: string; optimizer: TrainingConfigurationInput['optimiz
   { name: 'Adagrad', optimizer: { type: 'Adagrad', initialAccumulator: 0.1 } },
   { name: 'RMSProp', optimizer: { type: 'RMSProp' } },
   {
-    name: 'RMSProp, centred, with momentum and weight decay',
+    name: 'centered RMSProp with momentum and weight decay',
     optimizer: { type: 'RMSProp', momentum: 0.9, centered: true, weightDecay: 0.01 },
   },
   { name: 'Yogi', optimizer: { type: 'Yogi' } },
 ]
 
-/** A shared gradient: the loss changes with either bias by the same. */
+/** Both biases have the same gradient tensor. */
 const TWO_BIASES: ModelParts = {
   inputs: [x('batch', 3)],
   nodes: [
@@ -54,13 +54,13 @@ const TWO_BIASES: ModelParts = {
 const ADAM = { loss: { type: 'SoftmaxCrossEntropy' }, optimizer: { type: 'Adam' }, batchSize: 4 } as const
 const CNN = readFileSync(new URL('../testdata/cnn.onnx', import.meta.url))
 
-describe('the step on the host gives the bits of the step in the graph', () => {
-  it.each(OPTIMIZERS)('$name', async ({ optimizer }) => {
+describe('host-side optimizer step', () => {
+  it.each(OPTIMIZERS)('is bit-identical to the in-graph step for $name', async ({ optimizer }) => {
     const [want, got] = await bothWays(CNN, { ...ADAM, optimizer })
     expect(got).toEqual(want)
   })
 
-  it('but for plain SGD, whose rate the graph folds into its products', async () => {
+  it('is close to the in-graph step for plain SGD, whose learning rate is folded into products', async () => {
     const [want, got] = await bothWays(CNN, { ...ADAM, optimizer: { type: 'SGD' } })
     for (const [index, value] of want.parameters.entries())
       expect(got.parameters[index]).toBeCloseTo(value, 5)
@@ -71,27 +71,27 @@ describe('the step on the host gives the bits of the step in the graph', () => {
     { name: 'clipping by value', more: { gradientClipping: { type: 'Value', maximum: 0.01 } } },
     { name: 'a proximal term', more: { objective: { type: 'Proximal', mu: 0.5 } } },
     { name: 'a frozen parameter', more: { frozen: ['*bias'] } },
-  ])('with $name', async ({ more }) => {
+  ])('is bit-identical to the in-graph step with $name', async ({ more }) => {
     const [want, got] = await bothWays(CNN, { ...ADAM, ...more })
     expect(got).toEqual(want)
   })
 
-  it('where two parameters have one gradient', async () => {
+  it('is bit-identical to the in-graph step when two parameters share a gradient', async () => {
     const configuration = { ...ADAM, loss: { type: 'MeanSquaredError' } } as const
     const [want, got] = await bothWays(modelBytes(TWO_BIASES), configuration)
     expect(got).toEqual(want)
   })
 })
 
-describe('who takes the step', () => {
-  it('is the graph where a call takes several steps', async () => {
+describe('update mode selection', () => {
+  it('updates in the graph when a call runs several steps', async () => {
     const { manifest, report } = await compileTraining(readModel(CNN), ADAM)
     expect(manifest).toMatchObject({ update: 'Graph', learningRate: 'learning_rate' })
     expect(manifest.stepsPerCall).toBeGreaterThan(1)
     expect(report.update).toBe('Graph')
   })
 
-  it('is the host where a step takes long', async () => {
+  it('updates on the host when a step is expensive', async () => {
     const parts: ModelParts = {
       inputs: [x('batch', 2048)],
       nodes: [node('MatMul', ['x', 'w'], 'h'), node('MatMul', ['h', 'v'], 'y')],
@@ -108,30 +108,33 @@ describe('who takes the step', () => {
     expect(report.memory.optimizerState).toBe(4 * 2 * manifest.trainableCount)
   })
 
-  it('is not the host with several steps a call', async () => {
+  it('rejects host updates with several steps per call', async () => {
     const wrong = { ...ADAM, update: 'Host', stepsPerCall: 2 } as const
     await expect(compileTraining(readModel(CNN), wrong)).rejects.toThrow('update Host needs stepsPerCall 1')
   })
 })
 
-it.each(['Graph', 'Host'] as const)('on two threads a training gives its bits again: %s', async (update) => {
-  const parts: ModelParts = {
-    inputs: [x('batch', 300)],
-    nodes: [node('MatMul', ['x', 'w'], 'h'), node('Tanh', ['h'], 'k'), node('MatMul', ['k', 'v'], 'y')],
-    initializers: { w: weight(300, 500), v: weight(500, 2) },
-  }
-  const given = { ...ADAM, update, stepsPerCall: 1, threads: 2 }
-  const compiled = await compileTraining(readModel(modelBytes(parts)), given)
-  const options = compiledKernel ? { kernels: compiledKernel } : {}
-  const [want, ...others] = [
-    await train(compiled, options),
-    await train(compiled, options),
-    await train(compiled, options),
-  ]
-  for (const other of others) expect(other).toEqual(want)
-})
+it.each(['Graph', 'Host'] as const)(
+  'trains reproducibly on two threads with update mode %s',
+  async (update) => {
+    const parts: ModelParts = {
+      inputs: [x('batch', 300)],
+      nodes: [node('MatMul', ['x', 'w'], 'h'), node('Tanh', ['h'], 'k'), node('MatMul', ['k', 'v'], 'y')],
+      initializers: { w: weight(300, 500), v: weight(500, 2) },
+    }
+    const given = { ...ADAM, update, stepsPerCall: 1, threads: 2 }
+    const compiled = await compileTraining(readModel(modelBytes(parts)), given)
+    const options = compiledKernel ? { kernels: compiledKernel } : {}
+    const [want, ...others] = [
+      await train(compiled, options),
+      await train(compiled, options),
+      await train(compiled, options),
+    ]
+    for (const other of others) expect(other).toEqual(want)
+  },
+)
 
-it('adds up the gradients of several shards by their shares', () => {
+it('computes a weighted sum of the gradients of several shards', () => {
   const { program, scalars } = hostStep(Optimizer.parse({ type: 'SGD' }), 3)
   const vectors = [
     [10, 20],
@@ -144,7 +147,7 @@ it('adds up the gradients of several shards by their shares', () => {
   expect(vectors[0]).toEqual(Float32Array.of(5.5, 9))
 })
 
-it("Adam's program needs two registers, Yogi's starts from its accumulator", () => {
+it("uses two registers for Adam and initializes Yogi's state from initialAccumulator", () => {
   const adam = hostStep(Optimizer.parse({ type: 'Adam' }))
   expect(adam.state).toEqual([0, 0])
   expect(adam.program).toMatchObject({ vectors: 4, registers: 2, scalars: 4 })

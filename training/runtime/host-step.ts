@@ -1,7 +1,8 @@
 /*
- * The optimiser's step outside the graph: one pass over parameters, gradients and state, in place. The optimiser emits
- * its rule as for a graph, and the nodes become an elementwise program. So each rule has one home, and both ways give
- * the same bits. Only momentum and weight decay that a graph folds into a matrix product may differ in the last bit.
+ * Runs the optimizer step outside the graph, in one in-place pass over parameters, gradients and state. The optimizer
+ * emits the same nodes as for a graph, and they are compiled into an elementwise program. Each rule is thus defined
+ * once and both paths are bit-identical, except that momentum and weight decay folded into a matrix product may differ
+ * in the last bit.
  */
 import type { ElementwiseProgram } from '#kernels/elementwise.ts'
 
@@ -12,18 +13,18 @@ import type { Node } from '../model/graph.ts'
 import { emitOptimizer, type Update } from '../compiler/optimizers/index.ts'
 
 export interface HostStep {
-  /** Its vectors: parameters, the gradients of each shard, and one for each entry of `state`. */
+  /** The program's vectors are the parameters, each shard's gradients, and one per entry of `state`. */
   program: ElementwiseProgram
-  /** What each vector of the optimiser's state holds before the first step. */
+  /** Initial value of each optimizer state vector. */
   state: readonly number[]
   /**
-   * The program's scalars in step t = 1, 2, …
-   * @param shares of several shards: what each counts, in all 1
+   * Returns the program's scalars for a step, counted from 1.
+   * @param shares weight of each shard's gradient; the weights sum to 1
    */
   scalars: (learningRate: number, step: number, shares?: readonly number[]) => Float32Array
 }
 
-/** Adam's 1/(1 - beta1^t) and 1/(1 - beta2^t). Other optimisers do not use them, and get 1. */
+/** Adam's bias corrections 1/(1 - beta1^t) and 1/(1 - beta2^t). Both are 1 for optimizers without them. */
 export function correctionsAt(optimizer: Optimizer, step: number): { first: number; second: number } {
   if (!('beta1' in optimizer)) return { first: 1, second: 1 }
   return { first: 1 / (1 - optimizer.beta1 ** step), second: 1 / (1 - optimizer.beta2 ** step) }
@@ -55,7 +56,7 @@ export function hostStep(optimizer: Optimizer, shards = 1): HostStep {
   }
 }
 
-/** In the order of the shards; where there is one, itself. */
+/** Sums the gradients in shard order. A single gradient is returned unchanged. */
 function weightedSum(builder: GraphBuilder, gradients: readonly string[], shares: readonly string[]): string {
   const [first = '', ...others] = gradients.map((each, index) => {
     const share = shares[index]
@@ -64,7 +65,7 @@ function weightedSum(builder: GraphBuilder, gradients: readonly string[], shares
   return others.reduce((sum, each) => builder.add('Add', [sum, each]), first)
 }
 
-/** The nodes that work on vectors, and those that work on scalars only. */
+/** Partitions the nodes into those that depend on a vector and those that depend only on scalars. */
 function divided(
   nodes: readonly Node[],
   vectors: readonly string[],
@@ -80,7 +81,7 @@ function divided(
   return { ofVectors, ofScalars }
 }
 
-/** Constants and the host's scalars, in float32 as a graph gets them. */
+/** Collects the constants and per-step scalars, rounded to float32 as they would be in a graph. */
 function givenScalars(
   { initializers }: GraphBuilder,
   { learningRate, corrections }: Update,
@@ -95,7 +96,7 @@ function givenScalars(
   return values
 }
 
-/** In float32: an operation in float64 on float32 numbers, rounded, is the operation in float32. */
+/** Evaluates a node in float32. For these operations, rounding the float64 result gives the exact float32 result. */
 function scalarResult({ op, inputs }: Node, values: ReadonlyMap<string, number>): number {
   const [a = NaN, b = NaN] = inputs.map((name) => values.get(name))
   switch (op) {
@@ -112,6 +113,6 @@ function scalarResult({ op, inputs }: Node, values: ReadonlyMap<string, number>)
     case 'Neg':
       return -a
     default:
-      throw new Error(`unreachable: ${op} of scalars`)
+      throw new Error(`unreachable: unsupported scalar operator ${op}`)
   }
 }

@@ -1,4 +1,4 @@
-/* A compiled graph that is ready to run. Its callers feed what changes; it adds the inputs that never do. */
+/* Wraps an inference session so that constant inputs are fed automatically on every run. */
 import { InferenceSession, type Tensor } from './onnx-runtime.ts'
 
 import type { Tensors } from './feeds.ts'

@@ -1,17 +1,17 @@
 /*
- * Keeps the large arrays of a training for the next one. A client trains the same model round after round, and new
- * arrays would cost more in page faults and garbage collection than a short training itself.
+ * Reuses large arrays across training runs. A participant trains the same model every round, and reallocating would
+ * cost more in page faults and garbage collection than a short training run itself.
  */
 export class TrainingMemory {
   private readonly arrays: Float32Array<ArrayBuffer>[] = []
   private taken = 0
 
-  /** Makes all arrays available again. Those of the training before must not be used any more. */
+  /** Makes all arrays available again. Arrays from the previous run must no longer be used. */
   begin(): void {
     this.taken = 0
   }
 
-  /** An array of this length, whatever is in it. */
+  /** Returns an array of the given length with unspecified contents. */
   take(length: number): Float32Array<ArrayBuffer> {
     const index = this.taken++
     const kept = this.arrays[index]

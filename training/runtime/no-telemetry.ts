@@ -1,13 +1,13 @@
 /*
- * ONNX Runtime stores an identifier of the machine and reports models and sessions to its maker, unless this variable
- * is set before the library first runs. The library reads the environment of the process, and threads have only a copy
- * of that. So everything that loads the library, or starts threads that do, imports this file.
+ * Disables ONNX Runtime telemetry, which would store a machine ID and report models and sessions to Microsoft. The
+ * variable must be set in the real process environment before the library first runs, and worker threads have only a
+ * copy of it. Every module that loads the library, or starts threads that do, must import this file.
  */
 import { isMainThread } from 'node:worker_threads'
 
 const VARIABLE = 'ORT_DISABLE_TELEMETRY'
 
-// eslint-disable-next-line no-restricted-syntax -- the library has no other switch that works before it runs
+// eslint-disable-next-line no-restricted-syntax -- no other switch takes effect before the library starts
 const environment = process.env
 if (isMainThread) environment[VARIABLE] = '1'
 else if (environment[VARIABLE] !== '1')

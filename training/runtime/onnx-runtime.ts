@@ -1,4 +1,4 @@
-/* Import ONNX Runtime from here only: then it reports nothing to its maker. */
+/* Always import ONNX Runtime through this module, which disables its telemetry. */
 import './no-telemetry.ts'
 
 export { InferenceSession, listSupportedBackends, Tensor, type OnnxValue } from 'onnxruntime-node'

@@ -1,7 +1,7 @@
 /*
- * The trainer's own random numbers: xoshiro128** (Blackman and Vigna), its state filled by SplitMix32 from a
- * 53-bit seed and a stream number. The same seed and stream give the same numbers on every machine and in
- * every release, which is what makes a round of training repeatable. Not for secrets.
+ * Seeded PRNG for training: xoshiro128** (Blackman and Vigna), initialized by SplitMix32 from a 53-bit seed and a
+ * stream number. The sequence must stay identical across machines and releases, so that rounds are reproducible. Not
+ * cryptographically secure.
  */
 
 export class Random {
@@ -26,7 +26,7 @@ export class Random {
     return result
   }
 
-  /** An integer, uniform over [0, bound), without the bias of a remainder. */
+  /** An integer, uniform over [0, bound), without modulo bias. */
   below(bound: number): number {
     const limit = 2 ** 32 - (2 ** 32 % bound)
     let value = this.uint32()
@@ -64,7 +64,7 @@ function rotateLeft(value: number, bits: number): number {
   return (value << bits) | (value >>> (32 - bits))
 }
 
-/** Four words from any number of words; each input word passes through the mixer in turn. */
+/** Mixes any number of input words into four state words. */
 function splitMix32(words: readonly number[]): number[] {
   let counter = 0
   const next = (): number => {

@@ -1,6 +1,4 @@
-/*
- * What a trainer is asked and what it answers.
- */
+/* Request and result types of LocalTrainer. */
 import type { Constants } from './constants.ts'
 import type { Metric } from '../manifest.ts'
 import type { TrainingMemory } from './memory.ts'
@@ -20,18 +18,18 @@ export interface TrainRequest {
   samples: Samples
   epochs: number
   learningRate: number
-  /** Drives the order of the samples and Dropout: an integer from 0 to 2^53 - 1. */
+  /** Seeds sample shuffling and Dropout. An integer from 0 to 2^53 - 1. */
   seed: number
   /**
-   * Drives the noise of a model that was compiled with privacy, and goes with no other: an integer from 0 to 2^53 - 1 that
-   * the node draws and tells nobody, since whoever knows it can take the noise off again.
+   * Seeds the differential privacy noise; set it only for a model compiled with privacy. An integer from 0 to 2^53 - 1.
+   * The node must keep it secret, because anyone who knows it can subtract the noise.
    */
   noiseSeed?: number
-  /** The vectors that the manifest's objective needs, by role. */
+  /** The constant vectors that the local objective needs, by role. */
   constants?: Constants
-  /** Whether to evaluate the given parameters on the samples first, as q-FedAvg wants it. */
+  /** Whether to evaluate the initial parameters on the samples first, as q-FedAvg requires. */
   measureInitialLoss?: boolean
-  /** Where this training's arrays come from. With it the result's parameters are valid until it is given again. */
+  /** Pool for this run's arrays. If set, the result's parameters are valid only until the pool is used again. */
   memory?: TrainingMemory
   onProgress?: (progress: Progress) => void
   signal?: AbortSignal
@@ -43,7 +41,7 @@ export interface TrainResult {
   loss: number
   /** Mean loss over the samples of each epoch. */
   epochLosses: number[]
-  /** Mean loss of the given parameters on the samples, in inference mode; where it was asked for. */
+  /** Mean loss of the initial parameters in inference mode. Set only if `measureInitialLoss` was requested. */
   initialLoss?: number
   samples: number
   steps: number

@@ -1,31 +1,31 @@
-/* A training under way, whoever computes its gradients. */
+/* Interface and helpers shared by the CPU, data-parallel and GPU training runs. */
 import { TrainingDiverged } from '../errors.ts'
 import { elementCount, type TrainingManifest } from '../manifest.ts'
 import type { TrainRequest } from './requests.ts'
 import { firstNotFinite } from './samples.ts'
 
-/** Of `Random`: numbers of Dropout. */
+/** The `Random` stream used for Dropout. */
 export const DROPOUT_STREAM = 1
 
-/** What one step did. */
+/** Result of one training step. */
 export interface Step {
-  /** Samples in its batch. */
+  /** Number of samples in the batch. */
   rows: number
   loss: number
 }
 
 export interface Run {
-  /** Taken so far. */
+  /** Number of steps completed so far. */
   readonly steps: number
-  /** Takes the steps over `order[first…]`, as many as a call takes. */
+  /** Runs up to `stepsPerCall` steps on the samples starting at `order[first]`. */
   call: (order: Uint32Array, first: number) => Promise<Step[]>
-  /** The new parameters. */
+  /** Returns the trained parameters. */
   finish: () => Float32Array<ArrayBuffer> | Promise<Float32Array<ArrayBuffer>>
-  /** Frees what it holds on a GPU, whether it has finished or not. */
+  /** Frees GPU resources, whether or not the run has finished. */
   release?: () => void
 }
 
-/** Throws TrainingDiverged where a parameter is infinite or not a number. */
+/** Throws if a parameter is infinite or NaN, which means that training diverged. */
 export function checkFinite(manifest: TrainingManifest, parameters: Float32Array, steps: number): void {
   for (const { name, offset, shape } of manifest.parameters) {
     const at = firstNotFinite(parameters.subarray(offset, offset + elementCount(shape)))
@@ -33,7 +33,7 @@ export function checkFinite(manifest: TrainingManifest, parameters: Float32Array
   }
 }
 
-/** Noise that the node alone knows; a model without privacy has none. */
+/** Returns the noise seed, after checking that it is set if and only if the model adds noise. */
 export function noiseSeedOf({ noiseSeed }: TrainRequest, { normals }: TrainingManifest): number {
   const isNoisy = normals.length > 0
   if (isNoisy !== (noiseSeed !== undefined)) {

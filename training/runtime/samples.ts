@@ -1,16 +1,16 @@
 /*
- * Samples in memory, and batches from them. A batch always has the graph's number of rows; missing rows are zeros with
- * sample weight 0, which change neither loss nor gradients. Labels are checked once, so that a class out of range is an
- * error and not a silent zero loss.
+ * In-memory samples and batching. A batch always has the graph's batch size; it is padded with zero rows of sample
+ * weight 0, which affect neither loss nor gradients. Labels are validated up front, so that an out-of-range class is an
+ * error instead of a silent zero loss.
  */
 import { elementCount, type TrainingManifest } from '../manifest.ts'
 
 type IntegerRange = NonNullable<TrainingManifest['input']['integers']>[number]
 
 export interface Samples {
-  /** count × the input's elements a sample, row after row. */
+  /** Inputs of all `count` samples, row-major. */
   x: Float32Array
-  /** count × the label's elements a sample: class numbers (Int32Array) or values (Float32Array). */
+  /** Labels of all `count` samples: class indices (Int32Array) or target values (Float32Array). */
   y: Float32Array | Int32Array
   count: number
 }
@@ -31,7 +31,7 @@ export function checkSamples(samples: Samples, manifest: TrainingManifest): void
   if (isInteger !== (manifest.label.type === 'int32')) {
     throw new TypeError(`samples.y is a ${y.constructor.name}, expected ${manifest.label.type} labels`)
   }
-  // A NaN stands for a missing value, which the model may fill in.
+  // NaN is allowed in x: it marks a missing value, which the model may impute.
   for (const infinite of [Infinity, -Infinity]) refuseAt(x.indexOf(infinite), 'samples.x', x)
   refuseAt(firstNotFinite(y), 'samples.y', y)
   for (const range of manifest.input.integers ?? []) checkIntegers(samples, range)
@@ -41,7 +41,7 @@ export function checkSamples(samples: Samples, manifest: TrainingManifest): void
 
 const ELEMENT_BYTES = 4
 
-/** @param bytes where the arrays are */
+/** @param bytes allocates each backing buffer */
 export function newBatch(
   manifest: TrainingManifest,
   batchSize: number,
@@ -55,7 +55,7 @@ export function newBatch(
   }
 }
 
-/** Copies the samples that `order[from…]` names into the batch; returns how many there were. */
+/** Copies the samples starting at `order[from]` into the batch and returns how many were copied. */
 export function fillBatch(batch: Batch, samples: Samples, order: Uint32Array, from: number): number {
   const rows = Math.min(batch.weight.length, order.length - from)
   const xSize = samples.x.length / samples.count
@@ -84,9 +84,9 @@ function checkLength(field: string, length: number, want: number): void {
   if (length !== want) throw new RangeError(`${field} has ${length} elements, expected ${want}`)
 }
 
-/** Index of the first element that is infinite or not a number, -1 if there is none. */
+/** Returns the index of the first infinite or NaN element, or -1. */
 export function firstNotFinite(values: Float32Array | Int32Array): number {
-  // A loop and a subtraction: a callback for each element takes longer than a step of training.
+  // A plain loop, because a callback per element would take longer than a training step.
   for (let index = 0; index < values.length; index++) {
     const value = values[index] ?? 0
     if (value - value !== 0) return index
@@ -94,12 +94,12 @@ export function firstNotFinite(values: Float32Array | Int32Array): number {
   return -1
 }
 
-/** @param at of a value that is wrong; -1 for none */
+/** @param at index of the non-finite value, or -1 if there is none */
 function refuseAt(at: number, field: string, values: Float32Array | Int32Array): void {
   if (at >= 0) throw new RangeError(`${field}[${at}] is ${values[at]}, expected finite numbers`)
 }
 
-/** What a sample holds for an input of integers, such as token numbers. */
+/** Validates the values of an integer input, such as token IDs. */
 function checkIntegers({ x, count }: Samples, range: IntegerRange): void {
   const size = x.length / count
   for (let sample = 0; sample < count; sample++) {
@@ -108,7 +108,7 @@ function checkIntegers({ x, count }: Samples, range: IntegerRange): void {
       const value = x[index] ?? NaN
       if (Number.isInteger(value) && value >= range.minimum && value <= range.maximum) continue
       throw new RangeError(
-        `samples.x[${index}] is ${value}, expected a whole number from ${range.minimum} to ${range.maximum}`,
+        `samples.x[${index}] is ${value}, expected an integer from ${range.minimum} to ${range.maximum}`,
       )
     }
   }

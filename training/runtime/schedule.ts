@@ -1,13 +1,12 @@
 /*
- * Learning-rate schedules: the learning rate as a function of the round alone, so that whoever knows the
- * configuration can tell what any round trains with. Rounds count from 1. No round trains with 0: a decline to
- * nothing would end after the last round, as in torch.optim.lr_scheduler, and a decline by a factor ends at
- * LOWEST_LEARNING_RATE.
+ * Learning-rate schedules. The rate depends only on the configuration and the round number, counted from 1. It is never
+ * 0: Cosine and Linear would reach their minimum one round after the last, as in torch.optim.lr_scheduler, and
+ * multiplicative decay is clamped to MIN_LEARNING_RATE.
  */
 import { z } from 'zod'
 import { configurationOf, type Table } from '../choice.ts'
 
-/** The least normal float32: graphs take the rate as float32, in which less would lose digits and end at 0. */
+/** The smallest normal float32. Graphs take the rate as float32, where smaller values lose precision and underflow. */
 export const LOWEST_LEARNING_RATE = 2 ** -126
 
 const factor = z.number().gt(0).max(1)
@@ -16,20 +15,22 @@ const minimumFactor = z
   .min(0)
   .lt(1)
   .default(0)
-  .describe('Factor that the round after the last would have; the first one after the warm-up has 1.')
+  .describe(
+    'Learning rate multiplier to decay toward. The multiplier is 1 after warm-up and would reach this value one round after the last.',
+  )
 
 export const SCHEDULES = {
   Constant: { parameters: {} },
   Step: {
     parameters: {
-      everyRounds: z.int().min(1).max(100000).describe('Rounds between two declines.'),
-      factor: factor.describe('What each decline multiplies the learning rate by.'),
+      everyRounds: z.int().min(1).max(100000).describe('Number of rounds between decays.'),
+      factor: factor.describe('Multiplier applied to the learning rate at each decay.'),
     },
   },
   Exponential: {
-    parameters: { factor: factor.describe('What each round multiplies the learning rate by.') },
+    parameters: { factor: factor.describe('Multiplier applied to the learning rate after each round.') },
   },
-  /** Half a cosine (Loshchilov and Hutter, 2017). */
+  /** Cosine annealing (Loshchilov and Hutter, 2017). */
   Cosine: { parameters: { minimumFactor } },
   Linear: { parameters: { minimumFactor } },
 } as const satisfies Table
@@ -39,14 +40,14 @@ export const warmupRounds = z
   .min(0)
   .max(100000)
   .default(0)
-  .describe('Rounds that come first, in which the learning rate rises in equal steps.')
+  .describe('Number of initial rounds in which the learning rate increases linearly.')
 
 export const LearningRateSchedule = configurationOf(SCHEDULES, { warmupRounds })
 export type LearningRateSchedule = z.infer<typeof LearningRateSchedule>
 
 /**
- * Never below LOWEST_LEARNING_RATE, unless `base` is.
- * @param rounds how many the campaign has; later rounds, should there be any, train as the last one
+ * Never returns less than MIN_LEARNING_RATE, unless `base` is less.
+ * @param rounds total rounds in the campaign; Cosine and Linear keep the last rate after that
  */
 export function learningRateAt(
   schedule: LearningRateSchedule,
@@ -63,7 +64,7 @@ export function learningRateAt(
   return Math.max(rate, Math.min(base, LOWEST_LEARNING_RATE))
 }
 
-/** @param progress from 0 in the first round after the warm-up to 1 in the one after the last */
+/** @param progress 0 in the first round after warm-up, 1 in the round after the last */
 function decay(schedule: LearningRateSchedule, passed: number, progress: number): number {
   switch (schedule.type) {
     case 'Constant':

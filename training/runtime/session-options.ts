@@ -1,17 +1,17 @@
-/* How this project has ONNX Runtime run compiled graphs. */
+/* ONNX Runtime session options for compiled graphs. */
 import type { InferenceSession } from 'onnxruntime-node'
 
-/** @param threads within one operator */
+/** @param threads number of intra-op threads */
 export function sessionOptions(threads: number): InferenceSession.SessionOptions {
   return {
     intraOpNumThreads: threads,
     interOpNumThreads: 1,
     executionMode: 'sequential',
-    // Would hold all values of a run in one block, beside the arena of the first run: twice the memory, no time gained.
+    // Memory patterns allocate one block in addition to the first run's arena, doubling memory for no speedup.
     enableMemPattern: false,
-    // A thread that has nothing to do sleeps. Spinning would take the core that something else on the node needs.
+    // Idle threads sleep, because spinning would take a core from other workloads on the node.
     extra: { session: { intra_op: { allow_spinning: '0' } } },
-    // Errors are thrown. In the log they would quote samples.
+    // Suppress logging, which could quote sample data. Errors are still thrown.
     logSeverityLevel: 4,
   }
 }

@@ -29,8 +29,8 @@ async function prepared(configuration: Partial<TrainingConfigurationInput> = {},
   return { trainer, parameters, request, manifest: compiled.manifest }
 }
 
-describe('training', () => {
-  it('gives the same bits for the same input, and leaves its input alone', async () => {
+describe('LocalTrainer.trainEpochs', () => {
+  it('is deterministic and does not modify its input', async () => {
     const { trainer, parameters, request } = await prepared()
     const before = Float32Array.from(parameters)
     const first = await trainer.trainEpochs(request)
@@ -42,7 +42,7 @@ describe('training', () => {
   })
 
   it.each(['SGD', 'Adam'] as const)(
-    'gives the same bits in the memory of an earlier training: %s',
+    'gives identical results when it reuses the buffers of an earlier run: %s',
     async (type) => {
       const { trainer, request } = await prepared({ optimizer: { type } })
       const fresh = await trainer.trainEpochs(request)
@@ -55,7 +55,7 @@ describe('training', () => {
     },
   )
 
-  it('adds up the gradients of every use of a value', async () => {
+  it('sums the gradients of all uses of a value', async () => {
     const parts: ModelParts = {
       inputs: [x('batch', 1)],
       nodes: [node('Mul', ['x', 'w'], 'h'), node('Mul', ['h', 'w'], 'k'), node('Add', ['k', 'h'], 'y')],
@@ -71,14 +71,14 @@ describe('training', () => {
     expect(parameters[0]).toBeCloseTo(2 - 0.54, 5)
   })
 
-  it('depends on the seed', async () => {
+  it('gives different results for different seeds', async () => {
     const { trainer, request } = await prepared()
     const first = await trainer.trainEpochs(request)
     const second = await trainer.trainEpochs({ ...request, seed: 2 })
     expect(second.parameters).not.toEqual(first.parameters)
   })
 
-  it('counts padding rows for nothing', async () => {
+  it('ignores padding rows', async () => {
     const small = await prepared({ batchSize: 10 })
     const padded = await prepared({ batchSize: 64 })
     const want = await small.trainer.trainEpochs(small.request)
@@ -87,7 +87,7 @@ describe('training', () => {
       expect(got.parameters[index]).toBeCloseTo(value, 5)
   })
 
-  it('returns the loss before training if asked, and trains the same', async () => {
+  it('returns the initial loss on request without affecting training', async () => {
     const { trainer, parameters, request } = await prepared()
     const { metrics } = await trainer.evaluate({ parameters, samples: SAMPLES })
     const measured = await trainer.trainEpochs({ ...request, measureInitialLoss: true })
@@ -97,7 +97,7 @@ describe('training', () => {
     expect(rest).toEqual(await trainer.trainEpochs(request))
   })
 
-  it('reports every step', async () => {
+  it('reports progress after every step', async () => {
     const { trainer, request } = await prepared()
     const seen: string[] = []
     await trainer.trainEpochs({
@@ -108,7 +108,7 @@ describe('training', () => {
     expect(seen).toEqual(['1/2 1/6', '1/2 2/6', '1/2 3/6', '2/2 4/6', '2/2 5/6', '2/2 6/6'])
   })
 
-  it('stops when it is told to', async () => {
+  it('stops when the signal is aborted', async () => {
     const { trainer, request } = await prepared()
     const controller = new AbortController()
     const onProgress = ({ step }: { step: number }): void => {
@@ -119,7 +119,7 @@ describe('training', () => {
     )
   })
 
-  it('says at which step it diverged', async () => {
+  it('reports the step at which training diverged', async () => {
     const { trainer, request } = await prepared({ loss: { type: 'MeanSquaredError' } })
     const samples = { ...SAMPLES, y: Float32Array.from(someNumbers(20)) }
     const diverging = trainer.trainEpochs({ ...request, samples, epochs: 200, learningRate: 1e10 })
@@ -127,7 +127,7 @@ describe('training', () => {
     await expect(diverging).rejects.toThrow(/diverged at step \d+: the loss is (NaN|Infinity)/)
   })
 
-  it('does not answer with parameters that are not finite', async () => {
+  it('throws instead of returning non-finite parameters', async () => {
     const { trainer, request } = await prepared({ loss: { type: 'MeanSquaredError' }, batchSize: 10 })
     const samples = { ...SAMPLES, y: new Float32Array(20).fill(1000) }
     await expect(trainer.trainEpochs({ ...request, samples, epochs: 1, learningRate: 3e38 })).rejects.toThrow(
@@ -146,12 +146,12 @@ describe('Dropout', () => {
     initializers: { ...MLP.initializers },
   }
 
-  it('follows the seed in training and is off in evaluation', async () => {
+  it('depends on the seed in training and is disabled in evaluation', async () => {
     const { trainer, parameters, request } = await prepared({ batchSize: 10 }, parts)
     const first = await trainer.trainEpochs(request)
     expect(await trainer.trainEpochs(request)).toEqual(first)
     const other = await trainer.trainEpochs({ ...request, seed: 2 })
-    // One batch holds everything, so only Dropout makes the difference.
+    // All samples fit in one batch, so the seed affects only Dropout.
     expect(Math.abs(other.loss - first.loss)).toBeGreaterThan(1e-3)
 
     const plain = await prepared(
@@ -163,8 +163,8 @@ describe('Dropout', () => {
   })
 })
 
-describe('evaluation', () => {
-  it('does not depend on how samples are cut into batches', async () => {
+describe('LocalTrainer.evaluate', () => {
+  it('does not depend on the evaluation batch size', async () => {
     const whole = await prepared({ evaluationBatchSize: 10 })
     const cut = await prepared({ evaluationBatchSize: 3 })
     const { parameters } = whole
@@ -175,7 +175,7 @@ describe('evaluation', () => {
     expect(got.metrics.loss).toBeCloseTo(want.metrics.loss ?? NaN, 6)
   })
 
-  it('measures errors exactly', async () => {
+  it('computes exact loss and error sums', async () => {
     const parts: ModelParts = {
       inputs: [x('batch', 1)],
       nodes: [node('Mul', ['x', 'w'], 'y')],
@@ -190,21 +190,21 @@ describe('evaluation', () => {
   })
 })
 
-describe('a request is refused', () => {
+describe('request validation', () => {
   const table: { name: string; change: Partial<TrainRequest>; want: RegExp }[] = [
     {
-      name: 'with a wrong number of parameters',
+      name: 'with the wrong number of parameters',
       change: { parameters: new Float32Array(3) },
       want: /has 3 elements, expected 26/,
     },
     { name: 'without samples', change: { samples: { ...SAMPLES, count: 0 } }, want: /samples.count is 0/ },
     {
-      name: 'with x of another size',
+      name: 'with x of the wrong length',
       change: { samples: { ...SAMPLES, count: 9 } },
       want: /samples.x has 30 elements, expected 27/,
     },
     {
-      name: 'with a class that does not exist',
+      name: 'with an out-of-range class',
       change: { samples: { ...SAMPLES, y: Int32Array.from({ length: 10 }, () => 2) } },
       want: /samples.y\[0\] is 2, expected a class from 0 to 1/,
     },
@@ -214,14 +214,14 @@ describe('a request is refused', () => {
       want: /samples.x\[7\] is -Infinity, expected finite numbers/,
     },
     {
-      name: 'with labels of the other type',
+      name: 'with labels of the wrong type',
       change: { samples: { ...SAMPLES, y: new Float32Array(10) } },
       want: /Float32Array, expected int32 labels/,
     },
-    { name: 'without epochs', change: { epochs: 0 }, want: /epochs is 0/ },
+    { name: 'with zero epochs', change: { epochs: 0 }, want: /epochs is 0/ },
     { name: 'with a learning rate of 0', change: { learningRate: 0 }, want: /learningRate is 0/ },
   ]
-  it.each(table)('$name', async ({ change, want }) => {
+  it.each(table)('rejects a request $name', async ({ change, want }) => {
     const { trainer, request } = await prepared()
     await expect(trainer.trainEpochs({ ...request, ...change })).rejects.toThrow(want)
   })

@@ -1,10 +1,8 @@
 /*
- * Runs a compiled model on this machine. The same artefacts, samples and seed give the same bits, and inputs are never
- * modified.
- *
- * A call of a graph may take many steps and blocks the event loop. A process that must answer others meanwhile runs
- * this in a worker thread. Between calls the loop gets a turn, progress is reported step by step, and a signal can stop
- * training.
+ * Trains and evaluates a compiled model on this machine. The same artifacts, samples and seed give bit-identical
+ * results, and inputs are never modified.
+ * One graph call may run many steps and blocks the event loop, so a process that must stay responsive should use a
+ * worker thread. Between calls the trainer yields, reports each step's progress, and checks the abort signal.
  */
 import { setImmediate as nextTurn } from 'node:timers/promises'
 
@@ -43,13 +41,13 @@ export class LocalTrainer {
 
   /**
    * Only one thread of a process may use the GPU at a time.
-   * @param scratchFolder takes a file until the first step has ended
+   * @param scratchDir holds a temporary file until the first step completes
    */
   static async loadOnGpu(artifacts: TrainingArtifacts, scratchFolder: string): Promise<LocalTrainer> {
     return new LocalTrainer(await loadGpuEngine(artifacts, scratchFolder))
   }
 
-  /** On a GPU, after the first step: the operators that it left to the CPU. */
+  /** GPU only, valid after the first step: the operators that fell back to the CPU. */
   get operatorsOnCpu(): readonly string[] {
     return this.engine.operatorsOnCpu?.() ?? []
   }
@@ -116,7 +114,7 @@ export class LocalTrainer {
     return { samples: request.samples.count, sums, metrics: metricsOf(sums) }
   }
 
-  /** Frees what ONNX Runtime holds; the trainer is not usable afterwards. */
+  /** Releases the ONNX Runtime sessions. The trainer cannot be used afterwards. */
   async close(): Promise<void> {
     await this.engine.close()
   }
@@ -151,7 +149,7 @@ function addSums(
   }
 }
 
-/** The metrics that follow from sums; sums of several evaluations may be added before. */
+/** Derives the metrics from sums, which may have been accumulated over several evaluations. */
 function metricsOf(sums: EvaluationSums): Partial<Record<Metric, number>> {
   const { loss, weight, correct, absoluteError, squaredError } = sums
   return {

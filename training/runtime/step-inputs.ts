@@ -1,4 +1,4 @@
-/* What differs from step to step: rows, their weights, random numbers. Each has a part for every step of a call. */
+/* Per-step graph inputs: row indices, sample weights and random numbers. Each has one slice per step of a call. */
 import { elementCount, type TrainingManifest } from '../manifest.ts'
 import { tensor, type Tensors } from './feeds.ts'
 import { correctionsAt } from './host-step.ts'
@@ -9,9 +9,9 @@ import { DROPOUT_STREAM, noiseSeedOf } from './run.ts'
 const NOISE_STREAM = 2
 
 export class StepInputs {
-  /** The samples of each batch. Padding repeats the first. */
+  /** Sample indices of each batch. Padding repeats the batch's first index. */
   readonly rows: Int32Array
-  /** Everything but the rows. */
+  /** All per-step inputs except `rows`. */
   readonly feeds: Tensors = {}
   private readonly manifest: TrainingManifest
   private readonly labels: TrainRequest['samples']['y']
@@ -42,8 +42,8 @@ export class StepInputs {
   }
 
   /**
-   * Fills in what the call's step `index` gets; returns the number of its samples.
-   * @param step its number in the training, from 1 on
+   * Fills the inputs for step `index` of the call and returns its sample count.
+   * @param step the step number within the whole run, counted from 1
    */
   fill(index: number, batch: Uint32Array, step: number): number {
     const { stepsPerCall, batchSize, optimizer, classWeights } = this.manifest

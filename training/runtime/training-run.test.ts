@@ -15,8 +15,8 @@ const SAMPLES = {
   count: 8,
 }
 
-describe('a call of the training graph', () => {
-  it('leaves no copies of what it wrote, and what it wrote where it is', async () => {
+describe('TrainingRun', () => {
+  it("frees the binding's output copies and keeps the trained parameters intact", async () => {
     const { manifest, trainingStep, initialParameters } = await compileTraining(readModel(modelBytes(MLP)), {
       loss: { type: 'SoftmaxCrossEntropy' },
       optimizer: { type: 'Adam' },

@@ -1,4 +1,4 @@
-/* The state of one training: parameters, optimiser state, random numbers, and the buffers of a call. */
+/* A single-session CPU training run. Holds parameters, optimizer state, random streams and per-call buffers. */
 import { constantTensors } from './constants.ts'
 import { TrainingDiverged } from '../errors.ts'
 import { tensor, type Tensors } from './feeds.ts'
@@ -31,7 +31,7 @@ export class TrainingRun implements Run {
     this.state = newTrainingState({ manifest, parameters, learningRate, memory }, host)
   }
 
-  /** Takes the steps over `order[first…]`, as many as a call takes. */
+  /** Runs up to `stepsPerCall` steps on the samples starting at `order[first]`. */
   async call(order: Uint32Array, first: number): Promise<Step[]> {
     this.request.signal?.throwIfAborted()
     const { batchSize, stepsPerCall } = this.manifest

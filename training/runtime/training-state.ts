@@ -1,7 +1,7 @@
 /*
- * Where parameters and the optimiser's state are between two steps, and how a step renews them. No step allocates.
- *   in the graph: two buffers of everything take turns; a call reads one and writes the other;
- *   on the host: a call writes gradients, from which the optimiser's step renews everything in place.
+ * Holds parameters and optimizer state between steps, without allocating per step.
+ * In-graph updates use double buffering: each call reads one buffer and writes the other.
+ * With host updates, a call writes gradients and the optimizer step updates everything in place.
  */
 import type { Tensor } from 'onnxruntime-node'
 
@@ -13,24 +13,24 @@ import { elementCount, type StateTensor, type TrainingManifest } from '../manife
 import type { TrainingMemory } from './memory.ts'
 
 export interface TrainingState {
-  /** The new parameters, once `renew` was called. */
+  /** The current parameters, updated by `advance`. */
   parameters: Float32Array<ArrayBuffer>
-  /** What the next call reads, beside samples and what differs from step to step. */
+  /** Inputs of the next call, excluding samples and per-step inputs. */
   feeds: Tensors
   fetches: Record<string, Tensor | null>
-  /** @param step the number of the last step of the call that was made, from 1 on */
+  /** @param step the last step of the completed call, counted from 1 */
   renew: (step: number) => void
 }
 
 export interface Start {
   manifest: TrainingManifest
-  /** They are copied. */
+  /** Initial parameters; copied, not modified. */
   parameters: Float32Array
   learningRate: number
   memory: TrainingMemory
 }
 
-/** Where the optimiser's step is calculated. */
+/** Resources for host-side optimizer steps. */
 export interface Host {
   kernels: Pick<Kernels, 'runElementwise'>
   threads: number
@@ -52,7 +52,7 @@ function stateInGraph({ manifest, parameters: given, memory }: Start): TrainingS
     })
     return { parameters, feeds: named('name'), outputs: named('output') }
   })
-  if (!first || !second) throw new Error('unreachable: there are two buffers')
+  if (!first || !second) throw new Error('unreachable: expected two buffers')
   let [source, target] = [first, second]
   const state: TrainingState = {
     parameters: source.parameters,

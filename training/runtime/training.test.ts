@@ -1,6 +1,6 @@
 /*
- * Whole trainings, step by step, against PyTorch in float64 (testdata/make_training.py): reader, compiler,
- * trainer, sample order, Dropout, padding of the last batch, optimisers, running statistics and evaluation.
+ * Compares full training runs step by step with PyTorch in float64 (testdata/make_training.py). Covers the reader,
+ * compiler, trainer, sample order, Dropout, last-batch padding, optimizers, running statistics and evaluation.
  */
 import { readFileSync } from 'node:fs'
 
@@ -42,7 +42,7 @@ const runs = FILES.flatMap((file) =>
 )
 
 describe('training', () => {
-  it.each(runs)('$name follows PyTorch for every step', async (golden) => {
+  it.each(runs)('matches PyTorch at every step: $name', async (golden) => {
     const bytes = readFileSync(new URL(`../testdata/${golden.model}`, import.meta.url))
     const compiled = await compileTraining(readModel(bytes), golden.configuration)
     const trainer = await LocalTrainer.load(compiled)

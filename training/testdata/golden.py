@@ -1,7 +1,7 @@
-"""What the scripts that write golden cases of operators share.
+"""Shared helpers for the scripts that generate golden operator cases.
 
-A case holds an ONNX node (op, attributes), its inputs, and what PyTorch makes of them in float64: its outputs (null: not
-used), each with a gradient `dy`, and for each input that has one, its gradient. Inputs are exact in float32.
+A case has an ONNX node (op, attributes), its inputs, and PyTorch's float64 results: the outputs (null if unused), each with
+an upstream gradient `dy`, and the gradient of each differentiable input. Inputs are exact in float32.
 """
 import json
 import pathlib

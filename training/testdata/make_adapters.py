@@ -1,6 +1,6 @@
-"""Writes adapters.onnx and adapters.jsonl: a small model, and what PEFT's LoRA makes of it in float64.
+"""Writes adapters.onnx and adapters.jsonl: a small model and its float64 reference results with PEFT's LoRA.
 
-Needs the packages of bench/adapters/requirements.txt. Run it in this folder.
+Needs the packages in bench/adapters/requirements.txt. Run it from this directory.
 """
 import json
 
@@ -10,7 +10,7 @@ from torch import nn
 
 
 class Net(nn.Module):
-    """Has each kind of target: a Conv of 1x1, a MatMul and a Gemm. Gradients pass the attention."""
+    """Has every kind of LoRA target: a 1x1 Conv, a MatMul and a Gemm. Gradients flow through attention."""
 
     def __init__(self):
         super().__init__()
@@ -29,8 +29,8 @@ net, x, y = Net(), torch.randn(6, 3, 2, 2), torch.arange(6) % 3
 torch.onnx.export(
     net, (x,), "adapters.onnx", dynamo=False, training=torch.onnx.TrainingMode.TRAINING, do_constant_folding=False,
     opset_version=17, input_names=["x"], output_names=["y"], dynamic_axes={"x": {0: "batch"}, "y": {0: "batch"}})
-# PEFT 0.22 takes the adapter out of a MultiheadAttention's out_proj before the backward pass, which makes its gradients
-# inexact. So the attention gets none here.
+# PEFT 0.22 unmerges the adapter of MultiheadAttention's out_proj before the backward pass, which makes its gradients
+# inexact, so the attention layer gets no adapter here.
 model = get_peft_model(net, LoraConfig(
     r=2, lora_alpha=6, target_modules=["mix", "widen", "hidden"], modules_to_save=["head"])).double()
 for name, matrix in model.named_parameters():

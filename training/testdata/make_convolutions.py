@@ -1,10 +1,9 @@
-"""Writes convolutions.jsonl: values and gradients of convolution, pooling, resizing and what normalises images.
+"""Writes convolutions.jsonl: values and gradients of convolution, pooling, resizing and image normalization.
 
     pip install torch==2.15.0 && python make_convolutions.py
 
-PyTorch computes in float64; padding, auto_pad and interpolation follow the text of the ONNX standard. Nothing here
-knows the compiler, and of ONNX Runtime only that it copies where a Resize changes no size. See golden.py for what a case
-holds.
+PyTorch computes in float64; padding, auto_pad and interpolation follow the ONNX specification. The script is independent
+of the compiler. It mirrors one ONNX Runtime behavior: a Resize that changes no size is a copy. See golden.py for the format.
 """
 import itertools
 import math
@@ -19,7 +18,7 @@ cases = Cases()
 
 
 def window(size, kernel, strides=None, dilations=None, pads=None, auto_pad=None):
-    """Attributes, and padding as (begin, end) for each dimension."""
+    """Returns the attributes and the (begin, end) padding of each dimension."""
     rank = len(kernel)
     attributes = {"kernel_shape": kernel}
     attributes |= {key: value for key, value in [("strides", strides), ("dilations", dilations), ("pads", pads),
@@ -82,7 +81,7 @@ def convolutions():
 
 
 def transposed(name, x, w, group=1, bias=True, strides=None, dilations=None, pads=None, extra=None, **given):
-    """given: output_shape and auto_pad, which decide what is cut off, or else pads."""
+    """given: either pads, or output_shape and auto_pad, which determine the cropping."""
     kernel = list(w[2:])
     rank = len(kernel)
     attributes = {"kernel_shape": kernel} | {
@@ -231,7 +230,7 @@ def resize(name, x, mode, scales=None, sizes=None, coordinates="half_pixel", nea
                 v = torch.tensordot(v, matrix, dims=([axis], [1])).movedim(-1, axis)
         return v
 
-    if by_torch:  # The standard's text, as written above, gives what PyTorch gives.
+    if by_torch:  # Check the implementation of the specification against PyTorch.
         assert torch.allclose(run(x), by_torch(x), atol=1e-12), name
     attributes = {"mode": mode, "coordinate_transformation_mode": coordinates} | (
         {"nearest_mode": nearest} if mode == "nearest" else {}) | ({"axes": axes} if axes else {})
@@ -279,7 +278,7 @@ def normalizations():
             return normalized * spread(scale) + spread(bias)
 
         attributes = {"epsilon": {"float": epsilon}} | ({"num_groups": groups} if op[0] == "G" else {})
-        # One for each group is how it was up to opset 20.
+        # Up to opset 20, scale and bias have one element per group.
         older = {"opset": 20} if op[0] == "G" and per != channels else {}
         cases.add(name, op, [x, random(per), random(per)], run, attributes, **older)
 

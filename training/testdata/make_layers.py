@@ -1,9 +1,9 @@
-"""Writes layers/*.onnx and layers.jsonl: whole trainings of small convolutional and recurrent models, by PyTorch in float64.
+"""Writes layers/*.onnx and layers.jsonl: float64 PyTorch training runs of small convolutional and recurrent models.
 
     pip install torch==2.15.0 onnx==1.23.2 && python make_layers.py
 
-Models are exported by torch.onnx; layers.jsonl has for each run what training.jsonl has (make_training.py). All samples are
-one batch, so their order plays no part, and the batch is larger than they are many: its other rows are padding.
+Models are exported by torch.onnx. layers.jsonl has the format of training.jsonl (make_training.py). All samples fit in one
+padded batch, so their order does not matter.
 BatchNormalization's running variance is ONNX's (population variance), not PyTorch's.
 """
 import io
@@ -50,7 +50,7 @@ class MobileNet(nn.Module):
 
 
 class UNet(nn.Module):
-    """Two levels; one goes up by a transposed convolution, the other by interpolation."""
+    """Two levels; one upsamples by transposed convolution, the other by interpolation."""
 
     def __init__(self):
         super().__init__()
@@ -69,7 +69,7 @@ class UNet(nn.Module):
 
 
 class Recurrent(nn.Module):
-    """kind's layer over a sequence [batch, time, 3]; `use` makes of its outputs what the head gets."""
+    """A recurrent layer of type `kind` over [batch, time, 3]; `use` maps its outputs to the input of the head."""
 
     def __init__(self, kind, outputs, use, **how):
         super().__init__()
@@ -82,7 +82,7 @@ class Recurrent(nn.Module):
 
 
 class TCN(nn.Module):
-    """Dilated convolutions with residual connections (Bai et al. 2018), but looking both ways."""
+    """Dilated convolutions with residual connections (Bai et al. 2018), but non-causal."""
 
     def __init__(self):
         super().__init__()
@@ -154,7 +154,7 @@ def run(description, name, loss, optimizer, rate, steps=40):
         found["accuracy"] = (outputs.argmax(1) == y).double().mean()
     else:
         found |= {"meanAbsoluteError": (outputs - y).abs().mean(), "meanSquaredError": ((outputs - y) ** 2).mean()}
-    # Exporters give the weights of recurrent layers other names and another order.
+    # Exporters rename and reorder the weights of recurrent layers.
     parameters = {key: numbers(value) for key, value in model.state_dict().items()
                   if "num_batches" not in key and not key.startswith("layer.")}
     print(f"{description}: loss {losses[0]:.4f} -> {losses[-1]:.4f}, {len(initial)} parameters")

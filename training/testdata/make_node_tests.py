@@ -1,13 +1,12 @@
-"""Writes node-tests.jsonl: ONNX's own test cases of single nodes, for the operators that training supports.
+"""Writes node-tests.jsonl: the ONNX conformance cases for the operators that training supports.
 
     pip install onnx==1.23.2 && python make_node_tests.py
 
-The operators are those of the registry (../operators/index.ts), which node_modules must be installed for. Each line is a
-case: the model's file in base64 (with its inputs as initializers), and the outputs that ONNX's reference says. A case has the
-opset of its operator's newest form, or the newest that is supported where the node exists there; float64 becomes float32. An
-operator has all its cases of small tensors, and where these are few the smallest of the larger ones. Cases with other element
-types than float32, int64, int32 and bool, or with a tensor without elements, expanded functions, Dropout's own random numbers,
-a Mod that ONNX Runtime does not have and a Resize of which it makes something else are left out.
+The operator list comes from the registry in ../operators, so node_modules must be installed. Each line is one case: the
+base64 model (with its inputs as initializers) and the reference outputs. A case uses the opset of the operator's latest
+version, or the newest supported opset in which the node is valid; float64 is converted to float32. All small cases are kept,
+plus the smallest large ones for operators with few cases. Skipped: element types other than float32, int64, int32 and bool,
+empty tensors, expanded functions, random Dropout, and Mod and Resize cases that ONNX Runtime lacks or computes differently.
 """
 import base64
 import json
@@ -21,7 +20,7 @@ from onnx import numpy_helper
 from onnx.backend.test.case.node import collect_testcases
 
 OLDEST, NEWEST = 13, 24
-# Elements of a case's largest tensor: of a case that is always taken, and of one among an operator's first FEW.
+# Cases with tensors of up to SMALL elements are always kept; up to LARGE only among an operator's first FEW.
 SMALL, LARGE, FEW = 200, 1000, 24
 TYPES = {np.dtype(np.float32): "float32", np.dtype(np.int64): "int64", np.dtype(np.int32): "int32", np.dtype(bool): "bool"}
 NOT_FINITE = {"inf": "Infinity", "-inf": "-Infinity", "nan": "NaN"}
@@ -40,7 +39,7 @@ def numbers(array):
 
 
 def converted(model, inputs):
-    """The model with its inputs as initializers, in the order of the data."""
+    """Returns the model with its inputs turned into initializers, in the order of the data."""
     copy = onnx.ModelProto()
     copy.CopyFrom(model)
     tensors = [numpy_helper.from_array(array, info.name) for array, info in zip(inputs, copy.graph.input)]
@@ -57,7 +56,7 @@ def converted(model, inputs):
 
 
 def is_valid(model):
-    """Whether the node exists in this form in the opset that was chosen."""
+    """Whether the node is valid in the chosen opset."""
     try:
         onnx.checker.check_model(model)
         return True

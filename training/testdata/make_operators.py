@@ -2,9 +2,9 @@
 
     pip install torch==2.15.0 && python make_operators.py
 
-An independent implementation: nothing here knows ONNX Runtime or the compiler. Inputs are exact in float32.
-Each line is a case: it holds an ONNX node (op, attributes), its inputs, what PyTorch makes of them as outputs, a gradient
-`dy` of each output, and for each input that has one, its gradient. Every group of cases has its own random numbers.
+The script is independent of ONNX Runtime and the compiler. Inputs are exact in float32. Each line is one case: an ONNX node
+(op, attributes), its inputs, PyTorch's outputs, an upstream gradient `dy` per output, and the gradient of each differentiable
+input. Each group of cases has its own random stream.
 """
 import json
 import math
@@ -19,7 +19,7 @@ cases = []
 
 
 def numbers(tensor, digits=7):
-    """Inputs have few digits, results 7: what float32 holds."""
+    """Inputs have few digits; results are rounded to 7, the precision of float32."""
     rounded = [float(f"{value:.{digits}g}") for value in tensor.detach().double().flatten().tolist()]
     return [int(value) if value == int(value) else value for value in rounded]
 
@@ -30,21 +30,21 @@ def random(*shape, low=-2.0, high=2.0):
 
 
 def apart(*shape, start=-2.0, step=0.13):
-    """In a random order, numbers that differ by at least `step`."""
+    """Returns shuffled numbers that differ by at least `step`."""
     count = math.prod(shape)
     return (start + step * torch.randperm(count).reshape(shape).double()).float().double()
 
 
 def integers(*values, shape=None):
-    """A constant of int64."""
+    """An int64 constant."""
     return {"type": "int64", "shape": [len(values)] if shape is None else list(shape), "data": list(values)}
 
 
 def case(name, op, inputs, function, attributes=None, constants=None, **more):
-    """inputs: tensors that get gradients, in the positions that constants leave; constants: input index -> number, list or
-    {type, shape, data}, or None (absent).
+    """inputs: tensors that get gradients, filling the positions not used by constants. constants: input index -> number,
+    list, {type, shape, data}, or None (omitted).
 
-    The function returns the output, or a list of outputs: None is one that is not used, an integer tensor has no gradient.
+    The function returns one output or a list. None marks an unused output; integer tensors have no gradient.
     """
     leaves = [value.clone().requires_grad_() for value in inputs]
     results = function(*leaves)
@@ -137,7 +137,7 @@ def same_pads(size, kernel, stride, dilation, upper):
 
 
 def window(size, kernel, strides=None, dilations=None, pads=None, auto_pad=None):
-    """Attributes, and padding as (begin, end) for each dimension."""
+    """Returns the attributes and the (begin, end) padding of each dimension."""
     rank = len(kernel)
     strides, dilations = strides or [1] * rank, dilations or [1] * rank
     attributes = {"kernel_shape": kernel}
@@ -606,7 +606,7 @@ def layers():
 
 def attentions():
     def attention(name, shapes, heads=None, mask=None, cap=0.0, scale=None, **attributes):
-        """shapes: of q, k and v, and of a mask that learns; mask: truth values, or the numbers of one that does not."""
+        """shapes: of q, k, v and an optional trainable mask. mask: a constant boolean or additive mask."""
         def split(v, count):
             return v if v.dim() == 4 else v.unflatten(2, (count, -1)).transpose(1, 2)
 
@@ -623,7 +623,7 @@ def attentions():
                 allowed = allowed & mask
             elif mask is not None:
                 scores = scores + mask
-            # Numbers that are too low to count, and 0 where nothing may be attended to.
+            # Masked scores become very negative. Fully masked rows get zero weights.
             weights = torch.softmax(scores.masked_fill(~allowed, -1e30), 3) * allowed.any(3, keepdim=True)
             y = weights @ v
             return y if rank == 4 else y.transpose(1, 2).flatten(2)
@@ -663,7 +663,7 @@ def circles():
 
 
 def draws():
-    """Numbers of the model's own, from given uniform ones."""
+    """Cases for random operators, computed from given uniform numbers."""
     def uniform(*shape):
         return torch.rand(*shape).float().double()
 

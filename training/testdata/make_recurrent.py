@@ -2,8 +2,8 @@
 
     pip install torch==2.15.0 && python make_recurrent.py
 
-The equations are those of the ONNX standard, in float64; where PyTorch has the same cell, its own gives the same numbers,
-which is asserted. See golden.py for what a case holds.
+The equations follow the ONNX specification in float64. If PyTorch has the same cell, the script asserts that it gives the
+same results. See golden.py for the format.
 """
 import torch
 
@@ -12,7 +12,7 @@ from golden import Cases, random
 torch.manual_seed(20261126)
 cases = Cases()
 GATES = {"LSTM": 4, "GRU": 3, "RNN": 1}
-# Where PyTorch has ONNX's gates i o f c, z r h.
+# PyTorch's index of each ONNX gate (LSTM: i o f c; GRU: z r h).
 ORDER = {"LSTM": [0, 3, 1, 2], "GRU": [1, 0, 2], "RNN": [0]}
 
 

@@ -1,4 +1,4 @@
-"""Writes the models and golden runs of whole trainings, by PyTorch in float64.
+"""Writes the models and golden results of full training runs, computed by PyTorch in float64.
 
     pip install torch==2.15.0 onnx==1.23.2 && python make_training.py
 

@@ -1,4 +1,4 @@
-"""Writes layers/*.onnx and transformers.jsonl: whole trainings of small transformers over tokens, by PyTorch in float64.
+"""Writes layers/*.onnx and transformers.jsonl: float64 PyTorch training runs of small transformers over tokens.
 
     pip install torch==2.15.0 onnx==1.23.2 onnxscript && python make_transformers.py
 
@@ -23,7 +23,7 @@ COUNT, BATCH, TIME, TOKENS, CLASSES = 6, 8, 7, 11, 3
 
 
 class Encoder(nn.Module):
-    """PyTorch's own layer, with an embedding and positions that are learnt."""
+    """The standard PyTorch encoder layer, with learned token and position embeddings."""
 
     def __init__(self):
         super().__init__()
@@ -36,7 +36,7 @@ class Encoder(nn.Module):
 
 
 class Masked(nn.Module):
-    """Attention from its parts: a class token, token 0 as padding, a causal mask, RMS normalisation and a gate."""
+    """Hand-built attention with a class token, token 0 as padding, a causal mask, RMS normalization and a gate."""
 
     def __init__(self):
         super().__init__()
@@ -96,7 +96,7 @@ def run(description, name, optimizer, rate, steps=40):
         updates.step()
         losses.append(float(value))
     outputs = model(x).detach()
-    # Exporters give weights of products other names and transpose them.
+    # Exporters rename and transpose the weights of matrix products.
     parameters = {key: numbers(value) for key, value in model.named_parameters() if value.dim() == 1 or "tokens" in key}
     print(f"{description}: loss {losses[0]:.4f} -> {losses[-1]:.4f}")
     return {"name": description, "model": f"layers/{name}.onnx",

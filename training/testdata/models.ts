@@ -1,6 +1,4 @@
-/*
- * Small models for tests, written node by node.
- */
+/* Helpers for building small test models node by node. */
 import { type Attributes, floatTensor, type Node, type TensorValue, type ValueInfo } from '../model/graph.ts'
 import { writeModel } from '../model/write.ts'
 
@@ -9,7 +7,7 @@ export interface ModelParts {
   initializers?: Record<string, TensorValue>
   inputs?: readonly ValueInfo[]
   output?: string
-  /** In place of `output`. */
+  /** Overrides `output`. */
   outputs?: readonly string[]
   opset?: number
 }
@@ -42,7 +40,7 @@ export function node(op: string, inputs: string[], output: string, attributes: A
   return { op, name: output, inputs, outputs: [output], attributes }
 }
 
-/** Numbers that look random, the same each time. */
+/** Returns deterministic pseudo-random numbers in [-1, 1]. */
 export function someNumbers(count: number, seed = 1): number[] {
   return Array.from({ length: count }, (_, index) => Math.sin((index + 1) * 12.9898 * seed))
 }

@@ -1,6 +1,4 @@
-/*
- * A model of a version of the format in which each initializer is an input as well. Two layers share zeros, and Dropout trains.
- */
+/* An IR version 3 model, in which initializers are also inputs. It has a shared zero bias and an active Dropout. */
 import { toBinary } from '@bufbuild/protobuf'
 import { ModelProtoSchema } from 'onnx-buf'
 

@@ -1,7 +1,7 @@
 /*
- * For tests: compares the gradients that the compiler emits with central differences of the operator itself. Many cases
- * share one graph, so that one run of it moves an element of each. The differences are taken in float64 where ONNX
- * Runtime has the operator in float64, and of fourth order in float32 where it has not.
+ * Gradient checker: compares compiled gradients with central finite differences. Many cases share one graph, so each
+ * run perturbs one element of every case. Uses float64 if ONNX Runtime supports it for the operator, and a fourth-order
+ * float32 stencil otherwise.
  */
 import { InferenceSession, Tensor } from '../runtime/onnx-runtime.ts'
 
@@ -14,7 +14,7 @@ import type { Mismatch, NodeCase } from './node-case.ts'
 
 type Precision = 'float64' | 'float32'
 
-/** Steps, their weights in the difference, and what the gradient may be away from it, relative to the largest. */
+/** Step size, stencil weights, and tolerance relative to the largest gradient. */
 const STENCILS = {
   float64: { step: 1e-4, weights: [[1, 1 / 2] as const], tolerance: 1e-4 },
   float32: { step: 8e-3, weights: [[1, 2 / 3] as const, [2, -1 / 12] as const], tolerance: 4e-3 },
@@ -39,7 +39,7 @@ export async function mismatches(cases: readonly NodeCase[]): Promise<Mismatch[]
   return found
 }
 
-/** By input, then element. */
+/** Returns the gradient elements of one input. */
 type Gradients = (input: number) => readonly number[]
 
 function compared(given: NodeCase, got: Gradients, want: Gradients, tolerance: number): Mismatch[] {
@@ -59,7 +59,7 @@ const outputName = (index: number, output: number): string => `case${index}.out$
 function nodeOf(given: NodeCase, index: number): Node {
   const inputs = given.inputs.map((value, input) => (value ? inputName(index, input) : ''))
   const outputs = Array.from({ length: given.outputs ?? 1 }, (_, output) => outputName(index, output))
-  // TopK's indices are an output that may not be left out.
+  // TopK's indices output is required.
   if (given.op === 'TopK') outputs.push(outputName(index, 1))
   return { op: given.op, name: `case${index}`, inputs, outputs, attributes: given.attributes ?? {} }
 }
@@ -75,7 +75,7 @@ function inputsOf(cases: readonly NodeCase[], learning: boolean): Record<string,
   return Object.fromEntries(entries)
 }
 
-/** The gradient of an output that the differences use too. */
+/** The upstream gradient, shared by the backward pass and the finite differences. */
 const seedOf = (count: number): number[] => someNumbers(count, 3)
 
 async function gradientsOf(cases: readonly NodeCase[]): Promise<(index: number) => Gradients> {
@@ -95,12 +95,12 @@ async function gradientsOf(cases: readonly NodeCase[]): Promise<(index: number) 
   return (index) => (input) => run.gradients.get(inputName(index, input)) ?? []
 }
 
-/** By operator, and Gelu's form. */
+/** Cached precision per operator (and per approximation, for Gelu). */
 const known = new Map<string, Precision>()
 
 /**
- * The first three load in float64, and then do not run; GroupNormalization takes its statistics in float32 all the same;
- * Attention loads in some forms only.
+ * Operators that must use float32. In float64, LSTM, GRU and RNN load but fail to run, GroupNormalization still
+ * computes its statistics in float32, and Attention loads only in some configurations.
  */
 const IN_FLOAT32: ReadonlySet<string> = new Set(['LSTM', 'GRU', 'RNN', 'GroupNormalization', 'Attention'])
 
@@ -153,7 +153,7 @@ function inPrecision(value: TensorValue, precision: Precision): TensorValue {
   return { type: precision, shape: value.shape, data }
 }
 
-/** An element of an input that learns; writing to `data` moves it. */
+/** One element of a trainable input. Write to `data` to perturb it. */
 interface Place {
   data: Float64Array | Float32Array
   input: string
@@ -203,7 +203,7 @@ async function differencesOf(
 
 type Outputs = InferenceSession.ReturnType
 
-/** Adds a case's inputs to the feeds. */
+/** Adds a case's trainable inputs to `feeds` and returns their elements. */
 function placesOf(
   given: NodeCase,
   { index, precision, feeds }: { index: number; precision: Precision; feeds: Record<string, Tensor> },
@@ -227,7 +227,7 @@ function stencilPoints(precision: Precision): { by: number; weight: number }[] {
   ])
 }
 
-/** A run in which one element of every case is moved; afterwards all are where they were. */
+/** Runs the graph with one element of every case perturbed, then restores the elements. */
 async function runMoved(
   session: InferenceSession,
   feeds: Record<string, Tensor>,

@@ -1,2 +1,2 @@
-/** Why tests of the GPU are skipped: onnxruntime-node has its WebGPU provider for x64 alone. */
+/** GPU tests are skipped on other architectures, because onnxruntime-node ships WebGPU only for x64. */
 export const LACKS_GPU_PROVIDER = process.arch !== 'x64'

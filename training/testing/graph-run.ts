@@ -1,6 +1,6 @@
 /*
- * For tests: runs a few nodes forward and backward as the compiler emits them, with every value that learns, every
- * constant and the gradients of the outputs given.
+ * Test helper that compiles a few nodes and runs them forward and backward with the given parameters, constants and
+ * output gradients.
  */
 import { InferenceSession, Tensor } from '../runtime/onnx-runtime.ts'
 
@@ -21,14 +21,14 @@ import { COMPILED_OPSET, writeModel } from '../model/write.ts'
 
 export interface GraphCase {
   nodes: readonly Node[]
-  /** Of the nodes; that of compiled graphs if absent. */
+  /** Opset of the nodes. Defaults to COMPILED_OPSET. */
   opset?: number
   /** Values that get gradients, by name. */
   parameters: Readonly<Record<string, TensorValue>>
-  /** Running state, by name. */
+  /** Running statistics, by name. */
   state?: Readonly<Record<string, TensorValue>>
   constants?: Readonly<Record<string, TensorValue>>
-  /** Values to read, each with the gradient that flows back from it, if one does; perhaps made for its size. */
+  /** Values to return. `dy` is the optional upstream gradient, or a function that builds it from the output size. */
   outputs: readonly { name: string; dy?: readonly number[] | ((size: number) => readonly number[]) }[]
   batchSize?: number
   rowMask?: readonly number[]
@@ -40,7 +40,7 @@ export interface GraphCase {
 export interface GraphRun {
   outputs: Map<string, Tensor>
   gradients: Map<string, number[]>
-  /** New values of the state, in the order in which the graph makes them. */
+  /** Updated running statistics, in graph order. */
   newState: number[][]
 }
 
@@ -69,7 +69,7 @@ export async function runGraph(given: GraphCase): Promise<GraphRun> {
   }
   const gradients = emitBackward(forward, seeds, Object.keys(given.parameters))
   const names = given.outputs.map(({ name }) => name)
-  // Identity: a gradient may be an input itself, and an output may not.
+  // Wrap in Identity, because a gradient may be a graph input, which cannot also be an output.
   const found = [...gradients].map(([name, value]) => [name, builder.add('Identity', [value])] as const)
   const state = [...forward.newState.values()]
   const outputs = [...names, ...found.map(([, value]) => value), ...state].map((name) => ({ name }))
@@ -81,7 +81,7 @@ export async function runGraph(given: GraphCase): Promise<GraphRun> {
   }
 }
 
-/** As a trainer would load it. */
+/** Loads the graph with the same device-specific rewrites that the trainer applies. */
 async function loaded(graph: Graph, device: GraphCase['device']): Promise<InferenceSession> {
   if (device === 'GPU') {
     const lowered = loweredForGpu(graph, await inferShapes(graph))

@@ -1,8 +1,7 @@
 /*
- * The long run of the gradient tests: many random nodes of every family, against differences. Prints a line a family, and
- * each mismatch; fails when there is one.
- *
- *   make fuzz [CASES=10000] [SEED=1] [FAMILY="pools"]
+ * Gradient fuzzer: checks random nodes of every operator family against finite differences. Prints each mismatch and a
+ * summary per family, and exits with 1 on any mismatch.
+ * Usage: make fuzz [CASES=10000] [SEED=1] [FAMILY="pools"]
  */
 import fc from 'fast-check'
 
@@ -11,25 +10,25 @@ import { FAMILIES } from './families/index.ts'
 import { elementCount } from '../manifest.ts'
 import { describeMismatch, type NodeCase } from './node-case.ts'
 
-/** How many elements take a difference. */
+/** Counts the input elements that need a finite difference. */
 function elementsOf({ inputs, learning }: NodeCase): number {
   return learning.reduce((sum, input) => sum + elementCount(inputs[input]?.shape ?? []), 0)
 }
 
-/** Cases a graph: the runtime optimises a graph of many nodes slowly. */
+/** Cases per graph. Kept small because ONNX Runtime is slow to optimize large graphs. */
 const BATCH = 8
 
 const [cases = 10_000, seed = 1] = process.argv.slice(2, 4).map(Number)
 const only = process.argv[4]
 const families = FAMILIES.filter(({ name }) => only === undefined || name === only)
 if (families.length === 0) {
-  throw new Error(`there is no family ${only}; there are ${FAMILIES.map(({ name }) => name).join(', ')}`)
+  throw new Error(`unknown family ${only}; expected one of: ${FAMILIES.map(({ name }) => name).join(', ')}`)
 }
 
 let failed = 0
 for (const family of families) {
   const started = process.cpuUsage()
-  // A batch takes as many runs as its largest case has elements.
+  // Sort by size, because a batch needs as many runs as its largest case has elements.
   const drawn = fc
     .sample(family.cases, { numRuns: cases, seed })
     .sort((a, b) => elementsOf(a) - elementsOf(b))

@@ -1,6 +1,6 @@
 /*
- * For tests: one node with random inputs. Numbers keep a distance from one another and from an operator's kinks,
- * because a difference across a kink says nothing about either side.
+ * Generators for single-node gradient test cases. Inputs stay away from each other and from the operator's kinks
+ * (non-differentiable points), where finite differences are meaningless.
  */
 import fc from 'fast-check'
 
@@ -11,11 +11,11 @@ import { Random } from '../runtime/random.ts'
 export interface NodeCase {
   op: string
   attributes?: Attributes
-  /** undefined: an optional input that is absent. */
+  /** undefined marks an omitted optional input. */
   inputs: readonly (TensorValue | undefined)[]
-  /** Which inputs get gradients. */
+  /** Indices of the inputs that get gradients. */
   learning: readonly number[]
-  /** Outputs with gradients, from the first; 1 if absent. */
+  /** Number of leading outputs that have gradients. Defaults to 1. */
   outputs?: number
 }
 
@@ -27,7 +27,7 @@ export interface Family {
 export interface Numbers {
   low: number
   high: number
-  /** Numbers that none comes close to. */
+  /** Non-differentiable points to avoid. */
   kinks?: readonly number[]
 }
 
@@ -36,7 +36,7 @@ export const POSITIVE: Numbers = { low: 0.3, high: 2 }
 
 const MARGIN = 0.04
 
-/** Float tensors of these shapes; no two numbers in all of them are close to each other. */
+/** Generates float tensors of the given shapes whose values are all well separated. */
 export function tensors(
   shapes: readonly (readonly number[])[],
   seed: number,
@@ -66,7 +66,7 @@ export function tensors(
 
 export const integers = int64Tensor
 
-/** Shapes of few elements, so that a case takes few differences. */
+/** Generates small shapes, so that a case needs few finite differences. */
 export function shapes(bounds: { minLength: number; maxLength: number }): fc.Arbitrary<number[]> {
   return fc
     .array(fc.integer({ min: 1, max: 4 }), bounds)
@@ -75,7 +75,7 @@ export function shapes(bounds: { minLength: number; maxLength: number }): fc.Arb
 
 export const seeds = fc.nat(2 ** 31 - 1)
 
-/** A part of the axes, each named from the start or from the end. */
+/** Generates a subset of the axes, each as a positive or negative index. */
 export function someAxes(rank: number): fc.Arbitrary<number[]> {
   const axes = Array.from({ length: rank }, (_, axis) => axis)
   return fc

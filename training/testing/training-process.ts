@@ -1,6 +1,6 @@
 /*
- * A process that trains once and evaluates, and tells how many bytes of resident memory that added at most (Linux).
- *   node --expose-gc training-process.ts FOLDER
+ * Trains and evaluates a compiled model once, then prints the peak increase in resident memory in bytes. Linux only.
+ * Usage: node --expose-gc training-process.ts DIR
  */
 import { readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
@@ -40,14 +40,14 @@ async function trainOnce(
   await trainer.close()
 }
 
-/** Kilobytes in /proc/self/status. */
+/** Reads a field of /proc/self/status, in kilobytes. */
 function status(key: string): number {
   const [, value] =
     new RegExp(`^${key}:\\s+(\\d+) kB`, 'm').exec(readFileSync('/proc/self/status', 'utf8')) ?? []
   return Number(value)
 }
 
-// The first training of a process brings in the runtime's code, which no limit is about.
+// Warm up first, so that ONNX Runtime's own code does not count towards the measurement.
 const first = await compileTraining(readModel(modelBytes(MLP)), {
   loss: { type: 'MeanSquaredError' },
   optimizer: { type: 'SGD' },

@@ -1,4 +1,4 @@
-/* The models of zoo/ with what their frameworks computed, and how tests train them. */
+/* Loads the zoo models and the reference results from their frameworks, and provides helpers to train them. */
 import { readFileSync } from 'node:fs'
 
 import { z } from 'zod'
@@ -41,7 +41,7 @@ export function goldenOf(file: string): Golden {
   return found.golden
 }
 
-/** The framework's training: an epoch is one step. */
+/** Builds a request that mirrors the framework's training, with one full-batch step per epoch. */
 export function requestFor({ manifest, initialParameters }: CompiledModel, golden: Golden): TrainRequest {
   const y = manifest.label.type === 'int32' ? Int32Array.from(golden.y) : Float32Array.from(golden.y)
   return {
@@ -58,7 +58,7 @@ const INTEGERS: Record<string, (x: readonly number[]) => BigInt64Array | Int32Ar
   int32: (x) => Int32Array.from(x),
 }
 
-/** What ONNX Runtime makes of a model and the samples. */
+/** Runs the model on the reference samples with ONNX Runtime. */
 export async function predictions(model: Uint8Array, { x, count, configuration }: Golden): Promise<number[]> {
   const session = await InferenceSession.create(model, { intraOpNumThreads: 1, logSeverityLevel: 4 })
   const [input] = session.inputMetadata

@@ -1,8 +1,8 @@
-"""Writes paddle/*.onnx and paddle.jsonl: models as PaddlePaddle exports them, and how it trains them.
+"""Writes paddle/*.onnx and paddle.jsonl: models exported from PaddlePaddle and their reference training runs.
 
     pip install paddlepaddle==3.3.1 paddle2onnx==2.1.0 onnx==1.17.0 && python make_paddle.py
 
-Files are as Paddle2ONNX wrote them. A line of paddle.jsonl is what one of torch.jsonl is (make_torch.py).
+Files are unmodified Paddle2ONNX output. paddle.jsonl has the format of torch.jsonl (make_torch.py).
 """
 import json
 import pathlib

@@ -1,13 +1,12 @@
-"""Writes sklearn/*.onnx and sklearn.jsonl: scikit-learn's models as skl2onnx converts them, and how scikit-learn trains them.
+"""Writes sklearn/*.onnx and sklearn.jsonl: scikit-learn models converted by skl2onnx and their reference training runs.
 
     pip install scikit-learn==1.9.1 skl2onnx==1.20.0 onnx==1.23.2 && python make_sklearn.py
 
-A classifier's graph has two outputs, the class and the probabilities, of which the configuration names the second; for two
-classes skl2onnx's own select_model_inputs_outputs keeps what the last Sigmoid makes. A line of sklearn.jsonl holds 30 full-batch steps of partial_fit
-from the exported weights, computed in float64: the loss of every step, the number of values that learn, and what the
-trained model predicts. linear.onnx, logistic.onnx, pipeline.onnx and logistic-default.onnx, the last one as the converter writes it unless it is
-told otherwise, are of ai.onnx.ml operators, which have no gradient.
-The converter names each graph at random.
+A classifier has two outputs, label and probabilities, and the configuration selects the second. For two classes,
+select_model_inputs_outputs keeps the output of the last Sigmoid. Each line of sklearn.jsonl records 30 full-batch partial_fit
+steps in float64 from the exported weights: the loss per step, the trainable parameter count, and the final predictions.
+linear.onnx, logistic.onnx, pipeline.onnx and logistic-default.onnx (default converter options) use ai.onnx.ml operators,
+which have no gradient. The converter gives each graph a random name.
 """
 import json
 import pathlib
@@ -51,7 +50,7 @@ def run(name, model, y, loss, rate, optimizer):
     started = True
     file = converted(model, name, "out_activations_result" if loss == "BinaryCrossEntropy" else None)
     output = {"output": "probabilities"} if loss == "SoftmaxCrossEntropy" else {}
-    # The optimiser's state starts anew with the exported weights.
+    # Reset the optimizer state, so that training starts fresh from the exported weights.
     del model._optimizer
     losses = []
     for _ in range(STEPS):
@@ -79,7 +78,7 @@ runs = [
     run("classifier", MLPClassifier((8,), **sgd(0.1, True)), CLASSES, "SoftmaxCrossEntropy", 0.1, momentum(True)),
     # The gradient of half the squared error is half as large, so the rate is twice as large here.
     run("regressor", MLPRegressor(hidden_layer_sizes=(8, 5), activation="tanh", **sgd(0.1, False)), VALUES, "MeanSquaredError", 0.05, momentum(False)),
-    # scikit-learn's Adam adds epsilon before the second moment is corrected: it is made too small to matter.
+    # scikit-learn's Adam adds epsilon before bias correction, so use an epsilon too small to matter.
     run("binary", MLPClassifier((8,), activation="logistic", solver="adam", learning_rate_init=0.02, epsilon=1e-12, **how), CLASSES == 0,
         "BinaryCrossEntropy", 0.02, {"type": "Adam", "epsilon": 1e-12}),
 ]

@@ -1,13 +1,13 @@
-"""Writes tensorflow/*.onnx and tensorflow.jsonl: Keras models as tf2onnx converts them, and how Keras trains them.
+"""Writes tensorflow/*.onnx and tensorflow.jsonl: Keras models converted by tf2onnx and their reference training runs.
 
     pip install tensorflow-cpu==2.21.0 keras==3.15.1 tf2onnx==1.17.0 onnx==1.23.2 && python make_tensorflow.py
 
-tf2onnx.convert.from_keras does not read Keras 3, so models go through tf.function and from_function. A line of
-tensorflow.jsonl holds 30 full-batch steps of SGD with momentum from the exported weights, computed in float64: the loss of
-every step, the number of values that learn, and what the trained model predicts.
+tf2onnx.convert.from_keras does not support Keras 3, so models go through tf.function and from_function. Each line of
+tensorflow.jsonl records 30 full-batch steps of SGD with momentum in float64 from the exported weights: the loss per step,
+the trainable parameter count, and the final predictions.
 
-TensorFlow removes the addition of a bias that is all zero when it freezes a graph, and multiplications by one: here biases and
-scales start at random values, as they have some in a model that has been trained before.
+Freezing a TensorFlow graph removes all-zero biases and all-one scales, so they are initialized randomly here, as in a
+pretrained model.
 """
 import json
 import os
@@ -27,7 +27,7 @@ COUNT, STEPS = 6, 30
 
 
 class Residual(L.Layer):
-    """Two convolutions beside a projection of the input (He et al., 2016)."""
+    """Two convolutions with a projection shortcut (He et al., 2016)."""
 
     def __init__(self, filters):
         super().__init__()
@@ -91,7 +91,7 @@ FAMILIES = {
     "lstm": (lambda: keras.Sequential([L.Input((7, 3)), L.LSTM(6), L.Dense(3)]), measurements(7, 3), softmax, 0.1),
     "bilstm": (lambda: keras.Sequential([L.Input((7, 3)), L.Bidirectional(L.LSTM(4, return_sequences=True)),
                                          L.GlobalAveragePooling1D(), L.Dense(3)]), measurements(7, 3), softmax, 0.1),
-    # What is not an LSTM becomes a Loop.
+    # Recurrent layers other than LSTM are exported as a Loop.
     "gru": (lambda: keras.Sequential([L.Input((4, 3)), L.GRU(6), L.Dense(2)]), measurements(4, 3), squared, 0.05),
     "bigru": (lambda: keras.Sequential([L.Input((5, 3)), L.Bidirectional(L.GRU(4, return_sequences=True)),
                                         L.GlobalAveragePooling1D(), L.Dense(3)]), measurements(5, 3), softmax, 0.1),
@@ -113,7 +113,7 @@ def built(family, floatx, weights=None):
     model = FAMILIES[family][0]()
     random = numpy.random.default_rng(sum(family.encode()))
     if weights is None:
-        # Biases of 0 and scales of 1 would be left out of the graph.
+        # Freezing would remove biases of 0 and scales of 1.
         weights = [value + numpy.float32(random.normal(0, 0.1, value.shape)) if value.ndim == 1 or numpy.ptp(value) == 0 else value
                    for value in model.get_weights()]
     model.set_weights(weights)
@@ -150,7 +150,7 @@ def make(family):
     compute = criterion(loss, family == "mlp")
     updates = keras.optimizers.SGD(rate, momentum=0.9)
     losses = []
-    # ONNX's LSTM has two biases where Keras's has one. Both learn, so that their sum moves twice as far.
+    # The ONNX LSTM has two biases where Keras has one. Both are trained, so their sum moves twice as far.
     doubled = [2 if "lstm_cell/bias" in v.path else 1 for v in model.trainable_variables]
     for _ in range(STEPS):
         with tf.GradientTape() as tape:

@@ -1,18 +1,17 @@
-"""Writes torch/*.onnx and torch.jsonl: models of every common family as PyTorch exports them, and how PyTorch trains them.
+"""Writes torch/*.onnx and torch.jsonl: PyTorch exports of common model families and their reference training runs.
 
     pip install torch==2.15.0 onnx==1.23.2 onnxscript==0.7.2 && python make_torch.py
 
-Each model is exported by both of PyTorch's exporters, mostly three files in all: `script` by the TorchScript-based one in training
-mode, `dynamo` by the other one without its optimiser, `optimized` with it, as it is by default. `mlp-default.onnx` is what
-`torch.onnx.export` writes when nothing is chosen, with the weights in a second file; `merged` is what the older exporter writes when nothing
-is chosen, with equal values written once; `attention` is `dynamo` at opset 23, where
-the operator Attention exists (ONNX Runtime does not take the one of `tokens`, whose mask is for keys alone); `old` is `script` at
-opset 11, and `fixed` what the older exporter writes for one batch size. Files are as the exporter wrote them, except that the notes on where each node came from (stack
-traces with paths of the machine) are left out.
+Most models are exported in the first three variants. Files are unmodified, except that stack traces are stripped.
+  script     TorchScript exporter, training mode        old     `script` at opset 11
+  dynamo     dynamo exporter without its optimizer      fixed   TorchScript exporter with a fixed batch size
+  optimized  dynamo exporter with its optimizer         merged  TorchScript defaults, which deduplicate equal weights
+  default    `torch.onnx.export` defaults, with the weights in a second file
+  attention  `dynamo` at opset 23, with the Attention operator (ONNX Runtime rejects the key-only mask of `tokens`)
 
-A line of torch.jsonl holds 30 full-batch steps from the exported weights, computed in float64: the loss of every step, the number
-of values that learn, and what the trained model predicts. BatchNormalization's running variance is ONNX's (population
-variance), not PyTorch's. There is no Dropout: its random numbers are covered by ../testdata/make_training.py.
+Each line of torch.jsonl records 30 full-batch steps in float64 from the exported weights: the loss per step, the trainable
+parameter count, and the final predictions. BatchNormalization's running variance follows ONNX (population variance), not
+PyTorch. Dropout is covered by ../testdata/make_training.py instead.
 """
 import copy
 import io
@@ -33,7 +32,7 @@ COUNT, STEPS = 6, 30
 
 
 class BatchNorm2d(nn.BatchNorm2d):
-    """Takes the place of nn.BatchNorm2d after the export."""
+    """Replaces nn.BatchNorm2d after the export."""
 
     def forward(self, x):
         if not self.training:
@@ -93,7 +92,7 @@ class InvertedResidual(nn.Module):
 
 
 class UNet(nn.Module):
-    """Ronneberger et al., 2015: one level goes up by a transposed convolution, the other by interpolation."""
+    """Ronneberger et al., 2015. One level upsamples by transposed convolution, the other by interpolation."""
 
     def __init__(self):
         super().__init__()
@@ -169,7 +168,7 @@ class TokenTransformer(nn.Module):
 
 
 class EmbeddingTables(nn.Module):
-    """Categories of a table, each with its own embedding (Guo and Berkhahn, 2016)."""
+    """Categorical columns, each with its own embedding (Guo and Berkhahn, 2016)."""
 
     def __init__(self):
         super().__init__()
@@ -181,7 +180,7 @@ class EmbeddingTables(nn.Module):
 
 
 class SharedLayers(nn.Module):
-    """Layers that start as copies, a weight that two layers share, and a normalisation that runs twice."""
+    """Layers initialized as copies, a tied weight, and a normalization layer that is called twice."""
 
     def __init__(self):
         super().__init__()
@@ -214,8 +213,8 @@ def measurements(*shape):
 softmax, squared, binary = "SoftmaxCrossEntropy", "MeanSquaredError", "BinaryCrossEntropy"
 sgd = {"type": "SGD", "momentum": 0.9}
 adam = {"type": "Adam"}
-# The optimiser that runs by default folds BatchNormalization into convolutions, drops additions of biases that are 0 and adds
-# numbers of its own; models to which it does that do not train as in PyTorch any more.
+# The default export optimizer folds BatchNormalization into convolutions, drops zero biases and adds constants. These
+# models then no longer train as they do in PyTorch.
 CHANGED_BY_OPTIMIZER = {"resnet", "mobilenet", "unet", "transformer", "tokens", "autoencoder"}
 FAMILIES = {
     "mlp": (lambda: nn.Sequential(nn.Linear(6, 12), nn.ReLU(), nn.Linear(12, 8), nn.ReLU(), nn.Linear(8, 3)),
@@ -264,7 +263,7 @@ def exported(model, x, exporter):
     else:
         torch.onnx.export(model, (example,), file, dynamo=True, optimize=exporter == "optimized", external_data=False,
                           opset_version=23 if exporter == "attention" else None, dynamic_shapes=({0: batch},), **names)
-    # What operations take tells layers apart that share an initializer.
+    # Keep the fx_node metadata, whose operands distinguish layers that share an initializer.
     but = "pkg.torch.onnx.fx_node" if isinstance(model, SharedLayers) else None
     return without_notes(onnx.load_from_string(file.getvalue()), but)
 
@@ -321,7 +320,7 @@ def make(family):
     build, samples, loss, optimizer, rate = FAMILIES[family]
     model, x = build(), samples()
     files = {}
-    # The older exporter moves running statistics, in training mode: once, whatever it writes.
+    # In training mode, each TorchScript export updates the running statistics once, so export a copy.
     fresh = copy.deepcopy(model)
     exporters = ("merged", "optimized") if family == "shared" else ("script", "dynamo", "optimized", "attention", "old", "fixed")
     only = {"attention": "transformer", "old": "resnet", "fixed": "lstm"}
@@ -347,7 +346,7 @@ def make(family):
     learning = sum(p.numel() for p in model.parameters() if p.requires_grad)
     sizes = [HERE.joinpath(file).stat().st_size for file in files.values()]
     print(f"{family}: {learning} values learn, loss {losses[0]:.4f} -> {losses[-1]:.4f}, files {sizes}")
-    # The older exporter does not say which initializers are buffers.
+    # The TorchScript exporter does not mark which initializers are buffers.
     frozen = {files["script"]: ["positions"]} if family == "transformer" else {}
     return {"family": family, "files": [{"file": file, "frozen": frozen.get(file, [])} for file in files.values()],
             "configuration": {"loss": {"type": loss}, "optimizer": optimizer, "batchSize": COUNT},

@@ -1,12 +1,12 @@
 /*
- * The threads that compute the gradients of a batch together. The calling thread takes one shard, each other thread
- * another one. Threads live as long as their trainer.
+ * Pool of shards that compute the gradients of a batch in parallel. The calling thread runs the first shard, and each
+ * other shard has a worker thread that lives as long as the trainer.
  */
 import type { TrainingManifest } from '../../manifest.ts'
 import { newShardMemories, Shard, type ShardMemory } from './shard.ts'
 import { ShardThread } from './shard-thread.ts'
 
-/** Where the threads start from, unless this code is part of a bundle. */
+/** Default worker entry module. Bundles pass their own. */
 const OWN_ENTRY = new URL('./worker-thread.ts', import.meta.url)
 
 export class Crew {
@@ -38,12 +38,12 @@ export class Crew {
   }
 
   /**
-   * Renews the gradients of the first `count` shards, and returns their losses. Fails only after all threads have
-   * ended, when nobody writes to the memory any more.
+   * Computes the gradients of the first `count` shards and returns their losses. On failure it waits for all shards
+   * before throwing, so that no thread is still writing to shared memory.
    */
   async run(count: number): Promise<number[]> {
     const [own, ...others] = this.shards.slice(0, count)
-    // Tells the other threads first, because this thread's own shard blocks it.
+    // Start the workers first, because the local shard blocks this thread.
     const told = others.map(async (shard) => await shard.run())
     const outcomes = await Promise.allSettled([own?.run() ?? 0, ...told])
     return outcomes.map((outcome) => {

@@ -1,4 +1,4 @@
-/* Trainings with several threads give the results of one thread, up to the order in which float32 numbers are added. */
+/* Multi-threaded training must match single-threaded training, up to float32 summation order. */
 import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
 
@@ -31,7 +31,7 @@ const WITH_DROPOUT: ModelParts = {
   ],
 }
 
-/** 19 samples: two batches of 8 and one of 3, which has no row for a fourth thread. */
+/** Two batches of 8 and one of 3, which leaves a fourth shard without rows. */
 const COUNT = 19
 
 interface Given extends Partial<TrainingConfigurationInput> {
@@ -89,14 +89,14 @@ const SUBJECTS: { name: string; file: Uint8Array; given?: Given }[] = [
     given: { ...classes, frozen: ['*.running_*'] },
   },
   ...['cnn-script', 'lstm-script', 'tcn-script', 'transformer-script'].map((name) => ({
-    name: `the zoo's ${name}`,
+    name: `zoo model ${name}`,
     file: zoo(name),
     given: classes,
   })),
 ]
 
-describe('a training in shards is the training of whole batches', () => {
-  it.each(SUBJECTS)('$name', async ({ file, given }) => {
+describe('data-parallel training', () => {
+  it.each(SUBJECTS)('matches single-threaded training for $name', async ({ file, given }) => {
     const want = await trained(file, { ...given })
     expect(want.manifest).toMatchObject({ threads: 1, shards: 1 })
     for (const threads of [2, 4]) {
@@ -111,7 +111,7 @@ describe('a training in shards is the training of whole batches', () => {
     }
   })
 
-  it('gives its bits again, Dropout included, which follows the seed', async () => {
+  it('is reproducible for a given seed, including Dropout', async () => {
     const file = modelBytes(WITH_DROPOUT)
     const want = await trained(file, { threads: 3 })
     expect(await trained(file, { threads: 3 })).toEqual(want)
@@ -119,8 +119,8 @@ describe('a training in shards is the training of whole batches', () => {
     expect(other.parameters).not.toEqual(want.parameters)
   })
 
-  it('draws other numbers for each shard', async () => {
-    // Every sample is the same, so that shards differ by what Dropout keeps alone.
+  it('uses a different Dropout mask for each shard', async () => {
+    // The samples are identical, so the shards differ only in their Dropout masks.
     const samples = { x: new Float32Array(6).fill(1), y: new Float32Array(4), count: 2 }
     const given = { threads: 2, batchSize: 2, request: { samples, epochs: 1 } }
     const losses = await Promise.all(
@@ -136,11 +136,11 @@ describe('a training in shards is the training of whole batches', () => {
         return (await trained(modelBytes(WITH_DROPOUT), { batchSize: 1, request })).loss
       }),
     )
-    // Were both the same, each loss would be that of the first shard alone.
+    // With identical masks, each loss would equal the loss of the first shard alone.
     expect(losses).not.toEqual(alone)
   })
 
-  it('goes on after a training that was stopped, and after one that diverged', async () => {
+  it('remains usable after an aborted run and after a diverged run', async () => {
     const compiled = await compileTraining(readModel(modelBytes(MLP)), { ...GIVEN, threads: 2 })
     const trainer = await LocalTrainer.load(compiled)
     const parameters = new Float32Array(compiled.initialParameters.buffer)
@@ -157,7 +157,7 @@ describe('a training in shards is the training of whole batches', () => {
     await trainer.close()
   })
 
-  it('refuses vectors that the objective does not know', async () => {
+  it('rejects constants that the objective does not use', async () => {
     const constants = { serverControl: new Float32Array(26) }
     await expect(trained(modelBytes(MLP), { threads: 2, request: { constants } })).rejects.toThrow(
       'constants.serverControl was given, but objective Plain does not use it',
@@ -165,7 +165,7 @@ describe('a training in shards is the training of whole batches', () => {
   })
 })
 
-describe('the compiler', () => {
+describe('sharding in the compiler', () => {
   const WIDE: ModelParts = {
     inputs: [x('batch', 512)],
     nodes: [node('MatMul', ['x', 'w'], 'h'), node('Tanh', ['h'], 'k'), node('MatMul', ['k', 'v'], 'y')],
@@ -173,7 +173,7 @@ describe('the compiler', () => {
   }
   const LONG = { loss: GIVEN.loss, optimizer: GIVEN.optimizer, batchSize: 256, threads: 2 }
 
-  it('divides batches whose step is long, and counts the memory of all threads', async () => {
+  it('shards expensive steps and includes all threads in the memory estimate', async () => {
     const model = readModel(modelBytes(WIDE))
     const { manifest, report } = await compileTraining(model, LONG)
     expect(manifest).toMatchObject({ threads: 2, shards: 2, batchSize: 256, stepsPerCall: 1 })
@@ -183,7 +183,7 @@ describe('the compiler', () => {
     expect(report.memory.peak).toBeGreaterThan(alone.report.memory.peak)
   })
 
-  it('leaves them whole if all threads together exceed the memory limit', async () => {
+  it('does not shard if the threads would exceed the memory limit', async () => {
     const model = readModel(modelBytes(WIDE))
     const alone = await compileTraining(model, { ...LONG, threads: 1 })
     const memoryLimitBytes = alone.report.memory.peak
@@ -191,13 +191,13 @@ describe('the compiler', () => {
     expect(manifest).toMatchObject({ threads: 2, shards: 1 })
   })
 
-  it('leaves them whole where BatchNormalization learns', async () => {
+  it('does not shard if BatchNormalization updates its statistics', async () => {
     const cnn = readModel(readFileSync(new URL('../../testdata/cnn.onnx', import.meta.url)))
     const { manifest } = await compileTraining(cnn, { ...GIVEN, ...classes, threads: 2 })
     expect(manifest).toMatchObject({ threads: 2, shards: 1 })
   })
 
-  it('refuses a manifest with several shards whose graph updates', async () => {
+  it('rejects a graph descriptor that combines shards with in-graph updates', async () => {
     const { manifest } = await compileTraining(readModel(modelBytes(MLP)), { ...GIVEN, update: 'Graph' })
     expect(() => readManifest({ ...manifest, shards: 2 })).toThrow(
       'shards is 2 and update Graph; several shards go with update Host',
@@ -205,27 +205,27 @@ describe('the compiler', () => {
   })
 })
 
-describe('a thread that does not do its part fails the training', () => {
+describe('shard worker failures', () => {
   const entry = (text: string): TrainerOptions => ({
     threadEntry: new URL(`data:text/javascript,${encodeURIComponent(text)}`),
   })
   const file = modelBytes(MLP)
 
-  it('when it ends instead of beginning', async () => {
+  it('fails training if a worker exits during startup', async () => {
     await expect(trained(file, { threads: 2, options: entry('') })).rejects.toThrow(
-      'the thread of a shard ended with code 0',
+      'shard worker exited with code 0',
     )
   })
 
-  it('when it ends in the middle', async () => {
+  it('fails training if a worker exits during a step', async () => {
     const text = `import { parentPort } from 'node:worker_threads'
       parentPort.once('message', () => process.exit(3)); parentPort.postMessage({ kind: 'ready' })`
     await expect(trained(file, { threads: 2, options: entry(text) })).rejects.toThrow(
-      'the thread of a shard ended with code 3',
+      'shard worker exited with code 3',
     )
   })
 
-  it('when a graph cannot be loaded, and the threads that have one end', async () => {
+  it('closes the started workers if a shard fails to load its graph', async () => {
     const { manifest } = await compileTraining(readModel(file), { ...GIVEN, threads: 2 })
     const text = `import { parentPort } from 'node:worker_threads'
       parentPort.once('message', (request) => {
@@ -245,7 +245,7 @@ describe('a thread that does not do its part fails the training', () => {
     await expect(Crew.start(new Uint8Array(8), manifest, new Uint8Array())).rejects.toThrow('model')
   })
 
-  it('when its graph fails', async () => {
+  it("fails training if a worker's graph throws", async () => {
     const text = `import { parentPort } from 'node:worker_threads'
       parentPort.on('message', (request) => {
         if (request === 'close') parentPort.close()

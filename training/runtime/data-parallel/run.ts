@@ -1,7 +1,7 @@
 /*
- * A training whose batches are divided among threads. The gradient of a batch is the mean of its shards' gradients,
- * weighted by their rows, to float32 accuracy. The optimiser's step adds them up in its pass over memory, always in the
- * same order. So the same number of shards gives the same bits.
+ * A training run that splits each batch across threads. The batch gradient is the row-weighted mean of the shard
+ * gradients, to float32 accuracy. The optimizer step sums them in a fixed order, so results are bit-identical for a
+ * given number of shards.
  */
 import { checkConstants } from '../constants.ts'
 import { TrainingDiverged } from '../../errors.ts'
@@ -54,7 +54,7 @@ export class DataParallelRun implements Run {
     ]
   }
 
-  /** Takes one step, over `order[first…]`. */
+  /** Runs one step on the samples starting at `order[first]`. */
   async call(order: Uint32Array, first: number): Promise<Step[]> {
     this.request.signal?.throwIfAborted()
     const { batchSize, shards } = this.manifest
@@ -76,7 +76,7 @@ export class DataParallelRun implements Run {
     return this.result
   }
 
-  /** Fills in each shard's part of the batch. Returns each shard's share of the rows. */
+  /** Copies each shard's rows into its batch and returns each shard's fraction of the rows. */
   private fill(batch: Uint32Array, rows: readonly number[]): number[] {
     const { samples } = this.request
     let from = 0
@@ -84,7 +84,7 @@ export class DataParallelRun implements Run {
       const memory = this.crew.memories[index]
       if (!memory) throw new Error('unreachable: each shard has its memory')
       if (count === 0) {
-        // The share of this shard is 0. Old gradients could be infinite, and 0 times infinity is not 0.
+        // This shard has weight 0, but stale gradients could be infinite, and 0 × Infinity is NaN.
         memory.gradients.fill(0)
         return 0
       }

@@ -1,4 +1,4 @@
-/* A shard in a thread of its own, as the waiting thread sees it. */
+/* Parent-side handle for a shard that runs on a worker thread. */
 import { once } from 'node:events'
 import { Worker } from 'node:worker_threads'
 
@@ -10,7 +10,7 @@ interface Pending {
   reject: (error: Error) => void
 }
 
-/** The thread makes little garbage. Without a limit the interpreter would take tens of megabytes for it. */
+/** The worker creates little garbage, but V8 would reserve tens of megabytes for it without this limit. */
 const LIMITS = { maxYoungGenerationSizeMb: 4 }
 
 export class ShardThread {
@@ -22,7 +22,7 @@ export class ShardThread {
     this.worker = new Worker(entry, { workerData: settings, resourceLimits: LIMITS })
     this.worker.on('message', (reply: ShardReply) => this.settle(reply))
     this.worker.on('error', (error) => this.end(error instanceof Error ? error : new Error(String(error))))
-    this.worker.on('exit', (code) => this.end(new Error(`the thread of a shard ended with code ${code}`)))
+    this.worker.on('exit', (code) => this.end(new Error(`shard worker exited with code ${code}`)))
   }
 
   /** @param entry a module that imports worker-thread.ts */
@@ -32,7 +32,7 @@ export class ShardThread {
     return thread
   }
 
-  /** The shard's loss, once its gradients are there. */
+  /** Resolves to the shard's loss once its gradients are written. */
   async run(): Promise<number> {
     const loss = this.next()
     this.ask('run')

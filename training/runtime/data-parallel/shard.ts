@@ -1,6 +1,6 @@
 /*
- * One shard of each batch: a session of the training graph over memory that all threads see. The caller fills in the
- * batch before `run` and reads the gradients after it.
+ * A shard is one session of the training graph that operates on shared memory. The caller fills the batch before `run`
+ * and reads the gradients afterwards.
  */
 import { InferenceSession } from '../onnx-runtime.ts'
 
@@ -12,13 +12,13 @@ import { elementCount, rowsAShard, type TrainingManifest } from '../../manifest.
 import { type Batch, newBatch } from '../samples.ts'
 import { sessionOptions } from '../session-options.ts'
 
-/** Arrays over shared buffers. */
+/** Views of SharedArrayBuffers. */
 export interface ShardMemory {
-  /** The same for all shards. */
+  /** Common to all shards. */
   parameters: Float32Array
   constants: Constants
   base: Uint8Array
-  /** Of the shard. */
+  /** Private to this shard. */
   gradients: Float32Array
   batch: Batch
   /** Random numbers for each Dropout, in the manifest's order. */
@@ -58,11 +58,11 @@ export class Shard {
   }
 
   static async load(graph: Uint8Array, manifest: TrainingManifest, memory: ShardMemory): Promise<Shard> {
-    // The shards share out the threads; within an operator there is one.
+    // Parallelism comes from the shards, so each session uses one intra-op thread.
     return new Shard(await InferenceSession.create(graph, sessionOptions(1)), manifest, memory)
   }
 
-  /** Renews the gradients; returns the mean loss of the shard's rows. */
+  /** Computes the gradients and returns the mean loss of the shard's rows. */
   async run(): Promise<number> {
     const outputs = await this.session.run(this.feeds, this.fetches)
     freeCopies(outputs, this.fetches)

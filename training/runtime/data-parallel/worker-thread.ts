@@ -1,6 +1,6 @@
 /*
- * A thread with a shard of its own: it answers each `run` with the shard's loss, and ends after `close`. Importing this file
- * does nothing but in a thread that was started with the settings of a shard.
+ * Worker entry for one shard. Replies to each `run` with the shard's loss and exits after `close`. Importing this
+ * module has no effect unless the thread was started with ShardSettings.
  */
 import { type MessagePort, parentPort, workerData } from 'node:worker_threads'
 
@@ -36,14 +36,12 @@ async function answer(port: MessagePort, shard: Shard): Promise<void> {
   }
 }
 
-/**
- * Throws the error again, outside of any promise, so that it ends the thread. Whoever started the thread notices that.
- */
+/** Rethrows so that the unhandled rejection terminates the worker, which the parent sees as an `error` event. */
 function endThread(error: unknown): never {
   throw error
 }
 
-/** A thread that listens to nobody ends. */
+/** Closing the port lets the worker exit. */
 async function end(port: MessagePort, shard: Shard): Promise<void> {
   await shard.close()
   port.close()

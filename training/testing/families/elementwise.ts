@@ -1,6 +1,4 @@
-/*
- * Functions of one number, and operators of several inputs that broadcast.
- */
+/* Gradient test cases for unary operators and broadcasting operators. */
 import fc from 'fast-check'
 
 import { type Attributes, float, type TensorValue } from '../../model/graph.ts'
@@ -81,7 +79,7 @@ const unary: Family = {
     ),
 }
 
-/** Shapes that broadcast together: each drops leading dimensions of a common one, and has 1 in place of some. */
+/** Generates broadcastable shapes by dropping leading dimensions of a common shape and setting others to 1. */
 function together(count: number): fc.Arbitrary<number[][]> {
   return shapes({ minLength: 0, maxLength: 3 }).chain((full) =>
     fc.tuple(

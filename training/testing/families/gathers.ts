@@ -1,6 +1,4 @@
-/*
- * Operators with indices.
- */
+/* Gradient test cases for gather, scatter and TopK. */
 import fc from 'fast-check'
 
 import { int } from '../../model/graph.ts'
@@ -37,7 +35,7 @@ const gatherElements = fc.tuple(shaped, fc.integer({ min: 1, max: 4 })).chain(([
   }),
 )
 
-/** Index tuples of the first axes after the batch's. */
+/** Index tuples address the axes that follow the batch dimensions. */
 const gatherND = fc
   .tuple(shaped, fc.integer({ min: 1, max: 3 }), fc.nat(1), fc.integer({ min: 1, max: 2 }))
   .chain(([[given, seed], count, batchDims, length]) => {

@@ -1,13 +1,10 @@
-/*
- * What normalises images: each sample's channels alone, in groups, or by their neighbours, over one and two spatial
- * dimensions.
- */
+/* Gradient test cases for instance, group and local response normalization in one and two spatial dimensions. */
 import fc from 'fast-check'
 
 import { float, int } from '../../model/graph.ts'
 import { type Family, type NodeCase, seeds, tensors } from '../node-case.ts'
 
-/** Mean and deviation say little about a single element, and differences across steep curves less. */
+/** A large epsilon, because tiny groups have near-zero variance, which makes finite differences inaccurate. */
 const EPSILON = float(0.05)
 
 const image = fc.record({
@@ -31,7 +28,7 @@ const normalized = fc
     }
   })
 
-/** The runtime has it over two spatial dimensions only. */
+/** ONNX Runtime supports LRN only with two spatial dimensions. */
 const localResponse = fc
   .tuple(
     image,

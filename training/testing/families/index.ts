@@ -1,6 +1,4 @@
-/*
- * Every operator with a gradient belongs to a family of cases that are drawn at random.
- */
+/* Random test case generators. Every differentiable operator belongs to one family. */
 import type { Family } from '../node-case.ts'
 import { elementwise } from './elementwise.ts'
 import { gathers } from './gathers.ts'

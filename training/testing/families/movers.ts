@@ -1,6 +1,4 @@
-/*
- * Operators that move elements: to other shapes, in parts, repeated, padded, in blocks.
- */
+/* Gradient test cases for data movement operators: reshaping, slicing, tiling, padding and block rearrangement. */
 import fc from 'fast-check'
 
 import { int, ints, type TensorValue } from '../../model/graph.ts'
@@ -117,7 +115,7 @@ const depth = fc
     return moving('DepthToSpace', tensors([[1, 4, height, width]], seed), attributes)
   })
 
-/** A slice along one axis that is not empty. */
+/** Generates a non-empty slice along one axis. */
 const oneSlice = (size: number): fc.Arbitrary<{ start: number; end: number; step: number }> =>
   fc
     .record({
@@ -166,7 +164,7 @@ const split = fc
 const pad = fc
   .tuple(shaped, fc.constantFrom('constant', 'reflect', 'edge', 'wrap'))
   .chain(([[shape, seed], mode]) => {
-    // A mirror has no room for more than the axis but one.
+    // Reflect padding is limited to the axis size minus one.
     const most = (axis: number): number =>
       mode === 'constant' || mode === 'edge' ? 2 : (shape[axis] ?? 1) - 1
     const least = mode === 'constant' ? 0 : 0

@@ -1,6 +1,4 @@
-/*
- * MatMul, Gemm, Einsum and Attention.
- */
+/* Gradient test cases for MatMul, Gemm, Einsum and Attention. */
 import fc from 'fast-check'
 
 import { float, int, type TensorValue } from '../../model/graph.ts'
@@ -65,7 +63,7 @@ const einsum = fc
     }
   })
 
-/** Heads apart or side by side, each head of keys shared by one or more of queries; with a mask of numbers or none. */
+/** Covers 4D and packed 3D head layouts, grouped-query attention, and an optional additive mask. */
 const attention = fc
   .record({
     sizes: fc.record({ batch: size, queries: size, keys: size, head: size, valueHead: size }),

@@ -1,6 +1,6 @@
 /*
- * LSTM, GRU and RNN: lengths on both sides of where steps stop being written out, each direction and both, with and
- * without biases and initial states.
+ * Gradient test cases for LSTM, GRU and RNN: sequence lengths below and above the unrolling threshold, all directions,
+ * with and without biases and initial states.
  */
 import fc from 'fast-check'
 

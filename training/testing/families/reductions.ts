@@ -1,6 +1,4 @@
-/*
- * Reductions over any axes, running sums, softmax and layer normalisation.
- */
+/* Gradient test cases for reductions, cumulative sums, softmax and normalization. */
 import fc from 'fast-check'
 
 import { float, int, type TensorValue } from '../../model/graph.ts'

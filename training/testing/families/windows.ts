@@ -1,6 +1,4 @@
-/*
- * Convolutions, transposed convolutions, pooling and resizing, over one and two spatial dimensions.
- */
+/* Gradient test cases for (transposed) convolutions, pooling and resizing in one and two spatial dimensions. */
 import fc from 'fast-check'
 
 import { type Attributes, floatTensor, int, ints } from '../../model/graph.ts'
@@ -19,7 +17,7 @@ type Axis = typeof axis extends fc.Arbitrary<infer T> ? T : never
 
 const axes = fc.array(axis, { minLength: 1, maxLength: 2 })
 
-/** As many positions as the kernel reaches over, and some. */
+/** Input size: the extent of the dilated kernel plus `extra`. */
 const sizeOf = ({ kernel, extra, dilation }: Axis): number => dilation * (kernel - 1) + 1 + extra
 
 function windowOf(spatial: readonly Axis[]): Attributes {
@@ -48,7 +46,7 @@ const convolutions = fc
     return { op: 'Conv', attributes, inputs: values, learning: values.map((_, index) => index) }
   })
 
-/** Of whole blocks of channels; the data's gradient, of many elements, is another convolution of its own. */
+/** Uses a full channel block. Checks only the weight gradient; the large input gradient is a plain convolution. */
 const depthwise = fc
   .tuple(fc.integer({ min: 1, max: 3 }), fc.tuple(axis, axis), seeds)
   .map(([batch, spatial, seed]): NodeCase => {
@@ -58,7 +56,7 @@ const depthwise = fc
     return { op: 'Conv', attributes, inputs: tensors([x, w], seed), learning: [1] }
   })
 
-/** At stride 1 and with rows that keep their length, the weight's gradient comes from shifted copies. */
+/** With stride 1 and width-preserving padding, the weight gradient is computed from shifted copies. */
 const keepingWidth = fc
   .tuple(fc.integer({ min: 1, max: 2 }), axis, axis, seeds)
   .map(([batch, down, across, seed]): NodeCase => {
@@ -76,7 +74,7 @@ const keepingWidth = fc
     return { op: 'Conv', attributes: windowOf(spatial), inputs: tensors(shapes, seed), learning: [1] }
   })
 
-/** Channels and kernels at which convolutions have recipes of their own; Winograd's takes more elements than differences can. */
+/** Shapes with specialized gradient implementations. Winograd needs inputs too large for finite differences. */
 const shaped = fc.constantFrom(
   { group: 1, inputs: 1, outputs: 8, kernels: [5] },
   { group: 1, inputs: 2, outputs: 8, kernels: [5] },
@@ -104,7 +102,7 @@ const special = fc
 const transposed = fc
   .tuple(channels, axes, fc.boolean(), seeds)
   .map(([{ batch, group, inputs, outputs }, drawn, bias, seed]): NodeCase => {
-    // Cutting off no more than there is.
+    // Limit the padding so that the output is not empty.
     const spatial = drawn.map((each) => ({
       ...each,
       before: each.before && 1,
@@ -119,7 +117,7 @@ const transposed = fc
     return { op: 'ConvTranspose', attributes, inputs: values, learning: values.map((_, index) => index) }
   })
 
-/** A last window that ceil_mode adds would begin behind the input, which is refused. */
+/** Whether ceil_mode would add a window that starts past the input, which the compiler rejects. */
 function endsBehind(each: Axis): boolean {
   const { kernel, dilation, stride, before, after } = each
   const covered = sizeOf(each) + before + after - dilation * (kernel - 1) - 1

@@ -1,4 +1,4 @@
-"""What the survey's scripts share: samples, labels, and the lines that run.ts reads."""
+"""Shared helpers for the survey scripts: samples, labels, and the JSON lines that run.ts reads."""
 import json
 import pathlib
 import sys
@@ -34,10 +34,10 @@ def numbers(values):
 
 
 def steady(rate, train):
-    """Deep models with random weights are unsteady: what rounding does grows from step to step, until nothing can be compared. Then the
-    learning rate is made smaller.
+    """Lowers the learning rate until training is numerically stable. In deep, randomly initialized models, rounding errors
+    can grow with each step until runs cannot be compared.
 
-    @param train gives the losses in float64, and those of other ways to round
+    @param train returns the float64 losses and the losses under other rounding
     """
     for slower in (1, 10, 100):
         losses, *others = train(rate / slower)
@@ -52,14 +52,14 @@ def configuration(loss, rate, count, **more):
 
 
 def rows(inputs):
-    """Several inputs lie side by side in a sample."""
+    """Concatenates several inputs into one row per sample."""
     return numpy.concatenate([numpy.asarray(x, dtype=float).reshape(len(x), -1) for x in inputs], 1)
 
 
 def survey(framework, catalogue, make):
-    """python make_FRAMEWORK.py FOLDER [MODEL...]: adds a line to FOLDER/FRAMEWORK.jsonl for each model that is not yet there.
+    """python make_FRAMEWORK.py DIR [MODEL...]: appends the models that are missing from DIR/FRAMEWORK.jsonl.
 
-    @param make gives the lines of a model, one for each file
+    @param make returns the lines for a model, one per exported file
     """
     folder = pathlib.Path(sys.argv[1])
     (folder / framework).mkdir(parents=True, exist_ok=True)

@@ -1,4 +1,4 @@
-"""Writes FOLDER/paddle/*.onnx and FOLDER/paddle.jsonl: PaddlePaddle's models as paddle2onnx converts them, and how Paddle trains them.
+"""Writes FOLDER/paddle/*.onnx and FOLDER/paddle.jsonl: Paddle2ONNX exports and their reference training runs.
 
     pip install paddlepaddle paddle2onnx && python make_paddle.py FOLDER [MODEL...]
 """

@@ -1,4 +1,4 @@
-"""Writes FOLDER/sklearn/*.onnx and FOLDER/sklearn.jsonl: scikit-learn's networks as skl2onnx converts them, and how it trains them.
+"""Writes FOLDER/sklearn/*.onnx and FOLDER/sklearn.jsonl: skl2onnx exports and their reference training runs.
 
     pip install scikit-learn skl2onnx && python make_sklearn.py FOLDER [MODEL...]
 """
@@ -24,9 +24,9 @@ CATALOGUE = {
     "mlp-tanh": (lambda: MLPClassifier((8, 8), activation="tanh", learning_rate_init=RATE, **HOW), SOFTMAX, 3),
     "mlp-logistic": (lambda: MLPClassifier((8,), activation="logistic", learning_rate_init=RATE, **HOW), SOFTMAX, 4),
     "mlp-binary": (lambda: MLPClassifier((8, 4), learning_rate_init=RATE, **HOW), BINARY, 2),
-    # Half the squared error is what scikit-learn minimises.
+    # scikit-learn minimizes half the squared error.
     "mlp-regressor": (lambda: MLPRegressor(hidden_layer_sizes=(8, 4), learning_rate_init=2 * RATE, **HOW), SQUARED, 0),
-    # Refused: they have no gradient.
+    # Expected to be rejected, because their operators have no gradient.
     "scaled-mlp": (lambda: make_pipeline(StandardScaler(), MLPClassifier((8,), **HOW)), SOFTMAX, 3),
     "forest": (lambda: RandomForestClassifier(5, max_depth=3), SOFTMAX, 3),
     "sgd-classifier": (lambda: SGDClassifier(loss="log_loss"), SOFTMAX, 3),
@@ -35,7 +35,7 @@ CATALOGUE = {
 
 
 def trained(model, x, y):
-    # The optimiser's state starts anew with the exported weights.
+    # Reset the optimizer state, so that training starts fresh from the exported weights.
     del model._optimizer
     losses = []
     for _ in range(STEPS):

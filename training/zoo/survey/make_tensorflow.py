@@ -1,9 +1,9 @@
-"""Writes FOLDER/tensorflow/*.onnx and FOLDER/tensorflow.jsonl: Keras models as tf2onnx and Keras itself export them, and how Keras trains them.
+"""Writes FOLDER/tensorflow/*.onnx and FOLDER/tensorflow.jsonl: tf2onnx and Keras exports and their reference training runs.
 
     pip install tensorflow-cpu keras tf2onnx onnx && python make_tensorflow.py FOLDER [MODEL...]
 
-Biases and scales start at random values, as in ../make_tensorflow.py. A model with BatchNormalization is exported as the guides have it:
-its statistics are folded into the convolutions, which `tributary model inspect` should tell.
+Biases and scales start at random values, as in ../make_tensorflow.py. Models with BatchNormalization are exported the usual
+way, which folds the statistics into the convolutions; `tributary model inspect` should report that.
 """
 import os
 
@@ -42,7 +42,7 @@ def attention():
 
 
 def unet():
-    """Classes on the last axis, behind a softmax."""
+    """Outputs softmax probabilities with the classes on the last axis."""
     conv = lambda n: L.Conv2D(n, 3, padding="same", activation="relu")
     x = L.Input((16, 16, 3))
     one = conv(8)(x)
@@ -69,7 +69,7 @@ CATALOGUE = {
     "keras-gru-classifier": (lambda: keras.Sequential([L.Input((6, 4)), L.GRU(8), L.Dense(3, activation="softmax")]), sequences(6, 4), SOFTMAX, 0.1, TF2ONNX),
     "keras-bilstm-tagger": (lambda: keras.Sequential([L.Input((9,), dtype="int32"), L.Embedding(30, 8), L.Bidirectional(L.LSTM(6, return_sequences=True)),
                                                       L.TimeDistributed(L.Dense(5))]), words(30, 9), SOFTMAX, 0.1, TF2ONNX),
-    # Refused: a softmax for each step.
+    # Expected to be rejected, because it has a softmax per time step.
     "keras-time-distributed": (lambda: keras.Sequential([L.Input((5, 4)), L.TimeDistributed(L.Dense(3, activation="softmax"))]), sequences(5, 4), SOFTMAX, 0.1, KERAS),
     "keras-gru-tagger": (lambda: keras.Sequential([L.Input((5, 4)), L.GRU(6, return_sequences=True), L.Dense(3, activation="softmax")]),
                          sequences(5, 4), SOFTMAX, 0.1, KERAS),
@@ -95,7 +95,7 @@ def built(name, floatx, weights=None):
     model = CATALOGUE[name][0]()
     if weights is None:
         noise = lambda value: numpy.float32(golden.random.normal(0, 0.1, value.shape))
-        # Biases of 0 and scales of 1 would be left out of the graph. Variances stay above 0.
+        # Freezing would remove biases of 0 and scales of 1. Variances must stay positive.
         weights = [value + (abs(noise(value)) if value.all() else noise(value)) if numpy.ptp(value) == 0 else value
                    for value in model.get_weights()]
     model.set_weights(weights)
@@ -122,7 +122,7 @@ def criterion(loss, model):
 
 
 def times(variable):
-    """ONNX's LSTM has two biases where Keras's has one. Both learn, so that their sum moves twice as far."""
+    """The ONNX LSTM has two biases where Keras has one. Both are trained, so their sum moves twice as far."""
     return 2 if "lstm_cell/bias" in variable.path else 1
 
 

@@ -1,10 +1,10 @@
-"""Writes FOLDER/torch/*.onnx and FOLDER/torch.jsonl: models as PyTorch exports them, and how PyTorch trains them.
+"""Writes FOLDER/torch/*.onnx and FOLDER/torch.jsonl: PyTorch exports and their reference training runs.
 
     pip install torch torchvision timm transformers onnx onnxscript && python make_torch.py FOLDER [MODEL...]
 
-Models go through both exporters, with the settings that ../../README.md advises; small ones also without (`alone`). A line holds the loss of 10 full-batch steps
-of SGD in float64, and how far PyTorch itself is from it in float32, or from
-weights that were rounded. In deep models with random weights that grows from step to step: then the learning rate is made smaller.
+Both exporters run with the settings recommended in ../../README.md; small models also run without them (`alone`). Each line
+records the losses of 10 full-batch SGD steps in float64, and PyTorch's own deviation in float32 or with rounded weights. If
+that deviation grows with each step, as in deep random models, the learning rate is lowered.
 """
 import copy
 import warnings
@@ -22,7 +22,7 @@ CRITERIA = {SOFTMAX: F.cross_entropy, BINARY: F.binary_cross_entropy_with_logits
 
 
 def without_randomness(model):
-    """Random numbers differ between frameworks."""
+    """Disables random layers, because random numbers differ between frameworks."""
     for module in model.modules():
         if isinstance(module, (torch.nn.Dropout, torch.nn.Dropout2d)):
             module.p = 0.0
@@ -74,7 +74,7 @@ def in_precision(dtype, model, inputs, y):
 
 
 def rounded(model):
-    """What rounding may do: next to a kink of Relu or of a maximum it decides which way the gradient goes."""
+    """Simulates rounding, which can flip the gradient near a kink of Relu or a maximum."""
     model = copy.deepcopy(model).double()
     with torch.no_grad():
         for parameter in model.parameters():

@@ -1,6 +1,7 @@
 /*
- * node run.ts FOLDER [MODEL...]: trains the files that the scripts beside this one wrote into FOLDER, and prints a line for each:
- * equal to its framework, refused with which words, or wrong. The exit status is 1 if any is wrong.
+ * Usage: node run.ts DIR [MODEL...]
+ * Trains the models that the Python scripts here wrote to DIR. For each, prints whether it matches its framework, is
+ * rejected (with the message), or is wrong. Exits with 1 if any model is wrong.
  */
 import { readdirSync, readFileSync } from 'node:fs'
 import path from 'node:path'
@@ -21,24 +22,24 @@ const Golden = z.object({
   file: z.string(),
   configuration: TrainingConfiguration,
   learningRate: z.number(),
-  /** Numbers that learn in the framework. */
+  /** Number of trainable elements in the framework. */
   learning: z.number(),
   x: numbers,
   y: numbers,
   losses: numbers,
-  /** How far the framework's own float32 is from its float64, in which the losses are. */
+  /** Difference between the framework's own float32 and float64 losses. `losses` is float64. */
   own: z.number(),
 })
 type Golden = z.infer<typeof Golden>
 
-/** What rounding in float32 may do, in 10 steps. */
+/** Tolerance for float32 rounding over 10 steps. */
 const ROUNDING = 3e-6
 
-/** Where the framework's own float32 is further from its float64, nothing can be compared: normalisation of next to nothing, mostly. */
+/** Above this float32 error the framework is too unstable to compare with, usually from normalizing tiny values. */
 const UNSTEADY = 1e-3
 
 interface Verdict {
-  /** hinted: it trains otherwise, and `inspect` says why and what to do. */
+  /** hinted: the result differs, and `tributary model inspect` explains why and how to fix it. */
   verdict: 'equal' | 'unsteady' | 'hinted' | 'refused' | 'WRONG'
   text: string
 }
@@ -70,7 +71,7 @@ async function judged(golden: Golden): Promise<Verdict> {
     return await compared(model, golden)
   } catch (error) {
     if (!(error instanceof ModelError)) return { verdict: 'WRONG', text: String(error) }
-    // `inspect` is not told the loss.
+    // `inspect` does not know the loss, so mention it for errors raised after that check.
     const when = isExamined ? `with loss ${golden.configuration.loss.type}: ` : ''
     return { verdict: 'refused', text: `${when}${error.message}` }
   }
@@ -96,8 +97,8 @@ async function compared(model: Model, golden: Golden): Promise<Verdict> {
   await trainer.close()
   const difference = Math.max(...golden.losses.map((loss, step) => Math.abs(loss - (losses[step] ?? NaN))))
   const text =
-    `${golden.learning} / ${manifest.trainableCount} learn, loss ${golden.losses.at(-1)?.toPrecision(4)} ` +
-    `differs by ${difference.toExponential(1)} (float32 there: ${golden.own.toExponential(1)})`
+    `${golden.learning} / ${manifest.trainableCount} trainable, loss ${golden.losses.at(-1)?.toPrecision(4)} differs ` +
+    `by ${difference.toExponential(1)} (framework's float32 error: ${golden.own.toExponential(1)})`
   const isEqual = golden.learning === manifest.trainableCount && difference <= ROUNDING + 10 * golden.own
   if (isEqual) return { verdict: golden.own > UNSTEADY ? 'unsteady' : 'equal', text }
   return { verdict: report.hints.length > 0 ? 'hinted' : 'WRONG', text: [text, ...report.hints].join('; ') }

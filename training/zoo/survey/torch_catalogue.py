@@ -1,4 +1,4 @@
-"""What make_torch.py exports: how to build a model, its samples, its loss, the learning rate, and the classes' axis where it is not 1."""
+"""Models for make_torch.py: constructor, samples, loss, learning rate, and the class axis if it is not 1."""
 import timm
 import torch
 import torch.nn as nn
@@ -122,7 +122,7 @@ class Picture(nn.Module):
 def sentences():
     mask = torch.ones(COUNT, 10, dtype=torch.int64)
     mask[0, 6:], mask[1, 8:] = 0, 0
-    # PyTorch does not train the vector of token 0, the padding; no file says so.
+    # Avoid token 0: PyTorch does not train the padding embedding, and ONNX files do not record that.
     return 1 + tokens(49, COUNT, 10), mask.numpy()
 
 
@@ -148,7 +148,7 @@ CATALOGUE = {**OWN, **RARER, **TORCHVISION, **TIMM, **TRANSFORMERS}
 
 
 def exporters(name):
-    """Of deep models one, since the newer one takes a minute for each."""
+    """Deep models use only one exporter, because the dynamo exporter takes a minute for each."""
     if name in OWN or name in RARER:
         return ["dynamo=False", "dynamo=True", "dynamo=False alone", "dynamo=True alone"]
     return ["dynamo=False", "dynamo=True"] if name in ("squeezenet", "vit", "distilbert", "bert-sdpa", "segformer") else ["dynamo=False"]

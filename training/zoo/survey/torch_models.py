@@ -1,4 +1,4 @@
-"""Models that people write themselves, in small."""
+"""Small versions of commonly hand-written models."""
 import torch
 import torch.nn as nn
 import torch.nn.functional as F
@@ -20,7 +20,7 @@ class TextCNN(nn.Module):
 
 
 class Recurrent(nn.Module):
-    """@param step which of the steps the head sees; all: a tagger"""
+    """@param step the time steps passed to the head; all steps for a tagger"""
 
     def __init__(self, layer, outputs, vocabulary=None, all=False):
         super().__init__()
@@ -34,7 +34,7 @@ class Recurrent(nn.Module):
 
 
 class Seq2Seq(nn.Module):
-    """An encoder's state starts a decoder that sees its own forecasts."""
+    """Encoder-decoder in which the decoder is fed its own forecasts."""
 
     def __init__(self):
         super().__init__()
@@ -51,7 +51,7 @@ class Seq2Seq(nn.Module):
 
 
 class TemporalBlock(nn.Module):
-    """Bai et al., 2018, with its weight normalisation."""
+    """Bai et al., 2018, with weight normalization."""
 
     def __init__(self, inputs, outputs, dilation):
         super().__init__()
@@ -67,7 +67,7 @@ class TemporalBlock(nn.Module):
 
 
 class NBeats(nn.Module):
-    """Oreshkin et al., 2020: each block takes what it explains from the past."""
+    """Oreshkin et al., 2020: each block subtracts its backcast from the input."""
 
     def __init__(self, past=24, future=6):
         super().__init__()
@@ -83,7 +83,7 @@ class NBeats(nn.Module):
 
 
 class DLinear(nn.Module):
-    """Zeng et al., 2023: a moving average and what is left of it."""
+    """Zeng et al., 2023: decomposition into a moving average and a residual."""
 
     def __init__(self):
         super().__init__()
@@ -96,7 +96,7 @@ class DLinear(nn.Module):
 
 
 class PatchTST(nn.Module):
-    """Nie et al., 2023: patches of each channel are tokens; the sample's own mean and deviation are taken off and put back."""
+    """Nie et al., 2023: per-channel patches as tokens, with reversible instance normalization."""
 
     def __init__(self):
         super().__init__()
@@ -142,7 +142,7 @@ class ConvAutoencoder(nn.Module):
 
 
 class LSTMAutoencoder(nn.Module):
-    """Anomalies in a series are what it does not rebuild."""
+    """Detects anomalies in a time series by reconstruction error."""
 
     def __init__(self):
         super().__init__()
@@ -154,7 +154,7 @@ class LSTMAutoencoder(nn.Module):
 
 
 class VariationalAutoencoder(nn.Module):
-    """Its random numbers are 0 here (deviation 0), so that frameworks can be compared."""
+    """The sampling noise is 0 here, so that frameworks can be compared."""
 
     def __init__(self):
         super().__init__()
@@ -180,7 +180,7 @@ def sparsemax(z):
 
 
 class TabNet(nn.Module):
-    """Arik and Pfister, 2021, without its ghost batches."""
+    """Arik and Pfister, 2021, without ghost batch normalization."""
 
     def __init__(self, features=8, width=8, steps=3):
         super().__init__()
@@ -202,7 +202,7 @@ class TabNet(nn.Module):
 
 
 class FTTransformer(nn.Module):
-    """Gorishniy et al., 2021: a token for each number and each category, and one for the class."""
+    """Gorishniy et al., 2021: one token per numeric or categorical feature, plus a class token."""
 
     def __init__(self):
         super().__init__()
@@ -240,7 +240,7 @@ class PointNet(nn.Module):
 
 
 class Siamese(nn.Module):
-    """Koch et al., 2015: are two images of the same thing?"""
+    """Koch et al., 2015: predicts whether two images show the same object."""
 
     def __init__(self):
         super().__init__()
@@ -252,7 +252,7 @@ class Siamese(nn.Module):
 
 
 class ConvolutionalRecurrent(nn.Module):
-    """Shi et al., 2015 (CRNN): a line of text as columns of an image, one class for each."""
+    """Shi et al., 2015 (CRNN): text recognition with one class per image column."""
 
     def __init__(self):
         super().__init__()
@@ -264,7 +264,7 @@ class ConvolutionalRecurrent(nn.Module):
 
 
 class FactorizationMachine(nn.Module):
-    """DeepFM (Guo et al., 2017): will somebody click?"""
+    """DeepFM (Guo et al., 2017): click-through rate prediction."""
 
     def __init__(self, sizes=(9, 5, 4)):
         super().__init__()
@@ -279,7 +279,7 @@ class FactorizationMachine(nn.Module):
 
 
 class Recommender(nn.Module):
-    """A person's vector times a film's (Koren et al., 2009)."""
+    """Matrix factorization: the dot product of user and item embeddings (Koren et al., 2009)."""
 
     def __init__(self):
         super().__init__()

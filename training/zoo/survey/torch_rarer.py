@@ -1,4 +1,4 @@
-"""Small models with layers that are rarer than those of torch_models.py."""
+"""Small models with less common layers than those in torch_models.py."""
 import torch
 import torch.nn as nn
 import torch.nn.functional as F
@@ -36,7 +36,7 @@ class CrossNetwork(nn.Module):
 
 
 class Experts(nn.Module):
-    """A gate weighs what several networks say (Jacobs et al., 1991); the classes' logarithms come out."""
+    """Mixture of experts (Jacobs et al., 1991). Outputs log-probabilities."""
 
     def __init__(self):
         super().__init__()
@@ -48,7 +48,7 @@ class Experts(nn.Module):
 
 
 class Prototypes(nn.Module):
-    """Snell et al., 2017: the nearer a class's point, the likelier the class."""
+    """Snell et al., 2017: classifies by distance to class prototypes."""
 
     def __init__(self):
         super().__init__()
@@ -59,7 +59,7 @@ class Prototypes(nn.Module):
 
 
 class FaceHead(nn.Module):
-    """Cosines of a normalised vector and those of the classes, times a scale, as in CosFace."""
+    """Scaled cosine similarity between the embedding and the class vectors, as in CosFace."""
 
     def __init__(self):
         super().__init__()
@@ -70,7 +70,7 @@ class FaceHead(nn.Module):
 
 
 class AttentionPooling(nn.Module):
-    """Which part of a bag matters (Ilse et al., 2018), beside the bag's mean, deviation and largest values."""
+    """Attention pooling over a bag (Ilse et al., 2018), plus its mean, deviation and largest values."""
 
     def __init__(self):
         super().__init__()
@@ -82,7 +82,7 @@ class AttentionPooling(nn.Module):
 
 
 class Translator(nn.Module):
-    """A decoder whose queries are learned looks at an encoded sequence (as DETR does)."""
+    """A decoder with learned queries that attends to an encoded sequence, as in DETR."""
 
     def __init__(self):
         super().__init__()
@@ -94,7 +94,7 @@ class Translator(nn.Module):
 
 
 class GraphNetwork(nn.Module):
-    """Kipf and Welling, 2017, over sensors whose links are known."""
+    """Kipf and Welling, 2017, on a fixed sensor graph."""
 
     def __init__(self):
         super().__init__()
