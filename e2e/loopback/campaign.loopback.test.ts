@@ -1,5 +1,5 @@
-// The main job on one machine, without Kubernetes: the real hub, three real training pods and a real agent over TLS. The
-// merged parameters must equal, bit for bit, what this test computes by itself from the same rows.
+// Runs a full campaign without Kubernetes, with a real hub, three training pods and an agent over TLS. The merged
+// parameters must be bit-identical to a reference computed from the same rows.
 import { join } from 'node:path'
 
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
@@ -43,7 +43,7 @@ async function publish(round: number): Promise<ModelVersion> {
   )
 }
 
-/** One round as the definition says: every node trains alone, then the mean of what each learned, weighted by samples. */
+/** Reference FedAvg round: trains each node separately and averages the deltas, weighted by sample count. */
 async function roundByHand(
   compiled: CompiledModel,
   parameters: Float32Array,
@@ -64,7 +64,7 @@ async function roundByHand(
 }
 
 describe('a campaign on one machine', () => {
-  it('merges exactly what the definition says, round after round, and its model answers on a node', async () => {
+  it('matches reference FedAvg exactly in every round and serves the published model on a node', async () => {
     const pods = NODES.map(async (node) => await campaign.startPod(node))
     const compiled = await campaign.compileByHand()
     let parameters: Float32Array = new Float32Array(compiled.initialParameters.slice().buffer)
@@ -86,7 +86,7 @@ describe('a campaign on one machine', () => {
     expect(await Promise.all(pods)).toEqual(['Completed', 'Completed', 'Completed'])
   })
 
-  it('gives the same bits when the hub and a pod are stopped in the middle of every round', async () => {
+  it('produces bit-identical parameters when the hub and a pod restart during every round', async () => {
     const steady = NODES.slice(1).map(async (node) => await campaign.startPod(node))
     const compiled = await campaign.compileByHand()
     let parameters: Float32Array = new Float32Array(compiled.initialParameters.slice().buffer)
@@ -101,7 +101,7 @@ describe('a campaign on one machine', () => {
   })
 })
 
-/** Starts an agent and asks it once the hub knows that it has loaded this model. */
+/** Starts an agent, waits until the hub reports the model as loaded, and sends one inference request. */
 async function askAgent(digest: string): Promise<unknown> {
   const listening = Promise.withResolvers<number>()
   campaign.running.push(

@@ -1,6 +1,6 @@
-// A campaign with FedBuff on one machine: three pods of which any two make a merge, with the hub and one pod stopped in the middle
-// of every round. Who is first is chance, and so is whether an update is stale (operator/hub/fed-buff.loopback.test.ts makes
-// it so); that every accepted update counted once, with its staleness, is not.
+// Runs FedBuff with three pods and a buffer of two, restarting the hub and one pod during every round. Arrival order
+// and staleness are nondeterministic (hub/campaigns/fed-buff.loopback.test.ts forces stale updates), but every accepted
+// update must count exactly once, discounted by its staleness.
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 
@@ -33,7 +33,7 @@ async function planned(round: number): Promise<void> {
   await campaign.apply(campaign.planOf(round, { round: { ...attempt, ...rest } }))
 }
 
-/** The state once the round is done; one pod and the hub are stopped after its first update, and come back. */
+/** Runs a round, restarting one pod and the hub after the first update, and returns the final state. */
 async function finishDisturbed(round: number): Promise<CampaignState> {
   const killed = new AbortController()
   const first = campaign.startPod(DISTURBED, killed.signal)
@@ -60,11 +60,11 @@ async function committed(round: number): Promise<Committed[]> {
   return (JSON.parse(await readFile(path, 'utf8')) as { updates: Committed[] }).updates
 }
 
-/** The paper's merge of what each node learns from the parameters that it began with. */
+/** Reference implementation of the FedBuff paper's merge. Each node trains from the parameters it started with. */
 class ByHand {
   readonly #trainer: LocalTrainer
   readonly #channel: Channel
-  /** The parameters that each round starts from, from round 1. */
+  /** The starting parameters of each round, indexed by round number. */
   readonly parameters: Float32Array[]
 
   constructor(trainer: LocalTrainer, transfer: TransferConfigurationInput, initial: Float32Array) {
@@ -88,14 +88,14 @@ class ByHand {
   }
 }
 
-describe('a campaign with FedBuff that is disturbed in every round', () => {
+describe('a FedBuff campaign with restarts in every round', () => {
   it.each<{ name: string; transfer: TransferConfigurationInput }>([
     { name: 'in float32', transfer: {} },
     {
-      name: 'in int8 with error feedback, with differences of parameters',
+      name: 'in int8 with error feedback and delta downloads',
       transfer: { upload: { codec: { type: 'Int8' }, errorFeedback: true }, download: { type: 'Delta' } },
     },
-  ])('merges what was accepted, once and discounted, $name', async ({ transfer }) => {
+  ])('merges each accepted update once, discounted by staleness, $name', async ({ transfer }) => {
     campaign = await LocalCampaign.begin({
       training: { loss: { type: 'MeanSquaredError' }, optimizer: { type: 'SGD' }, batchSize: 8 },
       strategy: { type: 'FedBuff', bufferSize: BUFFER, maxStaleness: 3 },

@@ -1,5 +1,5 @@
-// Nodes whose labels are shifted against one another, each with something of its own in the model: what it learns for itself
-// pays on its own held-out rows, never leaves it, and is the same to the bit when hub and pod are stopped in every round.
+// Tests personalization on nodes whose labels have different offsets. Per-node parameters must lower the holdout loss,
+// never leave the node, and stay bit-identical when the hub and a pod restart in every round.
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 
@@ -13,7 +13,7 @@ import type { RoundState } from '#federation/wire/generated/tributary.ts'
 import { LocalCampaign, NODES } from './testing/local-campaign.ts'
 
 const ROUNDS = 3
-/** Where the output layer's bias lies, which holds the shift: the last 2 of 72 parameters. */
+/** Index range of the output bias, which learns the label offset: the last 2 of 72 parameters. */
 const HEAD = { start: 70, end: 72 }
 const LOCAL: Personalization = { type: 'LocalParameters', names: ['2.bias'] }
 const DITTO: Personalization = { type: 'Ditto', lambda: 0.1 }
@@ -25,13 +25,13 @@ interface Variant {
   readonly transfer?: TransferConfigurationInput
 }
 
-/** What a campaign has come to: the state of each round, and what each node keeps, by node and name. */
+/** A campaign's result. `kept` holds each node's stored vectors, keyed by node and vector name. */
 interface Outcome {
   readonly rounds: RoundState[]
   readonly initial: Float32Array
   readonly merged: Float32Array
   readonly kept: Record<string, Record<string, Buffer>>
-  /** The last update of each node, as it was sent. */
+  /** Each node's last update, as uploaded. */
   readonly sent: Record<string, Buffer>
 }
 
@@ -41,7 +41,7 @@ afterEach(async () => {
   campaign = undefined
 })
 
-/** By variant. An undisturbed campaign gives the same bits each time, so the tests share it. */
+/** Cached by variant. A campaign without restarts is deterministic, so tests can share its result. */
 const undisturbed = new Map<string, Promise<Outcome>>()
 
 async function runUndisturbed(variant: Variant): Promise<Outcome> {
@@ -98,8 +98,8 @@ const facts = ({ rounds, kept, sent }: Outcome) => ({
   ...{ kept, sent },
 })
 
-describe('a personalised campaign', () => {
-  it('measures less loss on the nodes than the global model has there', async () => {
+describe('a personalized campaign', () => {
+  it('reaches a lower loss on the nodes than the global model', async () => {
     const losses: Record<string, number> = {}
     for (const [name, personalization] of Object.entries({ none: undefined, local: LOCAL, ditto: DITTO })) {
       const { rounds } = await runUndisturbed(personalization ? { personalization } : {})
@@ -123,14 +123,14 @@ describe('a personalised campaign', () => {
       personalization: LOCAL,
       transfer: { upload: { codec: { type: 'Int4' }, errorFeedback: true } },
     },
-    { name: "Ditto's model", personalization: DITTO },
+    { name: 'the Ditto model', personalization: DITTO },
     {
-      name: "Ditto's model with FedDyn",
+      name: 'the Ditto model with FedDyn',
       personalization: DITTO,
       strategy: { type: 'FedDyn', alpha: 0.5 },
       objective: { type: 'FedDyn', alpha: 0.5 },
     },
-  ])('keeps $name the same to the bit when hub and pod are stopped in every round', async (variant) => {
+  ])('keeps $name bit-identical when the hub and a pod restart in every round', async (variant) => {
     const [calm, disturbed] = [await runUndisturbed(variant), await run(variant, true)]
     expect(facts(disturbed)).toEqual(facts(calm))
     const name = variant.personalization === DITTO ? 'personalModel' : 'localParameters'
@@ -144,7 +144,7 @@ describe('a personalised campaign', () => {
     { name: 'FedAdam', strategy: { type: 'FedAdam' } },
     { name: 'Median', strategy: { type: 'Median' } },
     { name: 'GeometricMedian', strategy: { type: 'GeometricMedian' } },
-  ])('sends nothing of local parameters, and $name leaves them as they were', async (variant) => {
+  ])('never uploads local parameters, and $name leaves their global values unchanged', async (variant) => {
     const { sent, initial, merged } = await runUndisturbed({ personalization: LOCAL, ...variant })
     for (const update of Object.values(sent)) {
       const values = new Float32Array(Uint8Array.from(update).buffer)
@@ -155,7 +155,7 @@ describe('a personalised campaign', () => {
     expect(merged.subarray(0, HEAD.start)).not.toEqual(initial.subarray(0, HEAD.start))
   })
 
-  it('fails at its start when a pattern matches nothing', async () => {
+  it('fails at startup when a pattern matches no parameter', async () => {
     campaign = await LocalCampaign.begin({
       training: { loss: { type: 'MeanSquaredError' }, optimizer: { type: 'SGD' }, batchSize: 8 },
       strategy: { type: 'FedAvg' },

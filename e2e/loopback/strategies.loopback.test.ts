@@ -1,5 +1,5 @@
-// A campaign of each family of strategies on one machine: the hub and a pod are stopped in the middle of every round, and
-// what comes of it, server state and nodes' state included, must be what this test works out by the papers' formulas.
+// Runs a campaign for each family of strategies, restarting the hub and a pod during every round. The results, which
+// depend on server and client state, must match reference implementations of the papers' formulas.
 import { afterEach, describe, expect, it } from 'vitest'
 
 import type { StrategyConfigurationInput } from '#federation/aggregation/configuration.ts'
@@ -11,7 +11,7 @@ import { LOCAL, LocalCampaign, NODES, localRequest } from './testing/local-campa
 
 const ROUNDS = 3
 
-/** What one node did in a round. */
+/** One node's training result for a round. */
 interface Learned {
   readonly node: string
   readonly samples: number
@@ -20,7 +20,7 @@ interface Learned {
   readonly change: Float64Array
 }
 
-/** The arithmetic of a strategy, element by element, with a memory from round to round. */
+/** An element-wise reference implementation of a strategy. It may keep state between rounds. */
 interface Definition {
   constants?(node: string, parameters: Float32Array): Constants
   merge(parameters: Float32Array, learned: readonly Learned[], round: number): Float64Array
@@ -158,7 +158,7 @@ const krum: Definition = {
   merge: (parameters, learned) => {
     const distance = (a: Learned, b: Learned): number =>
       zip(a.change, b.change, (x, y) => (x - y) ** 2).reduce((all, value) => all + value, 0)
-    // n - f - 2 = 1 nearest neighbour.
+    // Krum scores an update by its n - f - 2 nearest neighbors, which is one here.
     const score = (one: Learned): number =>
       Math.min(...learned.filter((other) => other !== one).map((other) => distance(one, other)))
     const chosen = learned.toSorted((a, b) => score(a) - score(b))[0]!
@@ -203,7 +203,7 @@ const encoded: Case[] = [
 }))
 
 const nameOf = ({ strategy, transfer }: Case): string =>
-  [strategy.type, transfer?.upload?.codec?.type].filter((part) => part !== undefined).join(' of ')
+  [strategy.type, transfer?.upload?.codec?.type].filter((part) => part !== undefined).join(' with ')
 
 let campaign: LocalCampaign | undefined
 afterEach(async () => {
@@ -230,9 +230,9 @@ async function learnByHand(
   return learned
 }
 
-describe('a campaign that is disturbed in every round', () => {
+describe('a campaign with restarts in every round', () => {
   it.each([...cases, ...encoded].map((one) => ({ ...one, name: nameOf(one) })))(
-    'merges as $name is defined',
+    'matches the reference implementation of $name',
     async ({ strategy, objective = { type: 'Plain' }, transfer = {}, define }) => {
       campaign = await LocalCampaign.begin({
         training: {

@@ -1,5 +1,5 @@
-// Attempts at a round that end without a zone, or without all of it. One that was short of updates at the hub though its zone had committed:
-// in a further attempt the zone brings the rest, and what comes of it is what comes of the same campaign without zones.
+// Tests round attempts that end with some or all of a zone's updates missing. If the hub misses its quorum after a zone
+// has committed, the zone sends the rest in the next attempt and the result matches a flat campaign.
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 
 import { createHubClient } from '#federation/wire/channel.ts'
@@ -29,7 +29,7 @@ afterEach(async () => {
   await zones.end()
 })
 
-/** Says to the controller, as a pod does, that this node cannot train in the round that it is asked for. */
+/** Connects to the controller as the node's pod and reports a training failure for the assigned round. */
 async function failToTrain(node: string): Promise<void> {
   const client = createHubClient(ParticipationClient, await east.endpointFor(node))
   const call = client.participate()
@@ -51,7 +51,7 @@ async function failToTrain(node: string): Promise<void> {
 
 async function attempt(number: number): Promise<void> {
   const planned = zones.campaign.planOf(1)
-  // Pods whose controller was away may be too late to evaluate.
+  // Use a short evaluation deadline, because pods may reconnect to a restarted controller too late to evaluate.
   const round = { ...planned.round!, attempt: number }
   await zones.campaign.apply({ ...planned, round, evaluationDeadlineSeconds: 5 })
 }
@@ -62,14 +62,14 @@ const received = async (): Promise<unknown> => {
 }
 const phase = async (): Promise<unknown> => (await zones.campaign.state()).current?.phase
 
-describe('a further attempt at a round', () => {
-  it('has those train whose zone had committed without them, and counts everybody once', async () => {
+describe('a second attempt at a round', () => {
+  it('trains the nodes that their zone committed without, and counts each update once', async () => {
     await attempt(1)
     await zones.startPods(A, C)
     await expect.poll(received).toEqual({ east: 1, hub: 1 })
     await failToTrain(B)
     await expect.poll(phase).toBe(RoundState_Phase.SHORT)
-    // Whether the sum of the zone reaches the hub before the word that B fails does, which ends the attempt, is up to chance.
+    // The zone's sum races with B's failure report, which ends the attempt, so check the commit at the controller.
     await expect.poll(async () => await east.hasCommitted(1)).toBe(true)
     await zones.startPods(B)
     await east.kill()
@@ -80,7 +80,7 @@ describe('a further attempt at a round', () => {
   })
 })
 
-it('a round does not wait for a zone that fell short of its quorum', async () => {
+it('closes a round without waiting for a zone that missed its quorum', async () => {
   const { campaign } = zones
   const planned = campaign.planOf(1)
   const tiers = [{ ...east.node, minimumUpdates: 2 }]
@@ -90,7 +90,7 @@ it('a round does not wait for a zone that fell short of its quorum', async () =>
   await failToTrain(B)
   await expect.poll(phase).toBe(RoundState_Phase.EVALUATING)
   expect(await received()).toMatchObject({ hub: 1 })
-  // The zone has accepted an update that will never count: its manifest drops what is late.
+  // The update that the zone accepted never counts, because this campaign drops late updates.
   const dropped = async (): Promise<unknown> => (await campaign.state()).current?.late?.dropped
   await expect.poll(dropped).toBe(1)
 })

@@ -1,5 +1,5 @@
-// An edge controller on a disk that is really full. Its pods are told to come later, the hub is
-// told why, nothing that was accepted is lost, and the round ends with the model of the same campaign without zones.
+// Runs an edge controller on a real full disk. It must ask pods to retry, report the problem to the hub and lose no
+// accepted update. The final model must match a campaign without zones.
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 
@@ -45,7 +45,7 @@ async function tier(): Promise<TierState | undefined> {
 const received = async (): Promise<number | undefined> => (await tier())?.received
 const problem = async (): Promise<string | undefined> => (await tier())?.problemReason
 
-/** What the controller answers to the first byte of an update of this node. */
+/** Starts an upload for the node and returns the controller's response. */
 async function answerTo(node: string): Promise<{ status: number; retryAfter: unknown; title: string }> {
   const record = await readFile(join(east.folder, 'campaigns', CAMPAIGN, 'rounds', '1', 'plan.json'), 'utf8')
   const { base } = JSON.parse(record) as { base: { digest: string; size: number } }
@@ -77,13 +77,13 @@ async function expectFlatModel(): Promise<void> {
 }
 
 describe('an edge controller whose disk is full', () => {
-  it('takes no update, says so above and below, keeps what it has, and goes on when there is room', async () => {
+  it('rejects uploads, reports DiskFull to pods and the hub, and resumes when space is freed', async () => {
     await east.start()
     await zones.startPods(A, C)
     await begin(2)
     await expect.poll(received).toBe(1)
     await disk.leave(4 * MIB)
-    // Before there is a pod that sends, too: of two requests for one update the newer one cuts the other.
+    // Probe before starting B's pod, because a newer request for the same update aborts the older one.
     expect(await answerTo(B)).toEqual({ status: 507, retryAfter: '5', title: 'DiskFull' })
     await zones.startPods(B)
     await expect.poll(problem).toBe('DiskFull')
@@ -98,7 +98,7 @@ describe('an edge controller whose disk is full', () => {
     expect(await tier()).toMatchObject({ received: 2, delivered: true, problemReason: '' })
   })
 
-  it('to the last byte keeps what it has, over a kill, and sends it when there is room', async () => {
+  it('keeps accepted updates across a crash with zero bytes free, and sends them when space is freed', async () => {
     await east.startProgram()
     await zones.startPods(A, C)
     await begin(2)
@@ -107,7 +107,7 @@ describe('an edge controller whose disk is full', () => {
     expect(await disk.freeBytes()).toBe(0)
     await east.kill()
     await east.startProgram()
-    // Another quorum is a plan that cannot be written.
+    // Changing the quorum produces a new plan, which the controller cannot persist.
     await begin(1)
     await expect.poll(problem).toBe('DiskFull')
     expect(await tier()).toMatchObject({ connected: true, received: 1 })
@@ -117,7 +117,7 @@ describe('an edge controller whose disk is full', () => {
     expect(await tier()).toMatchObject({ received: 2, delivered: true, problemReason: '' })
   })
 
-  it('follows the plans that came meanwhile, the first one, too', async () => {
+  it('applies plans received while the disk was full, including its first plan', async () => {
     await east.start()
     await disk.leave(0)
     await zones.startPods(A, B, C)

@@ -1,6 +1,6 @@
-// Training pods that know nothing but the hub's address, real edge controllers as programs of their own, and the hub, over TLS: the hub
-// sends the pods to their controllers, a controller dies with what it has accepted, and the round ends with the very updates
-// that were trained for it, each counted once. The pods' clocks run fast while a parent is silent.
+// Pods start with only the hub's address and are redirected to edge controllers, which run as separate processes. When
+// a controller crashes with accepted updates, the round must finish with those same updates, each counted once. The
+// pods' clocks are sped up while they wait for an unresponsive controller.
 import { stat } from 'node:fs/promises'
 import { join } from 'node:path'
 
@@ -38,7 +38,7 @@ async function received(tier: string): Promise<number | undefined> {
   return (await zones.campaign.state()).tiers.find(({ name }) => name === tier)?.received
 }
 
-/** Changes when the node writes the update of the first round anew. */
+/** Returns the inode of the node's round 1 update, which changes if the node retrains. */
 async function fileOfUpdate(node: string): Promise<number> {
   return (await stat(join(zones.campaign.workFolder(node), 'outbox', '1.update'))).ino
 }
@@ -49,14 +49,14 @@ async function expectFlatModel(): Promise<void> {
 }
 
 describe('training pods of a zone', () => {
-  it('are sent to their edge controllers by the hub, and the round ends through these', async () => {
+  it('are redirected by the hub to their edge controllers and finish the round through them', async () => {
     await plan([east.node, west.node])
     await zones.startPods(A, B, C)
     await expectFlatModel()
     expect([await received('east'), await received('west')]).toEqual([2, 1])
   })
 
-  it('give the hub what a lost controller had accepted, and train nothing twice', async () => {
+  it('resend updates to the hub without retraining after their controller is lost', async () => {
     await plan([east.node, west.node])
     await zones.startPods(A, C)
     await expect.poll(async () => await received('east')).toBe(1)
@@ -69,7 +69,7 @@ describe('training pods of a zone', () => {
     expect(await fileOfUpdate(A)).toBe(trained)
   })
 
-  it('give the next controller what the lost one had accepted', async () => {
+  it('resend updates to the replacement controller after their controller is lost', async () => {
     await plan([east.node, west.node])
     await zones.startPods(A, C)
     await expect.poll(async () => await received('east')).toBe(1)

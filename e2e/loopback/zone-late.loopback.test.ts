@@ -1,5 +1,5 @@
-// A node that is slower than its zone's deadline: where late updates are carried over its edge controller takes the update all the same
-// and hands it on, and the hub finds a place for it, once, also when the controller is killed in between.
+// Tests updates that miss their zone's deadline. With carry-over enabled, the edge controller still accepts and
+// forwards the update, and the hub counts it exactly once, even if the controller is killed in between.
 import { mkdtemp, readFile, readdir, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -17,14 +17,14 @@ import { CAMPAIGN, type CampaignSettings, NODES } from './testing/local-campaign
 import { type Zone, Zones } from './testing/zones.ts'
 
 const [FAST, SLOW, OTHER] = NODES
-/** Of a round at the hub. Nobody waits for it. */
+/** The hub's round deadline. Tests advance the clock instead of waiting for it. */
 const DEADLINE_SECONDS = 600
 
 let folder: string
 let zones: Zones
 let east: Zone
 let west: Zone
-/** What the hub's clock is ahead of the real one. */
+/** Offset of the hub's clock from real time. */
 let aheadMs: number
 
 beforeEach(async () => {
@@ -44,7 +44,7 @@ async function plan(
   const { campaign } = zones
   const planned = campaign.planOf(number, { tiers: [east.node, west.node] })
   const round = { ...planned.round!, minimumUpdates: 2, deadlineSeconds: DEADLINE_SECONDS, ...changes }
-  // Nobody evaluates for the slow node either.
+  // The evaluation deadline is short because the slow node has no pod to evaluate.
   await campaign.apply({ ...planned, round, evaluationDeadlineSeconds })
 }
 
@@ -52,12 +52,12 @@ async function begin(changes: Partial<CampaignSettings> = {}): Promise<void> {
   zones = await Zones.begin({ ...SETTINGS, ...changes }, { clock: { now: () => Date.now() + aheadMs } })
 }
 
-/** The first round ends with so many updates, as its time is over at the hub. */
+/** Waits for `received` updates, then closes round 1 by advancing the hub's clock past the deadline. */
 async function closeFirst(received: number, changes: Partial<RoundPlan> = {}): Promise<void> {
   const arrived = async (): Promise<unknown> => (await zones.campaign.state()).current?.received
   await expect.poll(arrived).toBe(received)
   aheadMs = 1000 * DEADLINE_SECONDS
-  // A changed plan makes the hub look at its clock.
+  // A changed plan makes the hub check its deadlines.
   await plan(1, changes, 6)
   expect(await ended(1)).toMatchObject({ received })
 }
@@ -69,7 +69,7 @@ async function ended(number: number): Promise<RoundState> {
   return (await find())!
 }
 
-/** What a node trained from the first round, to its controller. */
+/** Uploads a synthetic round 1 update to the controller on behalf of the node. */
 async function bring(node: string = SLOW): Promise<UploadOutcome> {
   const record = join(zones.campaign.hub.directory, 'campaigns', CAMPAIGN, 'rounds', '1', 'plan.json')
   const { base } = AttemptRecord.parse(JSON.parse(await readFile(record, 'utf8')))
@@ -96,16 +96,16 @@ async function bring(node: string = SLOW): Promise<UploadOutcome> {
   }
 }
 
-/** Files of updates and of sums that the controller has. */
+/** Lists the update and sum files on the controller's disk. */
 async function bytesKept(): Promise<string[]> {
   const names = await readdir(join(east.folder, 'campaigns', CAMPAIGN, 'rounds'), { recursive: true })
   return names.filter((name) => /\.update$|[0-9a-f]{64}$/.test(name))
 }
 
-describe('an update that comes when its zone’s part of the round is over', () => {
-  it('counts in the next round where late updates are carried over, once, whoever was killed', async () => {
+describe('an update that arrives after its zone has closed the round', () => {
+  it('counts once in the next round with carry-over enabled, even if the controller is killed', async () => {
     await begin({ lateUpdates: LateUpdates.CARRY })
-    // Long enough for the other two, whatever else the machine does; nobody speaks for the slow node.
+    // The deadline is long enough for the other two nodes on a busy machine. The slow node has no pod.
     east = zones.zone('east', [FAST, SLOW], { minimumUpdates: 1, deadlineSeconds: 30 })
     west = zones.zone('west', [OTHER])
     await plan(1)
@@ -117,14 +117,14 @@ describe('an update that comes when its zone’s part of the round is over', () 
     await east.startProgram()
     await plan(2)
     expect(await ended(2)).toMatchObject({ received: 3, late: { counted: 1, dropped: 0 } })
-    // Long before the hub has settled the rounds, or updates that are carried over would fill the disk.
+    // The files must be deleted well before the hub settles the rounds, or carried updates would fill the disk.
     await expect.poll(bytesKept).toEqual([])
     expect(await bring()).toEqual({ kind: 'accepted' })
     await plan(3, { participants: [FAST, OTHER] })
     expect(await ended(3)).toMatchObject({ received: 2, late: { counted: 0, dropped: 0 } })
   })
 
-  it('is told of at the hub where it is dropped, as are other bytes than those that were accepted', async () => {
+  it('is reported to the hub when dropped, and so is a conflicting second upload', async () => {
     await begin()
     east = zones.zone('east', [FAST, SLOW], { minimumUpdates: 1, deadlineSeconds: 30 })
     west = zones.zone('west', [OTHER])
@@ -147,8 +147,8 @@ describe('an update that comes when its zone’s part of the round is over', () 
   })
 })
 
-describe('an update that a controller was lost with when the round was closed', () => {
-  it('is brought to the hub by its node, and counts once, beside what the node trains for the next controller', async () => {
+describe('an update held by a lost controller when the round closes', () => {
+  it("is resent to the hub and counts once, in addition to the node's update for the next controller", async () => {
     await begin({ lateUpdates: LateUpdates.CARRY })
     east = zones.zone('east', [FAST, SLOW], { minimumUpdates: 2, deadlineSeconds: DEADLINE_SECONDS })
     west = zones.zone('west', [OTHER])
@@ -157,7 +157,7 @@ describe('an update that a controller was lost with when the round was closed', 
     await zones.startPods(FAST, OTHER)
     const accepted = async (): Promise<unknown> => (await zones.campaign.state()).tiers[0]?.received
     await expect.poll(accepted).toBe(1)
-    // Had the node left before the second round is open, its update would stand for it there.
+    // Stop the pods' clock: if the node failed over before round 2 opens, the old update would be its round 2 update.
     zones.campaign.clock.stop()
     await east.kill()
     await closeFirst(1, { minimumUpdates: 1 })

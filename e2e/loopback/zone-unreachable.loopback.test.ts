@@ -1,5 +1,5 @@
-// An edge controller that the hub hears and whose own zone gets no answer from it: its clock is a year ahead, and it refuses every
-// token. Training pods, the controller and the hub are the real ones, over TLS; the pods' clocks run fast while a parent is silent.
+// Tests an edge controller that is connected to the hub but unusable for its zone: its clock is a year ahead, so it
+// rejects every token. The pods' clocks are sped up while they wait for the controller.
 import { afterEach, beforeEach, expect, it } from 'vitest'
 
 import { RoundState_Phase } from '#federation/wire/generated/tributary.ts'
@@ -37,7 +37,7 @@ async function beginRound(quorum: Quorum = { zone: 2, round: NODES.length }): Pr
   const planned = campaign.planOf(1)
   await campaign.apply({ ...planned, round: undefined })
   await east.start()
-  // Pods whose controller may have been away itself are sent there again.
+  // Skip the initial grace period, during which the hub sends pods back to a controller that just connected.
   aheadMs = 30_000
   await campaign.apply({ ...planned, round: { ...planned.round!, minimumUpdates: quorum.round } })
 }
@@ -49,17 +49,17 @@ async function expectFlatModel(): Promise<void> {
   expectClose(await zones.model(), await flatModel())
 }
 
-it('does not hold up its nodes: the hub gives them their work, and tells of it', async () => {
+it('assigns work directly from the hub and reports the controller as unreachable', async () => {
   await beginRound()
   east.clockAheadMs = YEAR_MS
   zones.campaign.clock.hurry()
   await zones.startPods(A, B, C)
   await expectFlatModel()
   expect(await tier()).toMatchObject({ connected: true, problemReason: 'Unreachable' })
-  expect((await tier())?.problemMessage).toMatch(new RegExp(`belong to the hub: ${A}, ${B}$`))
+  expect((await tier())?.problemMessage).toMatch(new RegExp(`fell back to the hub: ${A}, ${B}$`))
 })
 
-it('counts nobody twice, though it has accepted the update of a node that brings it to the hub', async () => {
+it('counts an update once when the controller accepted it and the node resends it to the hub', async () => {
   await beginRound()
   const { campaign } = zones
   const pod = new AbortController()
@@ -73,7 +73,7 @@ it('counts nobody twice, though it has accepted the update of a node that brings
   await expectFlatModel()
 })
 
-it('does not wait for a node that tells the hub that it cannot train', async () => {
+it('does not wait for a node that reports a training failure directly to the hub', async () => {
   await beginRound({ zone: 1, round: 2 })
   const left = { tier: 'east', epoch: 1 }
   const silent = new TestParticipant(zones.campaign.clients.participation, podToken(A), CAMPAIGN, { left })

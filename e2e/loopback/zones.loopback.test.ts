@@ -1,5 +1,5 @@
-// A campaign in zones on one machine: the real hub, real edge controllers, and real training pods below them, over TLS. What comes of
-// it must be what comes of the same campaign without zones.
+// Runs a zoned campaign on one machine with a real hub, edge controllers and training pods over TLS. The result must
+// match the same campaign without zones.
 import { readdir } from 'node:fs/promises'
 
 import { afterEach, describe, expect, it } from 'vitest'
@@ -23,7 +23,7 @@ interface Tiered {
   readonly west: Zone
 }
 
-/** Two zones, connected, with a plan that names them. */
+/** Starts a campaign with two zones and waits until both controllers are connected. */
 async function tiered(
   start: (zone: Zone) => Promise<unknown> = async (zone) => await zone.start(),
   settings = SETTINGS,
@@ -45,7 +45,7 @@ async function startPods(all: Tiered): Promise<void> {
 }
 
 interface StartedPod {
-  /** The reason that it was given, or that it has. */
+  /** Resolves with the pod's exit reason, or with its error as a string. */
   readonly ended: Promise<string>
 }
 
@@ -65,9 +65,9 @@ async function receivedBy({ zones }: Tiered, tier: string): Promise<number | und
   return tiers.find(({ name }) => name === tier)?.received
 }
 
-// Each case runs a campaign twice, or programs that are killed and started again.
+// Each test either runs a campaign twice or kills and restarts processes.
 describe('a campaign in zones', () => {
-  it('ends with the model of the same campaign without zones, and each blob goes to a zone once', async () => {
+  it('produces the same model as a flat campaign and sends each blob to a zone once', async () => {
     const wanted = await flatModel(3)
     const all = await tiered()
     await startPods(all)
@@ -81,7 +81,7 @@ describe('a campaign in zones', () => {
     })
   })
 
-  it('learns by adapters what it learns without zones, with a codec and a model of each node, and fetches the base once', async () => {
+  it('matches a flat campaign with LoRA, Float16 uploads and Ditto, and downloads the base model once', async () => {
     const settings = {
       training: { ...SETTINGS.training, adapters: { type: 'LoRA', rank: 1 } },
       strategy: { type: 'FedAvgM' },
@@ -102,10 +102,10 @@ describe('a campaign in zones', () => {
     expect(sent).toBe((await all.east.cachedBytes()) + (await all.west.cachedBytes()))
   })
 
-  it('leaves nothing on its nodes when it is deleted in the middle of a round', async () => {
+  it('leaves no state on its nodes when it is deleted mid-round', async () => {
     const all = await tiered(async (zone) => await zone.startProgram())
     const { campaign } = all.zones
-    // The zone's quorum is two: its update waits at the controller.
+    // The zone's quorum is two, so A's update stays at the controller.
     const pods = [await startPod(all, A, all.east), await startPod(all, C, all.west)]
     await campaign.apply(campaign.planOf(1))
     await expect.poll(async () => await receivedBy(all, 'east')).toBe(1)
@@ -117,7 +117,7 @@ describe('a campaign in zones', () => {
     }
   })
 
-  it('goes on when a controller is killed in the middle of a round and comes back on its folder', async () => {
+  it('continues when a controller is killed mid-round and restarts from its state directory', async () => {
     const wanted = await flatModel(1)
     const all = await tiered(async (zone) => await zone.startProgram())
     const { zones, east, west } = all
@@ -137,7 +137,7 @@ describe('a campaign in zones', () => {
     expect(await campaign.state()).toMatchObject({ history: [{ received: 3 }] })
   })
 
-  it('counts once what a controller has sent whose pods go to the hub, and takes the rest from there', async () => {
+  it("counts each update once when a lost controller's pods fall back to the hub", async () => {
     const wanted = await flatModel(1)
     const all = await tiered(async (zone) => await zone.startProgram())
     const { zones, east, west } = all
@@ -150,7 +150,7 @@ describe('a campaign in zones', () => {
     await expect.poll(async () => (await campaign.state()).current?.received).toBe(1)
     await east.kill()
     pods.abort(new Error('the pod is stopped'))
-    // As the manifest may say: nobody takes its place, and its nodes belong to the hub.
+    // Remove the zone from the plan: the controller is not replaced, so its nodes fall back to the hub.
     await campaign.apply(campaign.planOf(1, { tiers: [west.node] }))
     for (const node of [A, B]) {
       const token = await zones.podToken(node)
@@ -162,14 +162,14 @@ describe('a campaign in zones', () => {
     expectClose(await campaign.parameters(state.history[0]?.parametersDigest ?? ''), wanted)
   })
 
-  it('has a controller stop for good that another one has replaced', async () => {
+  it('stops a controller permanently once it has been replaced', async () => {
     const { zones, east, west } = await tiered()
     const later = { ...east.node, epoch: 2, pod: 'pod-of-east-2' }
     await zones.campaign.apply(zones.campaign.planOf(1, { round: undefined, tiers: [later, west.node] }))
-    expect(await east.ended).toContain('another controller has taken over')
+    expect(await east.ended).toContain('another edge controller has replaced')
   })
 
-  it('has a controller tell its pods of the end, and stop for good when it is of no more use', async () => {
+  it('keeps a controller running to notify its pods of completion, then stops it', async () => {
     const { zones, east } = await tiered()
     const { campaign } = zones
     const over = { round: undefined, finished: true, finishedReason: 'RoundsDone' }

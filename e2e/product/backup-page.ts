@@ -1,4 +1,4 @@
-// Runs the command blocks of docs/backup.md exactly as the page has them, so that the page cannot drift from what works.
+// Runs the command blocks of docs/backup.md verbatim, so that the page cannot drift from what works.
 import { mkdtemp, readFile, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
@@ -8,7 +8,7 @@ import { run } from '#e2e/cluster/run.ts'
 import { busyboxArchive, busyboxReference } from '#e2e/images/busybox.ts'
 import { cloudNode } from './install.ts'
 
-/** The headings that have commands. */
+/** The headings of the sections that contain commands. */
 export const SECTIONS = [
   'Prepare the shell',
   'Back up',
@@ -32,7 +32,7 @@ export async function readCommands(): Promise<Map<string, string>> {
   return new Map(sections.filter(([, commands]) => commands !== ''))
 }
 
-/** Runs one section in `directory`, which holds the backup. Any command that fails fails the section. */
+/** Runs one section in the backup directory. Throws if any command fails. */
 export async function runSection(
   cluster: Cluster,
   directory: string,
@@ -41,7 +41,7 @@ export async function runSection(
 ): Promise<void> {
   const commands = await readCommands()
   const script = ['PATH=$TOOLS:$PATH', commands.get('Prepare the shell'), commands.get(section)].join('\n')
-  // The script goes through standard input, so that an error names the section instead of quoting the script.
+  // Pass the script on stdin, so that an error names the section instead of quoting the script.
   await run('bash', ['--norc', '-eu', '-c', 'eval "$(cat)"', section], {
     input: script,
     cwd: directory,
@@ -55,7 +55,7 @@ export async function runSection(
   })
 }
 
-/** Test clusters have no registry to pull the page's BusyBox from. */
+/** Preloads the BusyBox image that the page uses, because test clusters have no registry. */
 export async function loadBusybox(cluster: Cluster): Promise<void> {
   await cluster.loadImage(await busyboxArchive(), [cloudNode(cluster)])
 }

@@ -1,5 +1,5 @@
-// A campaign of the digits example in a namespace of its own: model, profile and round from the example's manifests,
-// so that several can run beside or after each other and start from the same version 1.
+// Deploys the digits example into its own namespace, so that campaigns are independent of each other and all start from
+// the same version 1.
 import type { Cluster } from '#e2e/cluster/cluster.ts'
 import { applyManifests, applyModelFile } from './example.ts'
 import type { Manifest } from './example.ts'
@@ -17,14 +17,14 @@ export async function startCampaign(
   await startRound(cluster, namespace, spec)
 }
 
-/** The namespace with its model, which agents begin to serve, and the profile of its nodes. */
+/** Creates the namespace, the DeviceProfile and the EdgeModel, which agents then start to serve. */
 export async function placeModel(cluster: Cluster, namespace: string): Promise<void> {
   await cluster.kubectl(['apply', '--filename=-'], { input: JSON.stringify(namespaceManifest(namespace)) })
   await applyModelFile(cluster, EXAMPLE, namespace)
   await applyManifests(cluster, EXAMPLE, namespace, { files: ['device-profile', 'edge-model'] })
 }
 
-/** @param spec as of startCampaign */
+/** @param spec see startCampaign */
 export async function startRound(
   cluster: Cluster,
   namespace: string,
@@ -39,7 +39,7 @@ export function withSpec(round: Manifest, spec: Record<string, unknown>): Manife
   return { ...round, spec: { ...round.spec, ...spec, training } }
 }
 
-/** Deletes the namespace and all that is in it, and waits until it is gone. */
+/** Deletes the namespace with its contents and waits until it is gone. */
 export async function deleteNamespace(cluster: Cluster, namespace: string): Promise<void> {
   await cluster.kubectl(['delete', 'namespace', namespace, '--ignore-not-found', '--timeout=180s'], {
     timeoutMs: 200_000,

@@ -1,4 +1,4 @@
-// Watching a campaign and its model as a user does: through the API server, by status and conditions.
+// Observes a campaign and its model as a user would, through status and conditions on the API server.
 import type { EdgeModelStatus } from '#crds/edge-model.ts'
 import type { FederatedRoundSpec, FederatedRoundStatus } from '#crds/federated-round.ts'
 import type { Cluster } from '#e2e/cluster/cluster.ts'
@@ -29,7 +29,7 @@ export function modelOf(cluster: Cluster, ref: Ref): Promise<ModelObject | undef
   return getObject<ModelObject>(cluster, 'edgemodels.tributary.dev', ref)
 }
 
-/** Waits until the round's status satisfies `when`; fails at once when the campaign fails and nobody waits for that. */
+/** Waits until the status satisfies `when`. Fails immediately if the campaign fails and `when` does not match. */
 export async function waitForRound(
   cluster: Cluster,
   ref: Ref,
@@ -46,7 +46,7 @@ export async function waitForRound(
     async () => {
       const round = await roundOf(cluster, ref)
       const status = round?.status
-      if (!status) throw new Error('it has no status yet')
+      if (!status) throw new Error('no status yet')
       wait.onLook?.(status)
       if (wait.when(status)) return round
       if (status.phase === 'Failed') {
@@ -74,7 +74,7 @@ export function waitForCompletion(
   })
 }
 
-/** Waits until every serving node's agent has loaded the given version (or the latest). */
+/** Waits until the agents on all serving nodes have loaded `version`, or the latest version if it is unset. */
 export async function waitForRollout(
   cluster: Cluster,
   ref: Ref,

@@ -1,4 +1,4 @@
-// Nodes that hear the roads of a simulated city, learn from them, and tell signals what the model says.
+// Device scenario: nodes collect simulated road sensor readings, train on them and drive traffic signals.
 import { readFile } from 'node:fs/promises'
 import path from 'node:path'
 import { connectAsync, type MqttClient } from 'mqtt'
@@ -14,7 +14,7 @@ import { applyModelFile, exampleFolder, manifestOf, type Manifest } from './exam
 import { edgeNodes, getObject, namespaceManifest } from './install.ts'
 
 const MINUTE_MS = 60_000
-/** At which windows begin. */
+/** Windows start at multiples of this interval. */
 const WINDOW_MS = 20 * MINUTE_MS
 const DAY = 1
 const ROADS = 80
@@ -29,7 +29,7 @@ const FREE = { ...around(1, 0.1), entered: 0.5, left: 0.5 }
 export interface DeviceStory {
   readonly profile: DeviceProfileStatus | undefined
   readonly round: RoundObject
-  /** What the signal of one road was told when the model saw that it was jammed, and then that it was free. */
+  /** The commands that one road's signal received for a jammed road and then for a free road. */
   readonly signals: readonly string[]
 }
 
@@ -83,23 +83,23 @@ function withSignals(profile: Manifest, address: string): Manifest {
   return { ...profile, spec: { ...profile.spec, actuators: [signals] } }
 }
 
-/** What a road's signal is told when the road is jammed, and when it is free again. */
+/** Publishes readings for a jammed road and then a free one, and returns the commands sent to its signal. */
 async function signalsOf(cluster: Cluster, client: MqttClient, ref: Ref): Promise<string[]> {
   const [node = ''] = edgeNodes(cluster)
   const daemonSets = ['rollout', 'status', 'daemonset', `--namespace=${ref.namespace}`, '--timeout=120s']
   await cluster.kubectl(daemonSets, { timeoutMs: 130_000 })
   const told: string[] = []
   client.on('message', (_topic, payload) => {
-    // A state is repeated.
+    // The actuator resends its state, so ignore consecutive duplicates.
     if (payload.toString() !== told.at(-1)) told.push(payload.toString())
   })
   await client.subscribeAsync(`signals/${node}/ring-road/plan`, { qos: 1 })
   let timeMs = Math.floor(Date.now() / MINUTE_MS) * MINUTE_MS - 12 * 3_600_000
   for (const road of [JAMMED, FREE]) {
     const before = told.length
-    // One minute after the other, as a collector that has just started may not listen yet.
+    // Keep publishing one reading per simulated minute, because a new collector may not have subscribed yet.
     await waitFor(
-      { what: `a message after ${String(told)}`, timeoutMs: MINUTE_MS, intervalMs: 100 },
+      { what: `a new signal command after [${String(told)}]`, timeoutMs: MINUTE_MS, intervalMs: 100 },
       async () => {
         if (told.length > before) return true
         timeMs += MINUTE_MS
@@ -112,7 +112,7 @@ async function signalsOf(cluster: Cluster, client: MqttClient, ref: Ref): Promis
   return told
 }
 
-/** Each node has the roads of one district. */
+/** Publishes one day of readings. Each node receives the roads of one district. */
 async function tellDay(cluster: Cluster, client: MqttClient, beginMs: number): Promise<void> {
   const nodes = edgeNodes(cluster)
   const nodeOf = (district: string): string => nodes[DISTRICTS.findIndex((name) => name === district)] ?? ''

@@ -1,5 +1,5 @@
-// Kills parts of the product the hard way: SIGKILL to the process of one container, found by its pod. Kubernetes then
-// restarts it as it would after a crash.
+// Crashes a component by sending SIGKILL to the processes of one of its containers. Kubernetes then restarts the
+// container.
 import type { Cluster } from '#e2e/cluster/cluster.ts'
 import { listObjects, NAMESPACE } from './install.ts'
 
@@ -7,7 +7,7 @@ export type Part = 'operator' | 'hub' | 'agent' | 'agent-fetcher' | 'training po
 
 export const PARTS: Part[] = ['operator', 'hub', 'agent', 'agent-fetcher', 'training pod']
 
-/** A container's processes are those whose control group bears its name. */
+/** Kills every process whose cgroup path contains the container id in $1. */
 const KILL_ALL_OF =
   'for p in /proc/[0-9]*; do if grep -qs "$1" "$p/cgroup"; then kill -9 "${p#/proc/}"; fi; done; true'
 
@@ -17,7 +17,7 @@ interface Pod {
   status?: { containerStatuses?: { containerID?: string; restartCount: number }[] }
 }
 
-/** Kills one running container of the part; `pick` in [0, 1) says which. Returns what was killed, if anything ran. */
+/** Kills one running container of the component, selected by `pick` in [0, 1). Returns its name, if there was one. */
 export async function kill(
   cluster: Cluster,
   part: Part,
@@ -26,7 +26,7 @@ export async function kill(
 ): Promise<string | undefined> {
   const running = (await podsOf(cluster, part, campaignNamespace)).filter((pod) => {
     const [container] = pod.status?.containerStatuses ?? []
-    // A training that has ended its process twice is set aside, whoever ended it.
+    // Kill a training pod at most once: a job is quarantined after two crashes, whatever their cause.
     return container?.containerID && (part !== 'training pod' || container.restartCount === 0)
   })
   const pod = running[Math.floor(pick * running.length)]

@@ -1,5 +1,5 @@
-// The same short campaign twice, once in peace and once under fire: the published models must be the same bits.
-// Every update is awaited (quorum = all nodes), so both runs merge the same set.
+// Runs the same short campaign with and without random kills. The published models must be bit-identical. The quorum is
+// all nodes, so both runs merge the same updates.
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Cluster } from '#e2e/cluster/cluster.ts'
 import { Random } from '#training/runtime/random.ts'
@@ -11,7 +11,7 @@ import { edgeNodes, listObjects } from './install.ts'
 const MINUTE = 60_000
 
 export interface Outcome {
-  /** Digest of the published model: equal digests are equal bits. */
+  /** Digest of the published model. */
   digest: string
   killed: string[]
 }
@@ -21,7 +21,7 @@ export async function undisturbed(cluster: Cluster, namespace: string): Promise<
   return finish(cluster, namespace, [])
 }
 
-/** @param storm seed of what is killed and when; how many kills. */
+/** @param chaos the number of kills, and the seed that selects their targets and timing */
 export async function disturbed(
   cluster: Cluster,
   namespace: string,
@@ -42,7 +42,7 @@ export async function disturbed(
 
 const KILL_STREAM = 4711
 
-/** The FederatedRound's fields of a campaign that gives the same bits each time. */
+/** Returns FederatedRound fields that make a campaign deterministic by waiting for every update. */
 export function everyUpdateCounts(cluster: Cluster): Record<string, unknown> {
   const all = edgeNodes(cluster).length
   return { rounds: 4, completion: { minUpdates: all, deadlineSeconds: 240, maxAttempts: 10 } }
@@ -73,7 +73,7 @@ async function finish(cluster: Cluster, namespace: string, killed: string[]): Pr
   return { digest, killed }
 }
 
-/** In [0, 1), in steps of a thousandth. */
+/** Returns a number in [0, 1), in steps of 0.001. */
 function uniform(random: Random): number {
   return random.below(1000) / 1000
 }

@@ -1,5 +1,5 @@
-// Brings an example onto a cluster as its README says: data onto each node, the model as a ConfigMap, the manifests.
-// Data lie on their node only; placing them is not the product's job but its user's.
+// Deploys an example as its README describes: data on each node, the model as a ConfigMap, then the manifests. Copying
+// data to the nodes is the user's job, not the product's.
 import { mkdtemp, readFile, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
@@ -23,7 +23,7 @@ export function exampleFolder(name: ExampleName): string {
   return path.join(checkoutFolder, 'examples', name)
 }
 
-/** Puts each node's own file onto that node. Returns the common test set, which no node has. */
+/** Copies each node's data file to that node. Returns the shared test set, which is on no node. */
 export async function placeData(
   cluster: Cluster,
   name: ExampleName,
@@ -49,7 +49,7 @@ async function readSamples(file: string): Promise<LabelledSample[]> {
   })
 }
 
-/** The namespace and the model's ConfigMap. */
+/** Creates or updates the model's ConfigMap. */
 export async function applyModelFile(cluster: Cluster, name: ExampleName, namespace: string): Promise<void> {
   const file = await readFile(path.join(exampleFolder(name), 'model.onnx'))
   const configMap = {
@@ -58,7 +58,7 @@ export async function applyModelFile(cluster: Cluster, name: ExampleName, namesp
     metadata: { name: `${name}-model`, namespace },
     binaryData: { 'model.onnx': file.toString('base64') },
   }
-  // Server-side: a client-side apply would copy the file into an annotation, which is limited.
+  // Use server-side apply: a client-side apply would copy the file into a size-limited annotation.
   await cluster.kubectl(['apply', '--server-side', '--filename=-'], { input: JSON.stringify(configMap) })
 }
 
@@ -69,14 +69,14 @@ export interface Manifest {
   spec: Record<string, unknown>
 }
 
-/** A manifest of the example as it is in the repository. */
+/** Reads one of the example's manifests from the repository. */
 export async function manifestOf(name: ExampleName, file: string): Promise<Manifest> {
   return parse(
     await readFile(path.join(exampleFolder(name), 'manifests', `${file}.yaml`), 'utf8'),
   ) as Manifest
 }
 
-/** Applies the example's manifests, all three unless told which; `change` edits the FederatedRound first. */
+/** Applies the example's manifests, all three by default. `change` edits the FederatedRound first. */
 export async function applyManifests(
   cluster: Cluster,
   name: ExampleName,

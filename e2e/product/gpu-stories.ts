@@ -1,4 +1,4 @@
-// The same campaign on the nodes' CPUs and on SwiftShader, which a RuntimeClass brings into pods of the usual image.
+// GPU scenario: runs one campaign on CPUs and on SwiftShader, which a RuntimeClass adds to the standard image.
 import path from 'node:path'
 import type { FederatedRoundStatus } from '#crds/federated-round.ts'
 import type { Cluster } from '#e2e/cluster/cluster.ts'
@@ -10,7 +10,7 @@ import { type Ref, waitForCompletion } from './campaign.ts'
 import { everyUpdateCounts } from './disturbed-campaigns.ts'
 import { edgeNodes } from './install.ts'
 
-/** A driver in software takes seconds for a step. */
+/** Keep the data set small, because the software driver takes seconds per step. */
 const ROWS = 60
 const DATA = `/srv/tributary/${EXAMPLE}`
 

@@ -1,4 +1,4 @@
-// Who wrote what, by the API server's own audit log: an idle cluster must see no write of ours.
+// Helpers for checking, with the API server's audit log, that Tributary makes no writes on an idle cluster.
 import type { Cluster } from '#e2e/cluster/cluster.ts'
 import { waitFor } from '#e2e/cluster/wait.ts'
 import { listObjects, NAMESPACE } from './install.ts'
@@ -13,10 +13,10 @@ interface AuditEvent {
 
 const WRITES = ['create', 'update', 'patch', 'delete', 'deletecollection']
 
-/** Not objects of anybody's interest: the leader's sign of life, and questions that the API models as creates. */
+/** Leader election heartbeats and token reviews use write verbs but are expected while idle. */
 const NOT_COUNTED = ['leases', 'tokenreviews']
 
-/** Writes by the install's service accounts since the cluster came up. */
+/** Lists the writes by Tributary's service accounts since the cluster started. */
 export async function operatorWrites(api: Pick<Cluster, 'readAuditLog'>): Promise<string[]> {
   const lines = (await api.readAuditLog()).trimEnd().split('\n')
   return lines
@@ -27,16 +27,16 @@ export async function operatorWrites(api: Pick<Cluster, 'readAuditLog'>): Promis
     .map((event) => `${event.user.username} ${event.verb} ${event.requestURI}`)
 }
 
-/** Deletes every pod of the install and waits until their successors are Ready. */
+/** Deletes all pods of the installation and waits until their replacements are Ready. */
 export async function restartEverything(cluster: Cluster): Promise<void> {
   const uids = async (): Promise<string[]> => {
     const pods = await listObjects<{ metadata: { uid: string } }>(cluster, 'pods', `--namespace=${NAMESPACE}`)
     return pods.map(({ metadata }) => metadata.uid)
   }
   const before = await uids()
-  // kubectl may take the hub's new pod for the old one, as both have the same name, and wait in vain.
+  // Do not let kubectl wait: the new hub pod has the same name as the old one, so the wait could hang.
   await cluster.kubectl(['delete', 'pods', '--all', `--namespace=${NAMESPACE}`, '--wait=false'])
-  await waitFor({ what: 'the old pods gone', timeoutMs: 120_000 }, async () =>
+  await waitFor({ what: 'the old pods to be deleted', timeoutMs: 120_000 }, async () =>
     (await uids()).some((uid) => before.includes(uid)) ? undefined : true,
   )
   for (const kind of ['deployment', 'statefulset', 'daemonset']) {

@@ -1,4 +1,4 @@
-// Asks an agent for a prediction on the address of its node.
+// Sends an inference request to the agent on a node.
 import { indexOfLargest, predict } from '#cli/run/inference.ts'
 import type { Cluster } from '#e2e/cluster/cluster.ts'
 
@@ -8,7 +8,7 @@ export interface Prediction {
   classes: number[]
 }
 
-/** @param samples one row of features a sample; reshaped to the model's input. */
+/** @param samples one feature row per sample; reshaped to match the model's input */
 export async function predictClasses(
   cluster: Cluster,
   node: string,

@@ -1,4 +1,4 @@
-// Installs Tributary on a cluster the way a user does: images, helm, and nothing else.
+// Installs Tributary on a cluster as a user would, with only the images and Helm.
 import path from 'node:path'
 import type { Cluster } from '#e2e/cluster/cluster.ts'
 import { checkoutFolder } from '#e2e/cluster/paths.ts'
@@ -7,32 +7,32 @@ import { toolPath } from '#e2e/cluster/tools.ts'
 
 export const NAMESPACE = 'tributary-system'
 
-/** Port under which the hub answers on cloud nodes; the chart's default. */
+/** The hub's NodePort; matches the chart's default. */
 const HUB_NODE_PORT = 30843
 
-/** Of the cloud node: the hub's volume where the cluster provisions none. */
+/** Directory on the cloud node that backs the hub's volume if the cluster has no provisioner. */
 const HUB_FOLDER = '/var/lib/tributary-hub'
 
 /** The user that the images run as. */
 const IMAGE_USER = 65532
 
 export interface Release {
-  /** A folder or an archive. */
+  /** A chart directory or archive. */
   readonly chart: string
-  /** Of the images; the one that the chart names unless given. */
+  /** Image tag. Defaults to the chart's. */
   readonly tag?: string
-  /** True: agents that run stay as they are. */
+  /** If true, running agents are not upgraded. */
   readonly agentsStay?: boolean
-  /** Further values of the chart. */
+  /** Additional chart values. */
   readonly values?: Readonly<Record<string, unknown>>
-  /** Further values below `hub`, beside its address and volume. */
+  /** Additional values under `hub`, merged with its address and volume. */
   readonly hubValues?: Readonly<Record<string, unknown>>
 }
 
-/** Today's. */
+/** The chart in this checkout. */
 export const CHART = path.join(checkoutFolder, 'charts', 'tributary')
 
-/** Namespaced, labelled for the agents' hostPath and host network; then `helm upgrade --install`. Idempotent. */
+/** Creates the privileged namespace that agents need, then runs `helm upgrade --install`. Idempotent. */
 export async function installRelease(cluster: Cluster, release: Release): Promise<void> {
   await cluster.kubectl(['apply', '--filename=-'], { input: JSON.stringify(namespaceManifest(NAMESPACE)) })
   const cloud = cloudNode(cluster)
@@ -69,7 +69,7 @@ export function hubAddress(cluster: Cluster): string {
   return `${cluster.nodeAddress(cloudNode(cluster))}:${HUB_NODE_PORT}`
 }
 
-/** Helm refuses to go on from an install that was interrupted; nothing runs there yet that would be lost. */
+/** Uninstalls or rolls back an interrupted Helm operation, which would otherwise block the next one. */
 async function clearInterruptedInstall(cluster: Cluster): Promise<void> {
   const flags = [`--namespace=${NAMESPACE}`, `--kubeconfig=${cluster.kubeconfig}`]
   const text = await tryRun(toolPath('helm'), ['status', 'tributary', '--output=json', ...flags])
@@ -79,25 +79,25 @@ async function clearInterruptedInstall(cluster: Cluster): Promise<void> {
   if (status === 'pending-upgrade') await run(toolPath('helm'), ['rollback', 'tributary', ...flags])
 }
 
-/** Without a storage provisioner the hub's volume is a folder of its node, made by whoever runs the node. */
+/** Creates the hub's hostPath directory, as an administrator would on a cluster without a storage provisioner. */
 async function hubFolder(cluster: Cluster, node: string): Promise<object> {
   const user = String(IMAGE_USER)
   await cluster.execOnNode(node, ['install', '--directory', `--owner=${user}`, `--group=${user}`, HUB_FOLDER])
   return { type: 'HostPath', hostPath: HUB_FOLDER }
 }
 
-/** Where the hub's volume lies on the cloud node. */
+/** Returns the path of the hub's volume on the cloud node. */
 export async function hubVolume(cluster: Cluster): Promise<string> {
   if (!cluster.provisionsVolumes) return HUB_FOLDER
   const volumes = await listObjects<{
     spec: { claimRef?: { namespace: string }; hostPath?: { path: string } }
   }>(cluster, 'persistentvolumes')
   const folder = volumes.find(({ spec }) => spec.claimRef?.namespace === NAMESPACE)?.spec.hostPath?.path
-  if (folder === undefined) throw new Error(`no volume of namespace ${NAMESPACE} is a folder of a node`)
+  if (folder === undefined) throw new Error(`no hostPath volume found for namespace ${NAMESPACE}`)
   return folder
 }
 
-/** Uninstalls; whatever is left behind is the test's to find. */
+/** Runs `helm uninstall` with no further cleanup, so that tests can detect leftovers. */
 export async function uninstallTributary(cluster: Cluster): Promise<void> {
   await run(
     toolPath('helm'),
@@ -123,7 +123,7 @@ export function cloudNode(cluster: Cluster): string {
   return cloud.name
 }
 
-/** Agents use the host's folder and network, training pods read a hostPath: both need the privileged level. */
+/** Uses the privileged level, because agents need hostPath and host networking and training pods need hostPath. */
 export function namespaceManifest(name: string): object {
   return {
     apiVersion: 'v1',
@@ -132,7 +132,7 @@ export function namespaceManifest(name: string): object {
   }
 }
 
-/** An object as the API server has it; undefined when there is none. */
+/** Returns undefined if the object does not exist. */
 export async function getObject<T>(
   cluster: Cluster,
   resource: string,

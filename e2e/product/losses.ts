@@ -1,4 +1,4 @@
-// Loses the hub's volume or the objects the way an accident does: without the product being notified.
+// Simulates accidental loss of the hub's volume or of Kubernetes objects, without the product being notified.
 import type { Cluster } from '#e2e/cluster/cluster.ts'
 import { waitFor } from '#e2e/cluster/wait.ts'
 import { cloudNode, hubVolume, listObjects, NAMESPACE } from './install.ts'
@@ -12,7 +12,7 @@ export async function emptyHubVolume(cluster: Cluster): Promise<void> {
   })
 }
 
-/** Removes all objects of Tributary from the namespace. The operator is stopped meanwhile, so it records no deletion. */
+/** Deletes all Tributary objects in the namespace while the operator is stopped, so that no deletion is recorded. */
 export async function loseObjects(cluster: Cluster, namespace: string): Promise<void> {
   const scope = `--namespace=${namespace}`
   await whileStopped(cluster, 'operator', async () => {
@@ -37,7 +37,7 @@ async function whileStopped(
   const workload = [WORKLOADS[component], scope]
   await cluster.kubectl(['scale', ...workload, '--replicas=0'])
   try {
-    await waitFor({ what: `the ${component} stopped`, timeoutMs: 120_000, intervalMs: 500 }, async () => {
+    await waitFor({ what: `the ${component} to stop`, timeoutMs: 120_000, intervalMs: 500 }, async () => {
       const pods = await listObjects(
         cluster,
         'pods',

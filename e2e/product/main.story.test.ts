@@ -1,4 +1,4 @@
-// The main job on a real cluster, judged as a user would: by what kubectl shows and what the agents answer.
+// End-to-end tests on a real cluster. They check only what a user can see: kubectl output and agent responses.
 import { setTimeout as sleep } from 'node:timers/promises'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import type { Cluster } from '#e2e/cluster/cluster.ts'
@@ -27,27 +27,27 @@ const MINUTE = 60_000
 let cluster: Cluster
 let test: LabelledSample[]
 let wasUp: boolean
-/** The digest that the campaign of the first story published, which nobody disturbed. */
+/** The digest published by the first test's campaign, which runs without faults. */
 let inPeace: string | undefined
 
 beforeAll(async () => {
   const left = await attachCluster(CLUSTER)
   wasUp = left !== undefined
-  // Nothing comes up while a zone is cut off, as a run that was killed may have left it.
+  // A killed test run may have left a zone partitioned, which would block cluster startup.
   if (left) await joinZone(left, 'zone-b').catch(() => undefined)
   cluster = await clusterUp(silentProgress)
   await productUp(cluster, silentProgress)
   test = await placeData(cluster, EXAMPLE, 1)
 }, 60 * MINUTE)
 
-/** A namespace for one story; what an interrupted run left there goes first. */
+/** Runs a test in a fresh namespace, first deleting any leftovers from an interrupted run. */
 async function story(
   namespace: string,
   tell: (ref: { namespace: string; name: string }) => Promise<void>,
 ): Promise<void> {
   await deleteNamespace(cluster, namespace)
   await tell({ namespace, name: EXAMPLE }).catch(async (error: unknown) => {
-    // A campaign that goes on would take the machine from the next story.
+    // Clean up on failure too, or the running campaign would take CPU from the next test.
     await deleteNamespace(cluster, namespace).catch(() => undefined)
     throw error
   })
@@ -55,7 +55,7 @@ async function story(
 }
 
 describe('a campaign', () => {
-  it('goes from manifests to predictions on every edge node, and its deletion leaves nothing', () =>
+  it('trains from manifests, serves predictions on every edge node and deletes cleanly', () =>
     story('story-main', async (ref) => {
       await startCampaign(cluster, ref.namespace, everyUpdateCounts(cluster))
       const round = await waitForCompletion(cluster, ref, 10 * MINUTE)
@@ -86,7 +86,7 @@ describe('a campaign', () => {
       ])
       for (const event of ['RoundStarted', 'RoundDone', 'VersionPublished', 'RoundsDone'])
         expect(shown).toContain(event)
-      await waitFor({ what: 'the training pods gone', timeoutMs: MINUTE }, async () =>
+      await waitFor({ what: 'the training pods to be deleted', timeoutMs: MINUTE }, async () =>
         (await listObjects(cluster, 'pods', `--namespace=${ref.namespace}`)).length === 0 ? true : undefined,
       )
       await cluster.kubectl([
@@ -98,13 +98,13 @@ describe('a campaign', () => {
       ])
     }))
 
-  it('stops at its target, and a suspended one goes on from where it was', () =>
+  it('resumes after being suspended and stops when it reaches its target', () =>
     story('story-until', async (ref) => {
       await startCampaign(cluster, ref.namespace, {
         rounds: 30,
         suspend: true,
         until: { metric: 'accuracy', atLeast: 0.8 },
-        // Nodes make their parameters of those that they have and a few bytes: what they train on must still get there.
+        // Nodes rebuild the parameters from quantized deltas. Training must still reach the target.
         transfer: { download: { type: 'Int4' } },
       })
       await waitForRound(cluster, ref, {
@@ -130,9 +130,9 @@ describe('a campaign', () => {
 })
 
 describe.skipIf(LACKS_GPU_PROVIDER)('nodes with a GPU', () => {
-  it('train on it what their CPUs would, and the status says so', ({ skip }) =>
+  it('produce the same metrics as on the CPU and report the GPU in the status', ({ skip }) =>
     story('story-gpu', async (ref) => {
-      skip(cluster.provider !== 'netns', "kind's nodes have no runtime that brings the driver")
+      skip(cluster.provider !== 'netns', 'kind nodes have no container runtime that provides the GPU driver')
       const { cpu, gpu } = await onCpuAndGpu(cluster, ref)
       expect(cpu.trainedOn).toBeUndefined()
       expect(gpu.trainedOn).toMatchObject([
@@ -144,20 +144,20 @@ describe.skipIf(LACKS_GPU_PROVIDER)('nodes with a GPU', () => {
     }))
 })
 
-describe('nodes that hear devices', () => {
-  it('learn from them, and tell others what the model says', () =>
+describe('nodes with sensors and actuators', () => {
+  it('train on sensor readings and drive actuators from predictions', () =>
     story('story-devices', async ({ namespace }) => {
       const seen = await learnFromDevices(cluster, { namespace, name: 'traffic' })
       expect(seen.profile).toMatchObject({ devices: 80 })
       expect(seen.round.status).toMatchObject({ roundProgress: '10/10', updatesProgress: '4/4' })
-      // From files it is 0.747.
+      // Training on the same data from files reaches 0.747.
       expect(Number(seen.round.status?.metric)).toBeGreaterThan(0.72)
       expect(seen.signals).toEqual(['relief', 'normal'])
     }))
 })
 
 describe('a campaign in zones', () => {
-  it('ends a round with all that reach any parent when the node of a controller is lost, whose agent serves, and counts nobody twice', () =>
+  it("replaces a controller whose node is lost, keeps that node's agent serving and counts no update twice", () =>
     story('story-controller', async (ref) => {
       const seen = await controllerNodeLost(cluster, ref, 'zone-a')
       expect(seen.without).toMatchObject({ updates: 3 })
@@ -169,10 +169,10 @@ describe('a campaign in zones', () => {
       expect(seen.described).toContain('ControllerReplaced')
     }))
 
-  it('goes on without a zone that is cut off, whose agents serve, and counts later what it had merged meanwhile', () =>
+  it('continues without a partitioned zone, keeps its agents serving and counts its updates later', () =>
     story('story-zone', async (ref) => {
       const seen = await zoneCutOff(cluster, ref, 'zone-b')
-      // Not `wanted`: if the other zone misses the deadline, the second attempt asks only the nodes that are still Ready.
+      // Do not check `wanted`: if the other zone misses the deadline, the second attempt uses only Ready nodes.
       expect(seen.missed.updates).toBe(2)
       expect(seen.late).toEqual({ counted: 2, dropped: 0 })
       expect(seen.served.failures).toEqual([])
@@ -180,8 +180,8 @@ describe('a campaign in zones', () => {
     }))
 })
 
-describe('kills at random moments', () => {
-  it('change nothing about the model: operator, hub, an agent, a training pod', async () => {
+describe('a campaign with random kills', () => {
+  it('publishes the same model when the operator, hub, agents or training pods are killed', async () => {
     const want = inPeace ?? (await undisturbed(cluster, 'story-calm')).digest
     const got = await disturbed(cluster, 'story-storm', { seed: 7, kills: 5 })
     expect(got.killed.length).toBeGreaterThan(0)
@@ -190,7 +190,7 @@ describe('kills at random moments', () => {
 })
 
 describe('the commands of docs/backup.md', () => {
-  it('restore volume and objects, and every request gets the trained version, also from a hub that lost its volume', () =>
+  it('restore the volume and objects while every request is served by the trained version', () =>
     story('story-restore', async (ref) => {
       const seen = await loseVolumeThenObjects(cluster, ref)
       expect(seen.requests).toMatchObject({ older: 0, different: 0, failed: 0, examples: [] })
@@ -206,21 +206,21 @@ describe('the commands of docs/backup.md', () => {
     }))
 })
 
-// At the same time: one leaves the cluster alone, as the other wants it.
+// These tests can run concurrently: the first does not use the cluster, and the second needs it idle.
 describe.concurrent('after the campaigns', () => {
   beforeAll(async () => {
     inPeace ??= (await undisturbed(cluster, 'story-calm')).digest
   })
 
-  it('the same devices and data on one machine give the same model, bit by bit, without a cluster', async () => {
+  it('`tributary run` publishes a bit-identical model from the same data without a cluster', async () => {
     expect(await publishedOnOneMachine(cluster, everyUpdateCounts(cluster))).toBe(inPeace)
   })
 
-  it('an idle cluster sees no write of the operator after everything was restarted', async () => {
+  it('the operator makes no writes on an idle cluster after all pods restart', async () => {
     await restartEverything(cluster)
     await sleep(20_000)
     const before = await operatorWrites(cluster)
-    // The campaigns before this story were writes: a log that shows none of them would prove nothing.
+    // Sanity check: the audit log must contain the writes of the earlier campaigns.
     expect(before.length).toBeGreaterThan(0)
     await sleep(60_000)
     expect((await operatorWrites(cluster)).slice(before.length)).toEqual([])
@@ -228,9 +228,9 @@ describe.concurrent('after the campaigns', () => {
 })
 
 afterAll(async () => {
-  // A run that failed half-way must not leave a node off the network for the next one.
+  // Reconnect all nodes, so that a failed run does not break the next one.
   for (const node of edgeNodes(cluster)) await cluster.joinNode(node)
   await joinZone(cluster, 'zone-b')
-  // A cluster that somebody works with stays; one that the tests made goes.
+  // Delete the cluster only if the tests created it.
   if (!wasUp) await clusterDown(silentProgress)
 }, 10 * MINUTE)

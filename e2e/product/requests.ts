@@ -15,7 +15,7 @@ async function infer(cluster: Cluster, node: string, ref: Ref): Promise<Predicti
   return predict(`http://${await cluster.agentAddress(node)}`, qualifiedName(ref), [SAMPLE])
 }
 
-/** The version that each edge node responds with; 0 where the agent responds with 404. */
+/** Returns the version that each edge node serves, or 0 if its agent responds with 404. */
 export async function servedVersions(cluster: Cluster, ref: Ref): Promise<number[]> {
   return Promise.all(
     edgeNodes(cluster).map(async (node) => {
@@ -29,10 +29,10 @@ export async function servedVersions(cluster: Cluster, ref: Ref): Promise<number
   )
 }
 
-/** @param wanted one version for all edge nodes, or one for each; 0 for none */
+/** @param expected one version for all edge nodes, or one per node; 0 means not served */
 export async function waitForServed(cluster: Cluster, ref: Ref, wanted: number | number[]): Promise<void> {
   const versions = (Array.isArray(wanted) ? wanted : edgeNodes(cluster).map(() => wanted)).join()
-  const what = `nodes serve versions ${versions} of ${qualifiedName(ref)}`
+  const what = `nodes to serve versions ${versions} of ${qualifiedName(ref)}`
   await waitFor({ what, timeoutMs: 240_000, intervalMs: 500 }, async () => {
     const served = (await servedVersions(cluster, ref)).join()
     if (served !== versions) throw new Error(served)
@@ -40,7 +40,7 @@ export async function waitForServed(cluster: Cluster, ref: Ref, wanted: number |
   })
 }
 
-/** Runs `work` while each agent gets requests for each model, from before it starts until after it ends. */
+/** Runs `work` while continuously sending requests for each model to each agent. */
 export async function underRequests<T>(
   cluster: Cluster,
   models: readonly Ref[],

@@ -3,11 +3,11 @@ import { ResponseLog } from './response-log.ts'
 
 // Each response is "node model version prediction".
 it.each([
-  ['an upgrade', ['a m 1 x', 'a m 2 y'], 0, 0],
-  ['a node that is behind another', ['a m 2 y', 'b m 1 x'], 0, 0],
-  ['two models on one node', ['a m 2 y', 'a n 1 x', 'a n 2 z'], 0, 0],
-  ['every response after a downgrade', ['a m 2 y', 'a m 1 x', 'a m 1 x', 'a m 2 y'], 2, 0],
-  ['a version number that was given twice', ['a m 2 y', 'b m 2 z'], 0, 1],
+  ['no problem for an upgrade', ['a m 1 x', 'a m 2 y'], 0, 0],
+  ['no problem for a node that lags behind another', ['a m 2 y', 'b m 1 x'], 0, 0],
+  ['no problem for two models on one node', ['a m 2 y', 'a n 1 x', 'a n 2 z'], 0, 0],
+  ['every older response after a downgrade', ['a m 2 y', 'a m 1 x', 'a m 1 x', 'a m 2 y'], 2, 0],
+  ['a different prediction for a reused version number', ['a m 2 y', 'b m 2 z'], 0, 1],
 ])('counts %s', (_, responses, older, different) => {
   const log = new ResponseLog()
   for (const response of responses) {

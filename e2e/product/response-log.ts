@@ -1,5 +1,5 @@
-// Counts inference responses that show the wrong model: an older version than the node served before, or another
-// prediction for the same input under the same version number.
+// Counts inference responses from the wrong model: a version older than one the node already served, or a different
+// prediction for the same input and version.
 const MAX_EXAMPLES = 5
 
 export interface ResponseCounts {

@@ -1,4 +1,4 @@
-// The short form of `make faults T=e2e/faults/restores`, and the steps that both share.
+// Restore scenario: a short version of `make faults T=e2e/faults/restores`, plus the steps that both share.
 import type { Cluster } from '#e2e/cluster/cluster.ts'
 import { waitFor } from '#e2e/cluster/wait.ts'
 import { runSection, withBackup } from './backup-page.ts'
@@ -21,9 +21,9 @@ export const FIRST_CAMPAIGN = 'first'
 
 interface Restored {
   trained: ModelObject
-  /** After the volume was emptied. */
+  /** The model after recovery from an emptied volume. */
   recovered: ModelObject
-  /** After volume and objects were restored from the backup. */
+  /** The model after the volume and objects were restored from the backup. */
   restored: ModelObject
   campaignReason: string | undefined
   requests: ResponseCounts
@@ -45,7 +45,7 @@ export async function loseVolumeThenObjects(cluster: Cluster, ref: Ref): Promise
   return { trained, ...result, requests }
 }
 
-/** The digits model, with version 2 on every node. */
+/** Deploys and trains the digits model, and waits until every node serves version 2. */
 export async function placeTrainedModel(cluster: Cluster, ref: Ref): Promise<ModelObject> {
   await placeModel(cluster, ref.namespace)
   await train(cluster, ref, FIRST_CAMPAIGN)
@@ -74,13 +74,13 @@ export async function train(
   return waitForCompletion(cluster, { namespace, name }, TIMEOUT_MS)
 }
 
-/** Why the model's first campaign is complete, once it is. */
+/** Waits for the first campaign to complete and returns the reason of its Complete condition. */
 export async function completionReason(cluster: Cluster, { namespace }: Ref): Promise<string | undefined> {
   const { status } = await waitForCompletion(cluster, { namespace, name: FIRST_CAMPAIGN }, TIMEOUT_MS)
   return status?.conditions?.find(({ type }) => type === 'Complete')?.reason
 }
 
-/** A recovery can end between two polls of the status, so its event shows that it took place. */
+/** Waits for the event instead of the status, because a recovery can finish between two polls. */
 export async function waitForDataLostEvent(cluster: Cluster, { namespace }: Ref): Promise<void> {
   const selector = '--field-selector=type=Warning,reason=HubDataLost,involvedObject.kind=EdgeModel'
   await waitFor(

@@ -1,4 +1,4 @@
-// The campaign of the stories without a cluster, by `tributary run`: devices with the names and data of the edge nodes.
+// Runs the e2e campaign with `tributary run` instead of a cluster, using the edge nodes' names and data.
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
@@ -11,7 +11,7 @@ import { EXAMPLE, withSpec } from './campaign-namespace.ts'
 import { manifestOf } from './example.ts'
 import { edgeNodes } from './install.ts'
 
-/** Digest of the model that it publishes. @param spec as of startCampaign */
+/** Returns the digest of the published model. @param spec see startCampaign */
 export async function publishedOnOneMachine(
   cluster: Cluster,
   spec: Record<string, unknown>,
@@ -40,5 +40,5 @@ function digestIn(objects: string): string {
   const model = parseAllDocuments(objects)
     .map((document) => document.toJS() as Published)
     .find(({ kind }) => kind === 'EdgeModel')
-  return model?.status?.versions?.[0]?.digest ?? 'none was published'
+  return model?.status?.versions?.[0]?.digest ?? 'no version was published'
 }

@@ -1,4 +1,4 @@
-// A cluster with Tributary on it, made or found: what the demo and every story begin with. Idempotent.
+// Creates or reuses a cluster and installs Tributary on it, for the demo and the e2e tests. Idempotent.
 import os from 'node:os'
 import path from 'node:path'
 import type { Cluster } from '#e2e/cluster/cluster.ts'
@@ -11,10 +11,10 @@ import { images } from '#e2e/images/bundle.ts'
 import { architectureOf } from '#e2e/images/platform.ts'
 import { CHART, installRelease } from './install.ts'
 
-/** Name of the cluster that `make up`, `make demo-cluster` and the stories share. */
+/** Name of the cluster shared by `make up`, `make demo-cluster` and the e2e tests. */
 export const CLUSTER = 'default'
 
-/** Another name makes a cluster beside the shared one. */
+/** A name other than CLUSTER creates a separate cluster. */
 export interface ClusterChoice {
   name: string
   topology: Topology
@@ -24,7 +24,7 @@ const SHARED: ClusterChoice = { name: CLUSTER, topology: defaultTopology }
 
 export async function clusterUp(progress: Progress, choice = SHARED): Promise<Cluster> {
   const provider = await chooseProvider()
-  progress.note(`cluster "${choice.name}" by ${provider.name}`)
+  progress.note(`cluster "${choice.name}" (provider: ${provider.name})`)
   return provider.up({ ...settings(progress, choice.name), topology: choice.topology })
 }
 
@@ -40,22 +40,22 @@ function settings(
   return { name, progress, toolCacheFolder: path.join(cacheHome, 'tributary', 'bin') }
 }
 
-/** Builds both images, brings them onto every node and installs the chart. */
+/** Builds both images, loads them onto every node and installs the chart. */
 export async function productUp(cluster: Cluster, progress: Progress): Promise<void> {
   await imagesUp(cluster, progress)
   await step(progress, 'helm upgrade --install tributary', () => installRelease(cluster, { chart: CHART }))
 }
 
-/** Builds both images and brings them onto every node. */
+/** Builds both images and loads them onto every node. */
 export async function imagesUp(cluster: Cluster, progress: Progress): Promise<void> {
   const architecture = architectureOf(process.arch)
   await buildImages(architecture, progress)
-  await step(progress, 'images onto the nodes', async () => {
+  await step(progress, 'load images onto the nodes', async () => {
     for (const image of images) await cluster.loadImage(imageArchive(image, architecture))
   })
 }
 
-/** Runs one step under a line that says how long it took. */
+/** Runs `work` with a progress line that shows its duration. */
 export async function step<T>(progress: Progress, what: string, work: () => Promise<T>): Promise<T> {
   const line = progress.begin(what)
   try {

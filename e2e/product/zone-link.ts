@@ -1,10 +1,10 @@
-// The uplink of a zone, cut and joined: its nodes reach each other and nobody else, as behind a router whose line is dead. What comes
-// from outside is dropped without a word, so both ends have to notice by themselves.
+// Partitions a zone from the rest of the cluster with iptables. Its nodes can still reach each other. Packets from
+// outside are dropped silently, so both sides must detect the failure by timeout.
 import type { Cluster } from '#e2e/cluster/cluster.ts'
 
 const CHAINS = ['INPUT', 'FORWARD'] as const
 
-/** Cuts the zone off, and joins it when the work is over, however that ends. */
+/** Partitions the zone while `work` runs, and reconnects it even if `work` throws. */
 export async function withZoneCutOff<T>(cluster: Cluster, zone: string, work: () => Promise<T>): Promise<T> {
   try {
     await change(cluster, zone, '--insert')
@@ -14,7 +14,7 @@ export async function withZoneCutOff<T>(cluster: Cluster, zone: string, work: ()
   }
 }
 
-/** Does nothing to a zone that is joined. */
+/** Reconnects the zone. Does nothing if it is not partitioned. */
 export async function joinZone(cluster: Cluster, zone: string): Promise<void> {
   await change(cluster, zone, '--delete')
 }
@@ -28,7 +28,7 @@ async function change(cluster: Cluster, zone: string, command: '--insert' | '--d
   const rules = CHAINS.flatMap((chain) =>
     outside.map((address) => `${chain} --source ${address} --jump DROP`),
   )
-  // All at once: the zone is at work meanwhile.
+  // Apply all rules in one script, on all nodes in parallel, because the campaign keeps running meanwhile.
   const missing = command === '--insert' ? '!' : ''
   const script = rules.map(
     (rule) =>
@@ -39,7 +39,7 @@ async function change(cluster: Cluster, zone: string, command: '--insert' | '--d
   )
 }
 
-/** Of the other nodes, and of the API server. */
+/** Returns the addresses of the API server and of all nodes outside the zone. */
 async function addressesOutside(cluster: Cluster, zone: string): Promise<string[]> {
   const text = await cluster.kubectl([
     ...['get', 'endpointslices', '--namespace=default', '--selector=kubernetes.io/service-name=kubernetes'],

@@ -1,5 +1,5 @@
-// A campaign in zones when something of the tree is lost: the node of an edge controller, or the way from a zone to the cloud. Each tells
-// what it saw; what has to be true of it is in main.story.test.ts.
+// Zone failure scenarios: loss of an edge controller's node, and loss of a zone's uplink. Each returns its
+// observations; the assertions are in main.e2e.test.ts.
 import type { FederatedRoundStatus } from '#crds/federated-round.ts'
 import { askOnNode } from '#e2e/cluster/ask-on-node.ts'
 import type { Cluster } from '#e2e/cluster/cluster.ts'
@@ -11,7 +11,7 @@ import { nodesOf, withZoneCutOff } from './zone-link.ts'
 
 const MINUTE = 60_000
 
-/** Who is away does not evaluate either, and is not waited for as long as usual. */
+/** Uses a short evaluation deadline, because unreachable nodes never evaluate. */
 const EVALUATION = { holdoutFraction: 0.2, split: 'Random', deadlineSeconds: 15 }
 
 type Tier = NonNullable<FederatedRoundStatus['tiers']>[number]
@@ -22,17 +22,17 @@ export interface ControllerLost {
   after: Tier
   /** The first round that ended without the lost node. */
   without: Done
-  /** Whether the lost node's own agent said meanwhile that it serves. */
+  /** Whether the lost node's agent reported ready during the outage. */
   serving: boolean
-  /** The first round that it took part in again. */
+  /** The first round in which the node participated again. */
   again: Done
-  /** Greatest number of updates that a round had beyond those that it wanted. */
+  /** The largest excess of received over wanted updates in any round. */
   surplus: number
-  /** What `kubectl describe` shows after it. */
+  /** Output of `kubectl describe` after the node returned. */
   described: string
 }
 
-/** The node of a zone's controller falls off the network in the middle of a round, and comes back. */
+/** Disconnects the node of a zone's controller mid-round, then reconnects it. */
 export async function controllerNodeLost(cluster: Cluster, ref: Ref, zone: string): Promise<ControllerLost> {
   let surplus = 0
   const onLook = ({ updates }: FederatedRoundStatus): void => {
@@ -46,7 +46,7 @@ export async function controllerNodeLost(cluster: Cluster, ref: Ref, zone: strin
     hierarchy: { type: 'Zones', zones: { deadlineSeconds: 60, controller: { lostAfterSeconds: 5 } } },
   })
   const begun = await waitForRound(cluster, ref, {
-    ...{ what: 'a round with all nodes, through controllers', timeoutMs: 5 * MINUTE, onLook },
+    ...{ what: 'a round with all nodes and connected controllers', timeoutMs: 5 * MINUTE, onLook },
     when: (status) => allUpdates(status) && (status.tiers ?? []).every(isThere) && isTraining(status),
   })
   const before = tierOf(begun.status, zone)
@@ -64,7 +64,7 @@ export async function controllerNodeLost(cluster: Cluster, ref: Ref, zone: strin
     without = short.status?.history?.[0]
     after = tierOf(short.status, zone)
     await waitForRound(cluster, ref, {
-      ...{ what: `${before.node} named unreachable`, timeoutMs: 3 * MINUTE, onLook },
+      ...{ what: `${before.node} to be reported unreachable`, timeoutMs: 3 * MINUTE, onLook },
       when: ({ participants }) =>
         participants?.some(({ node, reason }) => node === before.node && reason === 'NodeUnreachable') ??
         false,
@@ -74,10 +74,10 @@ export async function controllerNodeLost(cluster: Cluster, ref: Ref, zone: strin
     await cluster.joinNode(before.node)
   }
   const whole = await waitForRound(cluster, ref, {
-    ...{ what: `${before.node} takes part again`, timeoutMs: 5 * MINUTE, onLook },
+    ...{ what: `${before.node} to participate again`, timeoutMs: 5 * MINUTE, onLook },
     when: allUpdates,
   })
-  await waitFor({ what: `pod ${before.pod} gone`, timeoutMs: 2 * MINUTE }, async () =>
+  await waitFor({ what: `pod ${before.pod} to be deleted`, timeoutMs: 2 * MINUTE }, async () =>
     (await podsOf(cluster, ref.namespace)).includes(before.pod) ? undefined : true,
   )
   const described = await cluster.kubectl([
@@ -88,26 +88,26 @@ export async function controllerNodeLost(cluster: Cluster, ref: Ref, zone: strin
   ])
   await finish(cluster, ref)
   const again = whole.status?.history?.[0]
-  if (!without || !again) throw new Error('a round that was waited for is not in the history')
+  if (!without || !again) throw new Error('an expected round is missing from the history')
   return { before, after, without, serving, again, surplus, described }
 }
 
 export interface ZoneCutOff {
-  /** The round that ran while the zone was away. */
+  /** The round that ran during the partition. */
   missed: Done
-  /** What became of the zone's updates, in the next round that had late ones. On a slow machine the zone may be late again after it. */
+  /** Late update counts of the first later round that has any. On a slow machine, later rounds may have more. */
   late: { counted: number; dropped: number }
-  /** How often the agents of the zone were asked while it was away, and what they did not answer well. */
+  /** The number of readiness probes sent to the zone's agents during the partition, and the failed ones. */
   served: { asked: number; failures: string[] }
 }
 
-/** A zone loses its way to the cloud when a round has begun, and gets it back when that round is over. Late updates are carried. */
+/** Partitions a zone from the start of a round until that round ends. Late updates are carried over. */
 export async function zoneCutOff(cluster: Cluster, ref: Ref, zone: string): Promise<ZoneCutOff> {
   await startCampaign(cluster, ref.namespace, {
     rounds: 200,
     lateUpdates: 'Carry',
     completion: { minUpdates: 2, deadlineSeconds: 60 },
-    // Long enough to cut the zone off before it is done, and short enough for the other zone to meet the deadline on a busy machine.
+    // Slow enough to partition the zone mid-training, yet fast enough for the other zone to meet the deadline.
     training: { epochs: 16 },
     evaluation: EVALUATION,
     hierarchy: {
@@ -117,7 +117,7 @@ export async function zoneCutOff(cluster: Cluster, ref: Ref, zone: string): Prom
   })
   await waitForRollout(cluster, ref, 3 * MINUTE, 'v1')
   const begun = await waitForRound(cluster, ref, {
-    ...{ what: 'a further round, through controllers', timeoutMs: 5 * MINUTE },
+    ...{ what: 'a new round with connected controllers', timeoutMs: 5 * MINUTE },
     when: (status) =>
       allUpdates(status) &&
       (status.tiers ?? []).every(isThere) &&
@@ -127,7 +127,7 @@ export async function zoneCutOff(cluster: Cluster, ref: Ref, zone: string): Prom
   const round = begun.status?.round ?? 0
   const served = { asked: 0, failures: [] as string[] }
   const missed = await withZoneCutOff(cluster, zone, async () =>
-    waitFor({ what: `round ${round} done`, timeoutMs: 5 * MINUTE, intervalMs: 1_000 }, async () => {
+    waitFor({ what: `round ${round} to finish`, timeoutMs: 5 * MINUTE, intervalMs: 1_000 }, async () => {
       for (const node of nodesOf(cluster, zone)) {
         served.asked += 1
         const answer = await modelReadiness(cluster, node, ref)
@@ -138,7 +138,7 @@ export async function zoneCutOff(cluster: Cluster, ref: Ref, zone: string): Prom
   )
   const isLate = (done: Done): boolean => done.round > round && done.late !== undefined
   const back = await waitForRound(cluster, ref, {
-    ...{ what: 'late updates counted', timeoutMs: 5 * MINUTE },
+    ...{ what: 'late updates to be counted', timeoutMs: 5 * MINUTE },
     when: ({ history }) => history?.some(isLate) ?? false,
   })
   const late = back.status?.history?.findLast(isLate)?.late ?? { counted: 0, dropped: 0 }
@@ -146,21 +146,21 @@ export async function zoneCutOff(cluster: Cluster, ref: Ref, zone: string): Prom
   return { missed, late, served }
 }
 
-/** Whether the node's own agent would answer a question about the model, asked on the node. */
+/** Probes the model's readiness endpoint from the node itself. Returns the status code or the error. */
 async function modelReadiness(cluster: Cluster, node: string, ref: Ref): Promise<string> {
   const url = `http://127.0.0.1:8000/v2/models/${ref.namespace}.${ref.name}/ready`
   return askOnNode(cluster, node, url).then(({ status }) => String(status), String)
 }
 
-/** The round that is open becomes the last one; every node gets its model, and no pod stays. */
+/** Makes the open round the last one, then waits for the rollout and for all pods to be deleted. */
 async function finish(cluster: Cluster, ref: Ref): Promise<void> {
   const patch = ['--type=merge', '--patch={"spec":{"rounds":1}}']
   await cluster.kubectl(['patch', 'federatedround', ref.name, `--namespace=${ref.namespace}`, ...patch])
   await waitForCompletion(cluster, ref, 5 * MINUTE)
   await waitForRollout(cluster, ref, 3 * MINUTE, 'v2')
-  await waitFor({ what: 'all pods of the campaign gone', timeoutMs: 2 * MINUTE }, async () => {
+  await waitFor({ what: 'all pods of the campaign to be deleted', timeoutMs: 2 * MINUTE }, async () => {
     const left = await podsOf(cluster, ref.namespace)
-    if (left.length > 0) throw new Error(`there are ${left.join(', ')}`)
+    if (left.length > 0) throw new Error(`remaining pods: ${left.join(', ')}`)
     return true
   })
 }
@@ -172,7 +172,7 @@ async function podsOf(cluster: Cluster, namespace: string): Promise<string[]> {
 
 function tierOf(status: FederatedRoundStatus | undefined, zone: string): Tier {
   const found = status?.tiers?.find((tier) => tier.zone === zone)
-  if (!found) throw new Error(`the status names no zone ${zone}`)
+  if (!found) throw new Error(`zone ${zone} is missing from the status`)
   return found
 }
 

@@ -4,7 +4,7 @@ import { DatabaseSync } from 'node:sqlite'
 export interface Reading {
   readonly time: number
   readonly device: string
-  /** Null is a missing value. */
+  /** Null means a missing value. */
   readonly values: readonly (number | null)[]
 }
 

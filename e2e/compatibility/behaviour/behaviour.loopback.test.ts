@@ -1,4 +1,4 @@
-// Whatever a release accepted is accepted today, with the same result. docs/compatibility.md says how to add a case.
+// Any input that a release accepted must still give the same result. To add a case, see docs/compatibility.md.
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 
@@ -9,7 +9,7 @@ import { EXCEPTIONS } from './exceptions.ts'
 import { CORPUS, Observer } from './observe/corpus.ts'
 import { KINDS, type Outcomes, findRegressions, readOutcomes, rejected } from './outcome.ts'
 
-/** Dozens of programs start, on a busy machine. */
+/** The tests start dozens of processes, possibly on a busy machine. */
 const TIMEOUT_MS = 15 * 60_000
 
 const observer = new Observer(PRESENT)
@@ -40,7 +40,7 @@ describe.each(KINDS)('%s', (kind) => {
   })
 })
 
-it.each(EXCEPTIONS)('the exception $name has a case and a line in the changelog', async (exception) => {
+it.each(EXCEPTIONS)('the exception for $name has a corpus case and a changelog entry', async (exception) => {
   expect(Object.keys(CORPUS[exception.kind])).toContain(exception.name)
   expect(await readFile(join(PRESENT, 'CHANGELOG.md'), 'utf8')).toContain(exception.changelog)
 })

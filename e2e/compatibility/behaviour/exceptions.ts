@@ -1,4 +1,4 @@
-// Wrong results of a release that were corrected. The case must still be accepted; the results of other releases still hold.
+// Cases where a release's wrong result was fixed. Each must still be accepted and match the other releases.
 import type { Release } from '../release.ts'
 import type { Kind } from './outcome.ts'
 
@@ -7,15 +7,15 @@ export interface Exception {
   readonly name: string
   /** The release whose result was wrong. */
   readonly release: Release
-  /** Part of the line in CHANGELOG.md that tells users. */
+  /** An excerpt of the CHANGELOG.md entry that announces the fix. */
   readonly changelog: string
-  /** The case is a check whose exit code is its result, and the release passed what it could not do. */
+  /** The result is a check's exit code, and the release wrongly passed the check. The case must now be rejected. */
   readonly isWrongVerdict?: true
 }
 
 const BINARY = 'Fixed: requests for binary outputs were answered in JSON'
 
-/** Cases of data files that 0.2.0 misread, each with its line in the changelog. */
+/** Data file cases that 0.2.0 misread, mapped to their changelog entries. */
 const MISREAD = {
   'rows that begin with average': 'Fixed: CSV rows that began with `average`',
   'no last line end in a growing file': 'so was a half-written last line',

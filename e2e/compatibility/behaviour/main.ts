@@ -1,4 +1,4 @@
-// Records what every release does with the corpus, by running its code: `node e2e/compatibility/behaviour/main.ts [kind...]`.
+// Runs the corpus on every release and records the outcomes: `node e2e/compatibility/behaviour/main.ts [kind...]`.
 import { mkdir, writeFile } from 'node:fs/promises'
 import { dirname } from 'node:path'
 
@@ -22,7 +22,7 @@ for (const release of RELEASES) {
   }
 }
 
-/** A case that is rejected because of a mistake in it would test nothing. */
+/** Lists rejected cases for review, because a case that is rejected by mistake tests nothing. */
 function printRejected(heading: string, outcomes: Outcomes): void {
   for (const [name, outcome] of Object.entries(outcomes)) {
     if (outcome.accepted) continue
@@ -31,7 +31,7 @@ function printRejected(heading: string, outcomes: Outcomes): void {
   }
 }
 
-/** A line for each case, so that a diff shows which ones changed. */
+/** Writes one line per case, so that a diff shows which cases changed. */
 function formatOutcomes(outcomes: Outcomes): string {
   const lines = Object.entries(outcomes).map(
     ([name, outcome]) =>

@@ -1,4 +1,4 @@
-// What a release did with a case, and how two outcomes are compared. Message texts are no part of an outcome.
+// The outcome of a corpus case, and the comparison of two outcomes. Message texts are never compared.
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 
@@ -6,17 +6,17 @@ import { isFields } from '#crds/judge/schema.ts'
 
 import { RECORDED } from '../release.ts'
 
-/** `why` is for the report of a failed test: it is neither recorded nor compared. */
+/** `why` only appears in test failure reports. It is neither recorded nor compared. */
 export type Outcome =
   { readonly accepted: true; readonly result: unknown } | { readonly accepted: false; readonly why?: string }
 
-/** By the names of the cases. */
+/** Keyed by case name. */
 export type Outcomes = Record<string, Outcome>
 
 export const KINDS = ['models', 'training', 'requests', 'data', 'commands'] as const
 export type Kind = (typeof KINDS)[number]
 
-/** Processors differ in the last bits of what a model computes. Data files are read exactly. */
+/** Model outputs differ in the last bits between CPUs. Data files must be read exactly. */
 const TOLERANCE: Record<Kind, number> = { models: 1e-5, training: 1e-3, requests: 1e-5, data: 0, commands: 0 }
 
 export const accepted = (result: unknown): Outcome => ({ accepted: true, result })
@@ -29,7 +29,7 @@ export async function readOutcomes(release: string, kind: Kind): Promise<Outcome
   return JSON.parse(await readFile(recordingPath(release, kind), 'utf8')) as Outcomes
 }
 
-/** Empty if the promise is kept. A release promises nothing about what it rejected, and a result may gain fields. */
+/** Returns no regressions for a case that the release rejected. A result may gain fields. */
 export function findRegressions(kind: Kind, released: Outcome, present: Outcome): string[] {
   if (!released.accepted) return []
   if (!present.accepted) return [`was accepted and is rejected: ${present.why ?? ''}`]

@@ -1,5 +1,5 @@
-// Today's programs on folders that a release has written in the middle of a campaign (main.ts has the state in which it stands still):
-// nothing that was accepted is lost, and the round ends with the very bits with which that release ended it.
+// Runs the current programs on state directories that a release wrote mid-campaign (see main.ts). No accepted update
+// may be lost, and the round's result must be bit-identical to that release's.
 import { stat } from 'node:fs/promises'
 import { join } from 'node:path'
 
@@ -15,9 +15,9 @@ import { Site } from '../testing/site.ts'
 import { unpack } from './packed.ts'
 import { type Recording, readRecording } from './recording.ts'
 
-/** A dozen programs start, on a busy machine. */
+/** The tests start a dozen processes, possibly on a busy machine. */
 const TIMEOUT_MS = 15 * 60_000
-/** Processors differ in the last bits of what a node trains, and not in what is merged. */
+/** Training results differ in the last bits between CPUs. Merging is exact. */
 const TRAINED_ALIKE = 1e-3
 
 let site: Site
@@ -25,20 +25,20 @@ afterEach(async () => {
   await site.close()
 })
 
-/** Another one as soon as the node trains anew. */
+/** Returns the inodes of the finished updates. An inode changes if its node retrains. */
 async function finishedUpdates(): Promise<number[]> {
   const path = (node: string): string => join(site.folder, `node-${node}`, 'work', 'outbox', 'update.json')
   return await Promise.all(WITH_FINISHED_UPDATE.map(async (node) => (await stat(path(node))).ino))
 }
 
-describe.each(RELEASES)('folders of release %s', { timeout: TIMEOUT_MS }, (release) => {
+describe.each(RELEASES)('state directories written by release %s', { timeout: TIMEOUT_MS }, (release) => {
   let recording: Recording
   beforeEach(async () => {
     recording = await readRecording(release)
     site = await Site.open(recording.expected.unixMs)
   })
 
-  it('an open round ends with what was accepted, and nodes train on from what they kept', async () => {
+  it('completes an open round with its accepted updates, and nodes resume from their stored state', async () => {
     const { collecting, expected } = recording
     await unpack(collecting, site.folder)
     const trained = await finishedUpdates()
@@ -56,7 +56,7 @@ describe.each(RELEASES)('folders of release %s', { timeout: TIMEOUT_MS }, (relea
     expect(relativeDistance(Float32Array.from(expected.next), parameters)).toBeLessThan(TRAINED_ALIKE)
   })
 
-  it('a committed round is merged by the hub alone, and its versions are there', async () => {
+  it('merges a committed round with only the hub running, and keeps the published versions', async () => {
     const { committed, expected } = recording
     await unpack(committed, join(site.folder, 'hub'))
     await site.startHub(PRESENT)
@@ -66,7 +66,7 @@ describe.each(RELEASES)('folders of release %s', { timeout: TIMEOUT_MS }, (relea
     for (const { digest } of versions) expect(digestOf(await site.blob(digest, 'agent'))).toBe(digest)
   })
 
-  it('an agent without a hub serves the version that was installed', async () => {
+  it('serves the installed version from an agent that has no hub', async () => {
     const { collecting, expected } = recording
     await unpack(collecting, site.folder)
     const port = await lastingPort()

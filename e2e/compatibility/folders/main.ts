@@ -1,8 +1,7 @@
-// Has the programs of a commit write folders in the middle of a campaign, and lets them finish it, for what today's programs are
-// held against: `node e2e/compatibility/folders/main.ts <commit>`.
-//
-// In its third round the campaign stands still in as many ways as one campaign can: of zone east the sum is made and not sent, of zone
-// west one update is accepted and one finished, and so it is with the hub's own nodes.
+// Records the state directories that a commit's programs write mid-campaign, and the results they go on to produce, as
+// fixtures for the current code: `node e2e/compatibility/folders/main.ts <commit>`.
+// The snapshot is taken in round 3 and covers several states at once. Zone east has computed its sum but not sent it.
+// Zone west and the hub each have one accepted update, and one node with a finished but unsent update.
 import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 
@@ -32,11 +31,14 @@ try {
   await site.close()
 }
 
-/** Two whole rounds, of which the second becomes a version that the agent installs beside the first. */
+/** Runs two full rounds and publishes the second as a version, which the agent installs next to version 1. */
 async function firstRounds(): Promise<void> {
   await site.startHub(sources)
   await site.applyModel()
-  await site.until(async () => (await site.model()).phase === ModelState_Phase.READY, 'the model is admitted')
+  await site.until(
+    async () => (await site.model()).phase === ModelState_Phase.READY,
+    'the model to be admitted',
+  )
   await site.startAgent(sources, await lastingPort())
   await site.agentServes(1)
   await site.apply(planOf(undefined))
@@ -67,19 +69,19 @@ async function standStill(): Promise<void> {
   await site.until(async () => {
     const { current, tiers } = await site.campaign()
     return current?.received === 1 && tiers.some(({ name, received }) => name === 'west' && received === 1)
-  }, 'one update is accepted by the hub, and one by the controller of zone west')
+  }, 'the hub and the controller of zone west to accept one update each')
   await site.killAll()
-  say('the campaign stands still')
+  say('the campaign is stopped mid-round')
 }
 
-/** Without the nodes whose update is accepted: nothing is asked of them any more. */
+/** Packs the state directories, except those of nodes whose update was accepted and that have no work left. */
 async function packStanding(): Promise<Packed> {
   const done = NODES.filter((node) => !WITH_FINISHED_UPDATE.includes(node)).map((node) => `node-${node}/`)
   const files = Object.entries(await pack(site.folder))
   return Object.fromEntries(files.filter(([name]) => !done.some((folder) => name.startsWith(folder))))
 }
 
-/** The hub's volume when it has written down what it will merge, and has not merged it. */
+/** Returns the hub's volume after the round's commit record is persisted and before the merge. */
 async function commitRound(): Promise<Packed> {
   const hub = await site.startHub(sources, [diesAfter(`rounds/${OPEN_ROUND}/commit.json`)])
   await site.apply(planOf(OPEN_ROUND, NODES, WITHOUT_EVALUATION))
@@ -107,7 +109,10 @@ async function finish(): Promise<Omit<Expected, 'unixMs'>> {
 }
 
 async function died(...programs: readonly Program[]): Promise<void> {
-  await site.until(() => programs.every(({ isRunning }) => !isRunning), 'programs die where they should')
+  await site.until(
+    () => programs.every(({ isRunning }) => !isRunning),
+    'the programs to crash at their injected points',
+  )
 }
 
 async function write(parts: Record<string, unknown>): Promise<void> {

@@ -1,5 +1,5 @@
-// What a node reads of its campaign's folder only now and then. A record that it cannot read counts as none there, so that nothing but
-// a worse model would show that it was lost.
+// Covers node state that is read only occasionally. The node treats an unreadable record as absent, so a format break
+// would otherwise show only as a worse model.
 import { mkdtemp, rename, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -28,7 +28,7 @@ async function unpackWorkFolder(release: string): Promise<string> {
 }
 
 it.each(RELEASES)(
-  '%s: the local parameters and the residual of the round before are found',
+  "reads the previous round's local parameters and residual as stored by release %s",
   async (release) => {
     const work = await unpackWorkFolder(release)
     const kept = await new ClientState(join(work, 'state'), CAMPAIGN).vectors()
@@ -36,14 +36,17 @@ it.each(RELEASES)(
   },
 )
 
-it.each(RELEASES)('%s: an update that a node kept for a lost edge controller is found', async (release) => {
-  const work = await unpackWorkFolder(release)
-  const kept = join(work, 'unsettled')
-  // The release keeps it under these names, with the record of its outbox.
-  await rename(join(work, 'outbox', 'update.json'), join(kept, `${OPEN_ROUND}.json`))
-  await rename(join(work, 'outbox', `${OPEN_ROUND}.update`), join(kept, `${OPEN_ROUND}.update`))
-  const updates = new UnsettledUpdates(kept)
-  await updates.open()
-  expect(updates.rounds).toEqual([OPEN_ROUND])
-  expect(await updates.find(OPEN_ROUND)).toMatchObject({ update: { round: OPEN_ROUND } })
-})
+it.each(RELEASES)(
+  'reads an update that release %s kept after losing its edge controller',
+  async (release) => {
+    const work = await unpackWorkFolder(release)
+    const kept = join(work, 'unsettled')
+    // Recreate the release's layout: it stores the outbox record and the update under these names.
+    await rename(join(work, 'outbox', 'update.json'), join(kept, `${OPEN_ROUND}.json`))
+    await rename(join(work, 'outbox', `${OPEN_ROUND}.update`), join(kept, `${OPEN_ROUND}.update`))
+    const updates = new UnsettledUpdates(kept)
+    await updates.open()
+    expect(updates.rounds).toEqual([OPEN_ROUND])
+    expect(await updates.find(OPEN_ROUND)).toMatchObject({ update: { round: OPEN_ROUND } })
+  },
+)

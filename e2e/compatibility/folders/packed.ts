@@ -1,12 +1,12 @@
-// Folders as one readable file, for review: records as the JSON that they hold, everything else compressed. What is restored has the
-// very bytes that were packed.
+// Packs a directory tree into one reviewable JSON value. JSON files stay readable and other files are compressed.
+// Unpacking restores every file byte for byte.
 import { mkdir, readFile, readdir, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { deflateRawSync, inflateRawSync } from 'node:zlib'
 
-/** A file by its path below the folder. `record` ends with a line feed, `json` does not; `deflated` is in base64. */
+/** `record` is JSON with a trailing newline, `json` is JSON without one, and `deflated` is base64. */
 type PackedFile = { record: unknown } | { json: unknown } | { deflated: string }
-/** Folders without files end with a slash, and have nothing. */
+/** Keyed by relative path. An empty directory has a trailing slash and the value null. */
 export type Packed = Record<string, PackedFile | null>
 
 export async function pack(folder: string): Promise<Packed> {

@@ -1,4 +1,4 @@
-// What programs of a release have written (main.ts): folders in the middle of a campaign, and how that release went on.
+// Reads a recording made by main.ts: a release's mid-campaign state directories and its final results.
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 
@@ -6,21 +6,21 @@ import { RECORDED } from '../release.ts'
 import type { Packed } from './packed.ts'
 
 export interface Expected {
-  /** When the folders were written. */
+  /** Time of the snapshot. */
   readonly unixMs: number
-  /** Digest of the parameters that the open round is merged to. */
+  /** Digest of the open round's merged parameters. */
   readonly merged: string
-  /** Parameters after the next round, in which nodes train from what they kept. */
+  /** Parameters after the next round, which nodes train from their stored state. */
   readonly next: number[]
   readonly versions: { readonly version: number; readonly digest: string }[]
-  /** Of the versions that the agent has installed. */
+  /** Public key that verifies the agent's installed versions. */
   readonly signingKey: string
 }
 
 export interface Recording {
-  /** All folders of the installation, with the round open. */
+  /** All state directories of the installation while the round is open. */
   readonly collecting: Packed
-  /** The hub's volume, with the round committed and not merged. */
+  /** The hub's volume after the round is committed and before it is merged. */
   readonly committed: Packed
   readonly expected: Expected
 }

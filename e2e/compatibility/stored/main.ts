@@ -1,4 +1,4 @@
-// Records the files that a release's writers make, and what its readers find in them: `node e2e/compatibility/stored/main.ts <commit>`.
+// Records the files a release writes and the values it reads back: `node e2e/compatibility/stored/main.ts <commit>`.
 import { mkdtempDisposable, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

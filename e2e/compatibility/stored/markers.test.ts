@@ -1,4 +1,4 @@
-// A release's record with an explicit version marker: 1 opens as if it had none, and 2 is rejected by its number.
+// Adds a format version to a release's files. Version 1 must read like an unmarked file; version 2 must be rejected.
 import { mkdtempDisposable, readFile, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -23,7 +23,7 @@ describe.each<[format: string, file: string, mark: Mark]>([
   ['publishing.json', 'publishing.json', inFirstObject],
   ['samples.json', 'samples.json', inFirstObject],
   ['owner.json', 'city/traffic/owner.json', inFirstObject],
-  // In place of a field of the same length, because protobuf has the length before the text.
+  // Overwrite a field and keep its length, because protobuf strings are length-prefixed.
   [
     'tributary.data',
     'model.onnx',
@@ -42,13 +42,13 @@ describe.each<[format: string, file: string, mark: Mark]>([
     return await FORMATS[format]?.read(load, folder.path)
   }
 
-  it('opens with the marker 1', async () => {
+  it('is readable with format version 1', async () => {
     const found = structuredClone(recording[format]?.found)
     if (format === 'tributary.data') Reflect.deleteProperty(found as object, 'classes')
     expect({ found: await readMarked(1) }).toMatchObject({ found })
   })
 
-  it('is rejected with the marker 2', async () => {
+  it('is rejected with format version 2', async () => {
     await expect(readMarked(2)).rejects.toThrow(/format version 2 /)
   })
 })

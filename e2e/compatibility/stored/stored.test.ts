@@ -1,5 +1,5 @@
-// Today's readers find in a release's records all that its own readers found. Many take an unreadable record for none,
-// so only the values show a loss.
+// The current readers must return everything that a release read from its own files. Many readers treat an unreadable
+// file as absent, so the test compares values.
 import { mkdtempDisposable, readFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -15,8 +15,8 @@ type Recording = Record<string, { files: Packed; found: unknown } | undefined>
 const load: Load = async (path) => await importFrom(PRESENT, path)
 
 // The first release has none of these formats.
-describe.each(RELEASES.filter((release) => release !== RELEASED))('records of release %s', (release) => {
-  it.each(Object.entries(FORMATS))('%s opens whole', async (name, { read }) => {
+describe.each(RELEASES.filter((release) => release !== RELEASED))('files stored by release %s', (release) => {
+  it.each(Object.entries(FORMATS))('reads %s without losing data', async (name, { read }) => {
     const recording = JSON.parse(await readFile(join(RECORDED, release, 'stored.json'), 'utf8')) as Recording
     const { files = {}, found } = recording[name] ?? {}
     expect(found).toBeDefined()

@@ -1,4 +1,4 @@
-// Records what a release promises, for surface.test.ts and the wire's: `node e2e/compatibility/surface/main.ts <commit>`.
+// Records a release's public API and wire protocol: `node e2e/compatibility/surface/main.ts <commit>`.
 import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 

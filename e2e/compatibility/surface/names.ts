@@ -1,25 +1,25 @@
-// Names that people's dashboards, alerts and scripts hold: reasons and conditions, metrics, and flags, as they stand in the sources.
+// Extracts the names that dashboards, alerts and scripts depend on from the sources: reasons, metrics and flags.
 import { existsSync } from 'node:fs'
 import { readFile, readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 
-/** Sorted. */
+/** Each list is sorted. */
 export interface Names {
-  /** Types and reasons of conditions, phases and events, as far as the documentation has them. */
+  /** Documented condition types, phases, and reasons of conditions and events. */
   readonly reasons: string[]
   readonly metrics: string[]
   readonly flags: string[]
 }
 
-/** A release need not have all of them. */
+/** Source directories to scan. A release may lack some of them. */
 const PRODUCT = ['crds', 'operator', 'federation', 'training', 'kernels', 'edge-agent', 'cli']
 const REASON = /(?<=['\s])([A-Z][a-z]+[A-Za-z]*)(?=':|:|')/g
 const METRIC = /'(tributary_[a-z_]+)'/g
-/** As it is defined, wherever that stands: with its value, or alone in the call that defines it. */
+/** Matches a flag definition: a flag with a value placeholder, or a bare flag passed to an option call. */
 const FLAG = /(?:(?<=')(?=--[a-z-]+ [<[])|(?<=ption\(\s*')(?=--[a-z-]+'))(--[a-z-]+)/g
 const IN_DOCUMENTATION = /`([A-Z][a-z]+[A-Za-z]*)`/g
 
-/** @param sources folder of a release's sources */
+/** @param sources root directory of a release's sources */
 export async function namesIn(sources: string): Promise<Names> {
   const code = await textOf(PRODUCT.map((folder) => join(sources, folder)).filter(existsSync), isProduct)
   const documentation = new Set(

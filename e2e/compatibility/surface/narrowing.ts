@@ -1,5 +1,5 @@
-// Whether a changed pattern or rule is narrower than the released one. Inclusion cannot be read from their texts, so
-// values that the release accepted are tried on today's. Too few such values are no evidence, and count as a loss.
+// Detects whether a changed pattern or CEL rule is stricter than the released one, by testing it on sample values that
+// the release accepted. Too few accepted samples prove nothing, so that is reported as a break too.
 import { complete } from '#crds/judge/complete.ts'
 import { ruleFaults } from '#crds/judge/rules.ts'
 import type { Schema } from '#crds/judge/schema.ts'
@@ -23,7 +23,7 @@ export function narrowedRules(before: Schema, after: Schema): string[] {
   return present
     .filter((rule) => !released.includes(rule))
     .flatMap((rule) => {
-      // Rules that stay may reject more, but they name other fields, which the samples do not have.
+      // Ignore unchanged rules: they refer to other fields, which the samples do not contain.
       const related = replaced.filter((old) => replaced.length === 1 || shareFields(old, rule))
       const accepted = changesOf(before, [rule, ...related]).filter((change) =>
         holds(before, related, change),
@@ -42,13 +42,13 @@ interface Change {
   readonly stored: unknown
 }
 
-/** Every other one leaves the stored value as it is. */
+/** Samples updates. Every second one is a no-op, with the new value equal to the stored value. */
 function changesOf(schema: Schema, rules: readonly string[]): Change[] {
   const values = sampleValues({ ...schema, 'x-kubernetes-validations': [] }, rules)
   return values.map((value, index) => ({ value, stored: values[index - (index % 2)] }))
 }
 
-/** With the schema's defaults, as on an API server. Faults of the fields below are compared there. */
+/** Evaluates `rules` after applying defaults, as the API server does. Nested rules are compared at their own level. */
 function holds(schema: Schema, rules: readonly string[], { value, stored }: Change): boolean {
   const only = {
     ...withoutRules(schema),
@@ -72,7 +72,7 @@ function rulesOf(schema: Schema): string[] {
   return (schema['x-kubernetes-validations'] ?? []).map(({ rule }) => rule)
 }
 
-/** A rule that names no field is about the value itself. */
+/** A rule that names no field applies to the whole value, so it overlaps with every rule. */
 function shareFields(one: string, other: string): boolean {
   const fieldsIn = (rule: string): string[] =>
     [...rule.matchAll(/\bself\.(\w+)\b(?!\()/g)].map(([, name = '']) => name)

@@ -1,4 +1,4 @@
-// Seeded sample values of a schema, aimed at the limits, words and patterns that some rules mention.
+// Generates seeded sample values for a schema, biased toward the limits, strings and patterns in its CEL rules.
 import fc from 'fast-check'
 
 import { type Schema, isFields } from '#crds/judge/schema.ts'
@@ -10,16 +10,16 @@ const SEED = 1
 const LONGEST_TEXT = 5000
 const LONGEST_LIST = 130
 
-/** What the rules mention. */
+/** Field names and literals extracted from the rules. */
 interface Hints {
   readonly words: ReadonlySet<string>
   readonly texts: readonly string[]
-  /** With their neighbours, to hit both sides of a limit. */
+  /** Includes each number's neighbors, to test both sides of a limit. */
   readonly numbers: readonly number[]
   readonly patterns: readonly string[]
 }
 
-/** Objects have only the fields that the rules name. The rules themselves are not applied. */
+/** Sampled objects contain only the fields that `rules` mention. Samples need not satisfy `rules`. */
 export function sampleValues(schema: Schema, rules: readonly string[]): unknown[] {
   return fc.sample(valuesOf(schema, hintsIn(rules)), { seed: SEED, numRuns: SAMPLES })
 }
@@ -56,7 +56,7 @@ function valuesOf(schema: Schema, hints: Hints): fc.Arbitrary<unknown> {
   if (schema.type === 'boolean') return fc.boolean()
   if (schema.type === 'array') return listsOf(schema, hints)
   if (schema.type === 'object') return objectsOf(schema, hints)
-  // The field's own rules decide which values the rules above it ever see.
+  // A parent's rules only see values that pass the field's own validation.
   const candidates = fc.sample(scalarsOf(schema, hints), { seed: SEED, numRuns: SAMPLES })
   const valid = candidates.filter((value) => isValid(schema, value))
   return fc.constantFrom(...(valid.length > 0 ? valid : candidates))

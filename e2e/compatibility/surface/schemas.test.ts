@@ -1,4 +1,4 @@
-// That the comparison finds each way to lose something, and nothing where nothing is lost.
+// The schema comparison must report every kind of breaking change and no compatible change.
 import { describe, expect, it } from 'vitest'
 
 import { type Schema, lostBetween } from './schemas.ts'
@@ -12,49 +12,49 @@ const rules = (...texts: string[]): Schema => ({
   'x-kubernetes-validations': texts.map((rule) => ({ rule })),
 })
 
-describe('a schema that accepts less', () => {
+describe('findBreakingChanges', () => {
   it.each<{ name: string; before: Schema; after: Schema; lost: string }>([
     {
-      name: 'a field is gone',
+      name: 'a removed field',
       before: object({ a: { type: 'string' } }),
       after: object({}),
       lost: '.a: the field does not exist any more',
     },
     {
-      name: 'a value of an enum is gone',
+      name: 'a removed enum value',
       before: object({ a: { enum: ['x', 'y'] } }),
       after: object({ a: { enum: ['y'] } }),
       lost: '.a: enum "x" is not accepted any more',
     },
     {
-      name: 'another type',
+      name: 'a changed type',
       before: { type: 'number' },
       after: { type: 'integer' },
       lost: '(root): type "number" is not accepted any more',
     },
     {
-      name: 'a smaller maximum, deep below',
+      name: 'a lower maximum in a nested schema',
       before: object({ a: { items: { maximum: 9 } } }),
       after: object({ a: { items: { maximum: 8 } } }),
       lost: '.a[]: maximum was 9 and is 8',
     },
     {
-      name: 'a minimum where there was none',
+      name: 'a new minimum',
       before: {},
       after: { minimum: 1 },
       lost: '(root): minimum was not set and is 1',
     },
     {
-      name: 'another default',
+      name: 'a changed default',
       before: { default: 1 },
       after: { default: 2 },
       lost: '(root): the default was 1 and is 2',
     },
     {
-      name: 'a field that must be given',
+      name: 'a newly required field',
       before: object({ a: {} }),
       after: object({ a: {} }, { required: ['a'] }),
-      lost: '(root): a could be left out, and is required',
+      lost: '(root): a was optional and is now required',
     },
     {
       name: 'a narrower rule',
@@ -63,24 +63,24 @@ describe('a schema that accepts less', () => {
       lost: '(root): the rule self.a > 1 rejects {"a":1}, which was accepted',
     },
     {
-      name: 'names that are not free any more',
+      name: 'additional properties that are no longer allowed',
       before: { additionalProperties: { type: 'string' } },
       after: { additionalProperties: false },
       lost: '{}: nothing is accepted here any more',
     },
     {
-      name: 'a pattern',
+      name: 'a new pattern',
       before: {},
       after: { pattern: '^a$' },
       lost: '(root): the pattern ^a$ rejects "", which was accepted',
     },
-  ])('$name', ({ before, after, lost }) => {
+  ])('reports $name', ({ before, after, lost }) => {
     expect(lostBetween(before, after)).toEqual([lost])
     expect(lostBetween(before, before)).toEqual([])
   })
 })
 
-it('a schema that accepts more has lost nothing', () => {
+it('reports no breaking change for a more permissive schema', () => {
   const before = object({ a: { enum: ['x'], maximum: 3 }, b: { type: 'integer' } }, { required: ['a'] })
   const after = object(
     { a: { enum: ['x', 'y'] }, b: { type: 'number' }, c: { type: 'integer', default: 1 } },
@@ -94,17 +94,17 @@ const PAIR = { a: { type: 'integer' }, kind: text({ enum: ['x', 'y'] }) }
 
 describe.each<{ name: string; narrow: Schema; wide: Schema }>([
   {
-    name: 'a pattern with another unit',
+    name: 'the units in a pattern',
     narrow: text({ pattern: '^[1-9][0-9]*(Mi|Gi)$' }),
     wide: text({ pattern: '^[1-9][0-9]*(Mi|Gi|Ti)$' }),
   },
   {
-    name: 'a pattern with another character',
+    name: 'the characters in a pattern',
     narrow: text({ pattern: '^[a-z0-9-]+$' }),
     wide: text({ pattern: '^[a-z0-9_-]+$' }),
   },
   {
-    name: 'a pattern with another length',
+    name: 'the length limit in a pattern',
     narrow: text({ pattern: '^[a-z]{1,8}$' }),
     wide: text({ pattern: '^[a-z]{1,9}$' }),
   },
@@ -114,22 +114,22 @@ describe.each<{ name: string; narrow: Schema; wide: Schema }>([
     wide: text(rules("self.matches(r'^(https|oci):[a-z]+$')")),
   },
   {
-    name: 'a length in a rule',
+    name: 'the length limit in a rule',
     narrow: text(rules('size(self) <= 63')),
     wide: text(rules('size(self) <= 64')),
   },
   {
-    name: 'a rule about two fields',
+    name: 'a rule on two fields',
     narrow: object(PAIR, rules("!has(self.a) || (has(self.kind) && self.kind == 'x')")),
     wide: object(PAIR, rules('!has(self.a) || has(self.kind)')),
   },
   {
-    name: 'a rule about the items of a list',
+    name: 'a rule on list items',
     narrow: { type: 'array', items: { type: 'integer' }, ...rules('self.all(n, n < 10)') },
     wide: { type: 'array', items: { type: 'integer' }, ...rules('self.all(n, n <= 10)') },
   },
   {
-    name: 'a rule about changes',
+    name: 'a transition rule',
     narrow: { type: 'integer', ...rules('self == oldSelf') },
     wide: { type: 'integer', ...rules('self >= oldSelf') },
   },
@@ -139,21 +139,21 @@ describe.each<{ name: string; narrow: Schema; wide: Schema }>([
     wide: { anyOf: [{ type: 'integer' }, text({ pattern: '^[0-9]+[mk]$' })] },
   },
 ])('$name', ({ narrow, wide }) => {
-  it('may become wider', () => {
+  it('may be relaxed without a breaking change', () => {
     expect(lostBetween(narrow, wide)).toEqual([])
   })
 
-  it('may not become narrower', () => {
+  it('cannot be tightened without a breaking change', () => {
     expect(lostBetween(wide, narrow)).toEqual([expect.stringMatching(/which was accepted|no alternative/)])
   })
 })
 
-it('a rule that demands a new field is a loss', () => {
+it('reports a rule that requires a new field as a breaking change', () => {
   const after = object({ ...PAIR, b: { type: 'integer' } }, rules('!has(self.a) || has(self.b)'))
   expect(lostBetween(object(PAIR), after)).toEqual([expect.stringContaining('which was accepted')])
 })
 
-it('a rule does not pass for lack of accepted values', () => {
+it('reports a changed rule when too few accepted samples exist to test it', () => {
   const before = text(rules("self.startsWith('a') && self.endsWith('b') && size(self) == 7"))
   expect(lostBetween(before, text(rules('size(self) > 0')))).toEqual([expect.stringContaining('too few')])
 })

@@ -1,12 +1,12 @@
-// What a schema accepted and another one does not, found by comparing them field by field: for OpenAPI schemas of CRDs and for the JSON
-// schema of chart values. A changed pattern or rule is tested with values (narrowing.ts).
+// Finds breaking changes between two schemas (CRD OpenAPI or chart values) by comparing them field by field. Changed
+// patterns and rules are tested with sample values in narrowing.ts.
 import { isDeepStrictEqual } from 'node:util'
 
 import { narrowedPattern, narrowedRules } from './narrowing.ts'
 
 export type Schema = Readonly<Record<string, unknown>>
 
-/** Each thing that was lost, as a sentence that begins with the field's path. */
+/** Returns one message per breaking change, prefixed with the field's path. */
 export function lostBetween(before: Schema, after: Schema, path = ''): string[] {
   return [
     ...KEYWORDS.flatMap((check) => check(before, after)).map((loss) => `${path || '(root)'}: ${loss}`),
@@ -39,12 +39,13 @@ const KEYWORDS: readonly Check[] = [
     before['nullable'] === true && after['nullable'] !== true ? ['null is not accepted any more'] : [],
 ]
 
-/** A keyword that lists what is accepted; absent: everything. */
+/** Checks a keyword that lists the accepted values. An absent keyword accepts everything. */
 function lostValues(name: string, alsoAccepted = (values: unknown[]): unknown[] => values): Check {
   return (before, after) => {
     if (after[name] === undefined) return []
     const accepted = alsoAccepted([after[name]].flat())
-    if (before[name] === undefined) return [`takes only ${name} ${JSON.stringify(accepted)}, and took any`]
+    if (before[name] === undefined)
+      return [`now accepts only ${name} ${JSON.stringify(accepted)}; it was unrestricted`]
     return [before[name]]
       .flat()
       .filter((value) => !accepted.includes(value))
@@ -67,7 +68,7 @@ function changed(name: string): Check {
       : [`${name} was ${JSON.stringify(before[name])} and is ${JSON.stringify(after[name])}`]
 }
 
-/** Each released alternative must fit into one of today's. */
+/** Each released `anyOf` alternative must be covered by a single current alternative. */
 function lostAlternatives(before: Schema, after: Schema): string[] {
   const present = after['anyOf'] as Schema[] | undefined
   if (!present) return []
@@ -83,12 +84,12 @@ function changedDefault(before: Schema, after: Schema): string[] {
     : [`the default was ${JSON.stringify(from)} and is ${JSON.stringify(to)}`]
 }
 
-/** A default fills in what is left out. */
+/** A newly required field is not a breaking change if it has a default. */
 function becameRequired(before: Schema, after: Schema): string[] {
   const known = new Set((before['required'] ?? []) as string[])
   return ((after['required'] ?? []) as string[])
     .filter((name) => !known.has(name) && fieldsOf(after)[name]?.['default'] === undefined)
-    .map((name) => `${name} could be left out, and is required`)
+    .map((name) => `${name} was optional and is now required`)
 }
 
 function fieldsOf(schema: Schema): Record<string, Schema> {

@@ -1,5 +1,5 @@
-// Whatever people wrote for a release, and whatever they look for in what it says, is there today. `node
-// e2e/compatibility/surface/main.ts <commit>` records a release.
+// Manifests, chart values and names that worked with a release must still work.
+// Record a release with `node e2e/compatibility/surface/main.ts <commit>`.
 import { readFile } from 'node:fs/promises'
 
 import { beforeAll, describe, expect, it } from 'vitest'
@@ -13,17 +13,17 @@ beforeAll(async () => {
   present = await surfaceOf(PRESENT)
 }, 60_000)
 
-/** The names that are missing today, so that a failure lists them and nothing else. */
+/** Returns the removed names, so that a failure lists only those. */
 const missing = (before: readonly string[], now: readonly string[]): string[] =>
   before.filter((name) => !now.includes(name))
 
-describe.each(RELEASES)('what release %s promised', (release) => {
+describe.each(RELEASES)('the public API of release %s', (release) => {
   let released: Surface
   beforeAll(async () => {
     released = JSON.parse(await readFile(`${RECORDED}/${release}/surface.json`, 'utf8')) as Surface
   })
 
-  it('manifests: every one that its kinds accept is accepted today', () => {
+  it('still accepts every manifest that the release accepted', () => {
     const lost = Object.entries(released.kinds).flatMap(([plural, { versions }]) =>
       Object.entries(versions).flatMap(([version, schema]) => {
         const now = present.kinds[plural]?.versions[version]
@@ -34,25 +34,25 @@ describe.each(RELEASES)('what release %s promised', (release) => {
     expect(lost).toEqual([])
   })
 
-  it('kinds: they have the names by which kubectl and rights know them', () => {
+  it('keeps the resource names and scopes that kubectl and RBAC use', () => {
     for (const [plural, { names, scope }] of Object.entries(released.kinds)) {
       expect(present.kinds[plural]).toMatchObject({ names, scope })
     }
   })
 
-  it('chart values: every values file that it accepts is accepted today, and what is left out means the same', () => {
+  it('still accepts all released chart values, with the same defaults', () => {
     expect(lostBetween(released.values, present.values)).toEqual([])
   })
 
-  it('conditions, reasons and phases: each that it documents exists today', () => {
+  it('keeps every documented condition, reason and phase', () => {
     expect(missing(released.names.reasons, present.names.reasons)).toEqual([])
   })
 
-  it('metrics: each exists today under its name', () => {
+  it('keeps every metric name', () => {
     expect(missing(released.names.metrics, present.names.metrics)).toEqual([])
   })
 
-  it('flags: each exists today', () => {
+  it('keeps every command-line flag', () => {
     expect(missing(released.names.flags, present.names.flags)).toEqual([])
   })
 })

@@ -1,4 +1,4 @@
-// Everything that people write or read of a release, besides what it keeps and says to itself: the kinds, the chart's values, and names.
+// Reads a release's public API: CRD schemas, chart values and names. Stored formats and the wire are tested elsewhere.
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 
@@ -8,7 +8,7 @@ import { type Names, namesIn } from './names.ts'
 import type { Schema } from './schemas.ts'
 
 export interface Surface {
-  /** By the kind's plural. */
+  /** Keyed by the kind's plural name. */
   readonly kinds: Record<string, Kind>
   readonly values: Schema
   readonly names: Names
@@ -17,7 +17,7 @@ export interface Surface {
 export interface Kind {
   readonly names: Schema
   readonly scope: string
-  /** Of each served version. */
+  /** The schema of each served version. */
   readonly versions: Record<string, Schema>
 }
 
@@ -35,7 +35,7 @@ interface Definition {
 
 const KINDS = ['deviceprofiles', 'edgemodels', 'federatedrounds']
 
-/** @param sources folder of a release's sources */
+/** @param sources root directory of a release's sources */
 export async function surfaceOf(sources: string): Promise<Surface> {
   const read = async (path: string): Promise<string> => await readFile(join(sources, path), 'utf8')
   const definitions = await Promise.all(
@@ -55,7 +55,7 @@ function kindOf({ spec: { names, scope, versions } }: Definition): Kind {
   return { names, scope, versions: Object.fromEntries(schemas) as Record<string, Schema> }
 }
 
-/** Descriptions and messages promise nothing. A field may have such a name: its value is a schema and no text. */
+/** Strips descriptions and messages, which may change. A field named `message` is kept: its value is not a string. */
 function withoutProse(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(withoutProse)
   if (typeof value !== 'object' || value === null) return value

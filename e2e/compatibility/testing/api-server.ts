@@ -1,5 +1,5 @@
-// What a hub asks of a cluster's API server: who a token belongs to, the keys of tokens, and ConfigMaps with models. The kubeconfig
-// leads a hub here.
+// A fake API server with the endpoints that the hub uses: TokenReview, token signing keys and model ConfigMaps. It
+// writes a kubeconfig that points to itself.
 import { once } from 'node:events'
 import { writeFile } from 'node:fs/promises'
 import { type IncomingMessage, createServer } from 'node:http'
@@ -11,7 +11,7 @@ import { decodeJwt } from 'jose'
 import type { TestIssuer } from '#federation/coordinator/testing/issuer.ts'
 
 export interface ClusterApi {
-  /** As the key `model.onnx` of a ConfigMap in the namespace `city`. */
+  /** Serves the model under the key `model.onnx` of a ConfigMap in the namespace `city`. */
   addModel(configMap: string, onnx: Uint8Array): void
   close(): void
 }
@@ -50,7 +50,7 @@ export async function startClusterApi(kubeconfig: string, { keys }: TestIssuer):
   }
 }
 
-/** As the API server tells of a pod's token. */
+/** Builds the API server's TokenReview response for a pod's token. */
 function review({ spec }: TokenReview): object {
   const claims = decodeJwt(spec.token)
   const { pod, node } = claims['kubernetes.io'] as Record<'pod' | 'node', { name: string; uid: string }>

@@ -1,5 +1,5 @@
-// The campaign that crosses releases: two zones and two nodes of the hub's own, and everything that is kept between rounds: a strategy
-// with a state, updates of which most is left out and sent later, and parameters that stay on the nodes.
+// The campaign used across releases: two zones plus two nodes that connect directly to the hub. It uses all state that
+// persists between rounds: a stateful strategy, error-feedback residuals and local parameters.
 import { HoldoutSplit, LateUpdates, type CampaignPlan } from '#federation/wire/generated/tributary.ts'
 import { tierNode } from '#federation/coordinator/testing/plans.ts'
 
@@ -10,9 +10,9 @@ export type ZoneName = keyof typeof ZONES
 export const NODES = [...ZONES.east, ...ZONES.west, 'edge-e', 'edge-f'] as const
 export type NodeName = (typeof NODES)[number]
 
-/** The round in which the recorded campaign stands still. */
+/** The round during which the recording was taken. */
 export const OPEN_ROUND = 3
-/** Nodes that have trained for it, and have not sent what came of it. */
+/** Nodes that have finished training for that round but not uploaded their update. */
 export const WITH_FINISHED_UPDATE: readonly NodeName[] = ['edge-d', 'edge-f']
 
 const ROWS = 24
@@ -32,10 +32,10 @@ const TRAINING = {
 export const zonePod = (zone: ZoneName): string => `pod-of-${zone}-1`
 export const nodePod = (node: string): string => `pod-${node}`
 
-/** Nobody waits longer for nodes that are not there to evaluate what was merged. */
+/** Shortens the evaluation deadline so that the hub does not wait for absent nodes. */
 export const WITHOUT_EVALUATION: Partial<CampaignPlan> = { evaluationDeadlineSeconds: 1 }
 
-/** @param round to be run now; none between rounds */
+/** @param round the round to run, or undefined between rounds */
 export function planOf(
   round: number | undefined,
   participants: readonly NodeName[] = NODES,
@@ -79,7 +79,7 @@ export function planOf(
   }
 }
 
-/** What a node has measured: each another function of the same four features. */
+/** Generates a node's CSV data. Each node's labels are a different function of the same four features. */
 export function samplesOf(node: string): string {
   const index = NODES.indexOf(node as NodeName)
   const lines = ['first,target,second,third,other,fourth']

@@ -1,5 +1,5 @@
-// Loaded before a program that goes on with what was written long ago: its clock begins at that time, so that deadlines are as far
-// away as they were. `clock-at.ts?unixMs=<time>`
+// Preload that starts Date.now() at a given time, so that deadlines in recorded state have not expired.
+// Usage: `clock-at.ts?unixMs=<time>`
 export function clockAt(unixMs: number): URL {
   return new URL(`?unixMs=${unixMs}`, import.meta.url)
 }

@@ -1,4 +1,4 @@
-// What a cluster provides to the programs of a site, and no program stores: keys, a certificate, tokens and an API server.
+// Stands in for the cluster around a Site: provides keys, a certificate, tokens and an API server.
 import { generateKeyPairSync } from 'node:crypto'
 import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -11,12 +11,12 @@ import { type ClusterApi, startClusterApi } from './api-server.ts'
 const MODEL_FILE = new URL('../../../training/testdata/regression.onnx', import.meta.url)
 
 export interface Cluster {
-  /** The directory that stands for all Secrets. */
+  /** Directory that replaces all mounted Secrets. */
   readonly secrets: string
   readonly issuer: TestIssuer
   readonly certificate: TestCertificate
   readonly api: ClusterApi
-  /** The public one, in PEM. */
+  /** The public key, in PEM. */
   readonly signingKey: string
 }
 

@@ -1,4 +1,4 @@
-// Loaded before a program that is to die as soon as a file is on its disk: `dies-after.ts?file=<end of its path>`.
+// Preload that kills the process once a file is renamed into place: `crash-after.ts?file=<path suffix>`.
 import { promises } from 'node:fs'
 import { syncBuiltinESMExports } from 'node:module'
 

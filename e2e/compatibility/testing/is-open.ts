@@ -1,4 +1,4 @@
-// Whether a program of a test listens on its port yet.
+// Checks whether a local port accepts connections.
 import { once } from 'node:events'
 import { connect } from 'node:net'
 

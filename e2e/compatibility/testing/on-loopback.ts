@@ -1,4 +1,4 @@
-// Loaded before a program that listens on every address when it is not told otherwise: in a test it listens on 127.0.0.1.
+// Preload that binds every TCP server to 127.0.0.1, for programs that otherwise listen on all interfaces.
 import { Server } from 'node:net'
 
 const ADDRESS = '127.0.0.1'

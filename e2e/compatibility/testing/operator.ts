@@ -1,4 +1,4 @@
-// What today's operator decides on what a hub really answers, for the model of these tests and a campaign of one round.
+// Runs the current operator's decision logic against a real hub, for the test model and a one-round campaign.
 import { EdgeModelSpec } from '#crds/edge-model.ts'
 import { FederatedRoundSpec } from '#crds/federated-round.ts'
 import { API_VERSION, FINALIZER } from '#crds/names.ts'
@@ -18,14 +18,14 @@ const [PLACE, FINALIZERS] = [{ apiVersion: API_VERSION }, [FINALIZER]]
 const CREATED = { generation: 1, resourceVersion: '1', creationTimestamp: '2026-01-01T00:00:00Z' }
 
 export interface Decisions {
-  /** Reason of the EdgeModel's condition. */
+  /** Reason of the EdgeModel's RolledOut condition. */
   readonly rolledOut: string | undefined
-  /** Reason of the FederatedRound's condition. */
+  /** Reason of the FederatedRound's Progressing condition. */
   readonly progressing: string | undefined
   readonly publishes: boolean
 }
 
-/** @param rollout of the EdgeModel, which the hub was told of */
+/** @param rollout the EdgeModel's rollout spec, as already sent to the hub */
 export async function decisionsOn(hub: HubClient, rollout?: object): Promise<Decisions> {
   const serving = { nodeSelector: { matchLabels: { site: 'north' } } }
   const model: EdgeModelResource = {

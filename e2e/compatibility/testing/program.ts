@@ -1,4 +1,4 @@
-// A program of some release as a process: started as its pod starts it, on addresses of this machine alone.
+// Runs a release's program as a child process, started as in its pod but listening only on loopback.
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { join } from 'node:path'
@@ -9,13 +9,13 @@ import { COMPILED_ONCE, startable } from '#federation/process/testing/startable.
 import { PRESENT } from '../release.ts'
 
 export interface ProgramStart {
-  /** Folder of the release's sources. */
+  /** Root directory of the release's sources. */
   readonly sources: string
-  /** Below it. */
+  /** Relative to `sources`. */
   readonly entry: 'operator/main.ts' | 'edge-agent/main.ts'
   readonly args: readonly string[]
   readonly environment: Readonly<Record<string, string>>
-  /** Modules that it loads first. */
+  /** Modules to load with `--import` before the entry file. */
   readonly preloads?: readonly URL[]
 }
 
@@ -23,7 +23,7 @@ const LAST_CHARACTERS = 4000
 
 export class Program {
   readonly #child: ChildProcess
-  /** Fulfilled once it has ended. */
+  /** Resolves when the process exits. */
   readonly ended: Promise<unknown>
   #log = ''
 
@@ -45,17 +45,17 @@ export class Program {
     return this.#child.exitCode === null && this.#child.signalCode === null
   }
 
-  /** What it has logged so far. */
+  /** The stdout and stderr output so far. */
   get log(): string {
     return this.#log
   }
 
-  /** The end of its log, for messages. */
+  /** The end of the log, for error messages. */
   get lastWords(): string {
     return this.#log.slice(-LAST_CHARACTERS)
   }
 
-  /** Without warning, as a power cut does, unless another signal is given. */
+  /** Sends SIGKILL by default, which simulates a power failure. */
   async kill(signal: NodeJS.Signals = 'SIGKILL'): Promise<void> {
     if (!this.isRunning) return
     this.#child.kill(signal)
@@ -63,7 +63,7 @@ export class Program {
   }
 }
 
-/** As the release's images have it, which starts sooner than its sources. */
+/** Prefers the bundle, as in the release's images, because it starts faster than the sources. */
 function programFile(sources: string, entry: ProgramStart['entry']): string {
   if (sources === PRESENT) return fileURLToPath(startable(pathToFileURL(join(sources, entry))))
   return join(sources, 'dist', entry.replace(/\.ts$/, '.mjs'))

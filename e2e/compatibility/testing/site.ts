@@ -1,6 +1,6 @@
-// An installation on one machine, without Kubernetes: hub, edge controllers, training pods and an agent, each a program of whatever
-// release the test wants. Everything that they keep lies in one folder:
-//   hub/  zone-<zone>/  node-<node>/data  node-<node>/work  agent/
+// A single-machine installation without Kubernetes: hub, edge controllers, training pods and an agent, each from any
+// release. All their state is stored under one directory:
+// hub/, zone-<zone>/, node-<node>/data, node-<node>/work, agent/
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -33,7 +33,7 @@ const trainingPod = (node: string) => ({ node, pod: nodePod(node) })
 const POLL_MS = 50
 const PATIENCE_MS = 300_000
 
-/** What a training pod works on. */
+/** The campaign and data for one training pod. */
 interface Job {
   readonly campaign: string
   readonly csv: string
@@ -44,18 +44,18 @@ interface Job {
 interface Parts extends Cluster {
   readonly folder: string
   readonly port: number
-  /** Modules that every program loads first. */
+  /** Modules preloaded into every program. */
   readonly preloads: readonly URL[]
 }
 
 export class Site {
   readonly folder: string
-  /** Who signs versions from here on, for agents. */
+  /** Public key for the versions that this site's hub signs. */
   readonly signingKey: string
   readonly #parts: Parts
-  /** New for each hub: a client of one that was killed waits ever longer between attempts. */
+  /** Recreated for each hub start, because the old client's reconnect backoff has grown. */
   #operator: HubClient
-  /** By its folder: whoever starts there takes the place of the one before. */
+  /** Keyed by state directory. Starting a program kills the previous one in that directory. */
   readonly #programs = new Map<string, Program>()
 
   private constructor(parts: Parts) {
@@ -65,7 +65,7 @@ export class Site {
     this.#operator = this.#newOperator()
   }
 
-  /** @param unixMs what the programs' clocks show when they start; the time that it is unless given */
+  /** @param unixMs the time at which the programs' clocks start; defaults to the real time */
   static async open(unixMs?: number): Promise<Site> {
     const root = await mkdtemp(join(tmpdir(), 'tributary-site-'))
     const [folder, secrets] = [join(root, 'kept'), join(root, 'secrets')]
@@ -75,7 +75,7 @@ export class Site {
     return new Site({ ...cluster, folder, port, preloads })
   }
 
-  /** Whatever still runs ends without warning. */
+  /** Kills all running programs with SIGKILL. */
   async killAll(): Promise<void> {
     await Promise.all([...this.#programs.values()].map(async (program) => await program.kill()))
   }
@@ -87,7 +87,7 @@ export class Site {
     await rm(join(this.folder, '..'), { recursive: true, force: true })
   }
 
-  /** Fulfilled once it answers the operator. */
+  /** Resolves once the hub's port accepts connections. */
   async startHub(sources: string, preloads: readonly URL[] = [], environment = {}): Promise<Program> {
     const { secrets, port } = this.#parts
     const program = await this.#start('hub', {
@@ -103,8 +103,8 @@ export class Site {
         ...environment,
       },
     })
-    await this.until(async () => !program.isRunning || (await isOpen(port)), 'the hub listens')
-    if (!program.isRunning && preloads.length === 0) throw new Error(`the hub ended:\n${program.lastWords}`)
+    await this.until(async () => !program.isRunning || (await isOpen(port)), 'the hub to listen')
+    if (!program.isRunning && preloads.length === 0) throw new Error(`the hub exited:\n${program.lastWords}`)
     this.#operator.close()
     this.#operator = this.#newOperator()
     return program
@@ -150,7 +150,7 @@ export class Site {
     })
   }
 
-  /** @param keys of versions that it may serve, besides those of this site's hub */
+  /** @param keys public keys to trust in addition to this site's signing key */
   async startAgent(sources: string, port: number, keys = ''): Promise<Program> {
     const token = await this.#tokenFile('agent', AGENT_POD)
     const state = join(this.folder, 'agent')
@@ -161,12 +161,12 @@ export class Site {
     })
   }
 
-  /** For calls about other models and campaigns than those of campaign.ts. */
+  /** The hub client, for models and campaigns other than the ones in campaign.ts. */
   get operator(): HubClient {
     return this.#operator
   }
 
-  /** @returns the `storageUri` under which the hub finds the file */
+  /** @returns the `storageUri` from which the hub can read the model */
   offerModel(name: string, onnx: Uint8Array): string {
     this.#parts.api.addModel(name, onnx)
     return `configmap://${name}/model.onnx`
@@ -180,7 +180,7 @@ export class Site {
     return await this.#operator.getCampaign(CAMPAIGN)
   }
 
-  /** @param rollout of the EdgeModel's spec; without it a new version goes to all nodes at once */
+  /** @param rollout the EdgeModel's rollout spec; if unset, all nodes get a new version at once */
   async applyModel(rollout?: object, changes: Partial<ModelPlan> = {}): Promise<void> {
     const place = { storageUri: 'configmap://model/model.onnx', digest: '' }
     const plan: ModelPlan = {
@@ -196,7 +196,7 @@ export class Site {
     await this.#operator.applyModel(plan)
   }
 
-  /** What today's operator makes of what the hub answers. */
+  /** Returns the current operator's decisions for the hub's state. */
   async decisions(rollout?: object): Promise<Decisions> {
     return await decisionsOn(this.#operator, rollout)
   }
@@ -211,17 +211,17 @@ export class Site {
 
   async agentServes(version: number): Promise<void> {
     const served = async () => (await this.model()).agents.some((agent) => agent.version === version)
-    await this.until(served, `the agent serves version ${version}`)
+    await this.until(served, `the agent to serve version ${version}`)
   }
 
-  /** Digest of what a round was merged to. */
+  /** Waits until the round is merged and returns the digest of its parameters. */
   async merged(round: number): Promise<string> {
     let digest = ''
     await this.until(async () => {
       const { current } = await this.campaign()
       if (current?.round === round) digest = current.parametersDigest
       return digest !== ''
-    }, `round ${round} is merged`)
+    }, `round ${round} to be merged`)
     return digest
   }
 
@@ -229,10 +229,10 @@ export class Site {
     await this.until(async () => {
       const { current } = await this.campaign()
       return current?.round === round && current.phase === RoundState_Phase.DONE
-    }, `round ${round} is done`)
+    }, `round ${round} to finish`)
   }
 
-  /** @param reader the agent, or the training pod of a node */
+  /** @param reader whose token to use: the agent's or that of a node's training pod */
   async blob(digest: string, reader: NodeName | 'agent'): Promise<Buffer> {
     const { port, certificate } = this.#parts
     const endpoint = { port, authority: certificate.authority }
@@ -240,21 +240,21 @@ export class Site {
       path: blobPath(digest),
       token: await this.#parts.issuer.token(reader === 'agent' ? AGENT_POD : trainingPod(reader)),
     })
-    if (status !== 200) throw new Error(`the hub answers ${status} for ${digest}`)
+    if (status !== 200) throw new Error(`the hub returned status ${status} for ${digest}`)
     return body
   }
 
-  /** Asks again and again. @param what for the message when it does not come */
+  /** Polls until `condition` is true. @param what completes "waiting for ..." in the timeout error */
   async until(condition: () => Promise<boolean> | boolean, what: string): Promise<void> {
     const end = performance.now() + PATIENCE_MS
     while (!(await condition())) {
       if (performance.now() > end)
-        throw new Error(`${what}: not within ${PATIENCE_MS / 1000} s\n${this.#lastWords()}`)
+        throw new Error(`timed out after ${PATIENCE_MS / 1000} s waiting for ${what}\n${this.#lastWords()}`)
       await sleep(POLL_MS)
     }
   }
 
-  /** Today's, whatever release the hub is of. */
+  /** Always uses the current client code, regardless of the hub's release. */
   #newOperator(): HubClient {
     const { port, certificate } = this.#parts
     const readToken = async (): Promise<string> => await this.#operatorToken()

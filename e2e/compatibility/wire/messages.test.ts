@@ -1,4 +1,4 @@
-// The messages between today's programs and those of a release: each field, value and call has the number, type and name that it had.
+// Every protobuf field, enum value and RPC of a release must keep its number, type and name.
 import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
 
@@ -6,13 +6,13 @@ import { expect, it } from 'vitest'
 
 import { PRESENT, RECORDED, RELEASES } from '../release.ts'
 
-/** Rules of `buf breaking`. A deleted field is a loss even when its number is kept free: an older program still wants it. */
+/** Rules for `buf breaking`. Deleting a field breaks older programs even if its number is reserved. */
 const RULES = [
   ...['WIRE', 'FIELD_NO_DELETE', 'FIELD_SAME_TYPE', 'FIELD_SAME_ONEOF'],
   ...['ENUM_VALUE_NO_DELETE', 'RPC_NO_DELETE', 'PACKAGE_SERVICE_NO_DELETE'],
 ]
 
-it.each(RELEASES)("messages: programs of release %s understand today's", (release) => {
+it.each(RELEASES)('keeps the protobuf schema compatible with release %s', (release) => {
   const config = JSON.stringify({ version: 'v2', breaking: { use: RULES } })
   const against = join(RECORDED, release, 'wire')
   const { stdout, stderr, status } = spawnSync(

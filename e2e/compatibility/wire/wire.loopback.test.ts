@@ -1,5 +1,5 @@
-// Programs of a release and today's in one campaign, as while an installation is upgraded: a newer hub with older nodes, an older hub
-// with newer ones, and the change from the one to the other in the middle of a round.
+// Runs campaigns with mixed versions, as during an upgrade: a newer hub with older nodes, an older hub with newer
+// nodes, and a hub upgrade in the middle of a round.
 import { afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest'
 
 import { type CampaignPlan, ModelState_Phase } from '#federation/wire/generated/tributary.ts'
@@ -11,7 +11,7 @@ import { Site } from '../testing/site.ts'
 
 const [OF_ZONE, OF_HUB] = ['edge-a', 'edge-e'] as const
 const MEMBERS: readonly NodeName[] = [OF_ZONE, OF_HUB]
-/** Packages may have to be installed, and a dozen programs started on a busy machine. */
+/** The tests may install packages, and start a dozen processes on a possibly busy machine. */
 const TIMEOUT_MS = 15 * 60_000
 
 let site: Site
@@ -30,12 +30,15 @@ function plan(round?: number): CampaignPlan {
 async function begin(hub: string, nodes: string): Promise<void> {
   await site.startHub(hub)
   await site.applyModel()
-  await site.until(async () => (await site.model()).phase === ModelState_Phase.READY, 'the model is admitted')
+  await site.until(
+    async () => (await site.model()).phase === ModelState_Phase.READY,
+    'the model to be admitted',
+  )
   await site.apply(plan())
   await site.startController(nodes, 'east')
 }
 
-/** Whose updates the round has, through whomever they came. */
+/** Waits for the round to finish and returns its update count, including updates sent through a controller. */
 async function finish(round: number): Promise<number | undefined> {
   await site.roundDone(round)
   return (await site.campaign()).current?.received
@@ -47,7 +50,7 @@ async function publishTo(sources: string, round: number): Promise<void> {
   await site.agentServes(version)
 }
 
-// A clone of limited depth does not have the release's sources; messages.test.ts and the recorded folders hold there, too.
+// A shallow clone lacks the release's sources. messages.test.ts and the recorded state still run there.
 describe.skipIf(!(await hasCommit(RELEASED))).each(RELEASES)(
   'a campaign with programs of release %s',
   { timeout: TIMEOUT_MS },
@@ -57,13 +60,13 @@ describe.skipIf(!(await hasCommit(RELEASED))).each(RELEASES)(
       released = await sourcesOf(release)
     }, TIMEOUT_MS)
 
-    it('an older hub and newer nodes understand each other', async () => {
+    it('completes a round with an older hub and newer nodes', async () => {
       await begin(released, PRESENT)
       for (const node of MEMBERS) await site.startPod(PRESENT, node)
       await site.apply(plan(1))
       expect(await finish(1)).toBe(MEMBERS.length)
 
-      // The hub of the first release knows no rollouts, and would send a version to all nodes at once.
+      // The first release's hub does not support rollouts and would send a version to all nodes at once.
       await site.applyModel({})
       const outdated = { rolledOut: 'HubOutdated', progressing: 'HubOutdated', publishes: false }
       const current = { progressing: 'RoundRunning', publishes: true }
@@ -73,20 +76,20 @@ describe.skipIf(!(await hasCommit(RELEASED))).each(RELEASES)(
       await publishTo(PRESENT, 1)
     })
 
-    it('a newer hub takes over in the middle of a round, and its nodes follow one after the other', async () => {
+    it('continues when the hub is upgraded mid-round and the nodes are upgraded afterwards', async () => {
       await begin(released, released)
       await site.startPod(released, OF_HUB)
       await site.apply(plan(1))
       await site.until(
         async () => (await site.campaign()).current?.received === 1,
-        'the hub accepts an update',
+        'the hub to accept an update',
       )
       await site.startHub(PRESENT)
       await site.apply(plan(1))
       await site.startPod(released, OF_ZONE)
       expect(await finish(1)).toBe(MEMBERS.length)
       await publishTo(released, 1)
-      // An agent of the release takes a lower version only if it was signed later.
+      // A released agent accepts a lower version only if its signature is newer.
       await site.applyModel({ version: 1 })
       await site.agentServes(1)
       await site.applyModel({})

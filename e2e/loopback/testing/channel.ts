@@ -1,4 +1,4 @@
-// The way of a node's change to the hub, by hand: encoded as the campaign wants, and read again.
+// Simulates a node's upload by encoding its delta with the campaign's codec and decoding it again.
 import { roundingSeed } from '#edge-agent/train/seed.ts'
 import { encodeWithFeedback, openUpdate } from '#federation/tensors/codec.ts'
 import {
@@ -12,7 +12,7 @@ import type { LocalTrainer } from '#training/index.ts'
 
 import { LOCAL } from './local-campaign.ts'
 
-/** What arrives of a node's change, and what stays with the node for the next one. */
+/** Returns deltas as the hub would decode them, and tracks each node's error-feedback residual. */
 export class Channel {
   readonly #residuals = new Map<string, Float32Array>()
   readonly #transfer: TransferConfigurationInput

@@ -1,4 +1,4 @@
-// What a campaign in zones is held against: the same campaign without zones.
+// The baseline for zoned campaigns: the same campaign without zones.
 import { expect } from 'vitest'
 
 import { relativeDistance } from '#e2e/faults/tiers/distance.ts'
@@ -10,7 +10,7 @@ export const SETTINGS: CampaignSettings = {
   strategy: { type: 'FedAvg' },
 }
 
-/** By number of rounds. The same bits each time, so the tests of a file share one campaign. */
+/** Cached by round count. The campaign is deterministic, so the tests in a file can share it. */
 const flatModels = new Map<number, Promise<Float32Array>>()
 
 export async function flatModel(rounds = 1): Promise<Float32Array> {
@@ -37,7 +37,7 @@ export async function modelAfter(campaign: LocalCampaign, rounds: number): Promi
   return await campaign.parameters(digest)
 }
 
-/** Within 1e-6 of the largest value: each round trains on from what the rounding of the round before left. */
+/** Allows an error of 1e-6 relative to the largest value, because rounding differences carry over between rounds. */
 export function expectClose(found: Float32Array, wanted: Float32Array): void {
   expect(found).toHaveLength(wanted.length)
   expect(relativeDistance(wanted, found)).toBeLessThanOrEqual(1e-6)

@@ -1,5 +1,5 @@
-// A campaign on one machine, without Kubernetes: the real hub, real training pods and a model of four features, over TLS. Tests
-// say how it trains and merges, stop what they like in the middle of a round, and see what comes of it.
+// Test harness for a campaign without Kubernetes: a real hub, real training pods and a four-feature model, over TLS.
+// Tests choose the training and merge settings, and can stop any component mid-round.
 import { readFileSync } from 'node:fs'
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -57,7 +57,7 @@ export const LOCAL = {
   holdoutFraction: 0.25,
   holdoutSplit: HoldoutSplit.TAIL,
 }
-/** Holds all roles. */
+/** The CLI entry file, which can run every worker role. */
 const TOOL = new URL('../../../cli/main.ts', import.meta.url)
 const modelFile = readFileSync(new URL('../../../training/testdata/regression.onnx', import.meta.url))
 
@@ -66,11 +66,11 @@ export interface CampaignSettings {
   readonly strategy: StrategyConfigurationInput
   readonly transfer?: TransferConfigurationInput
   readonly personalization?: Personalization
-  /** Dropped unless given. */
+  /** Late updates are dropped by default. */
   readonly lateUpdates?: LateUpdates
 }
 
-/** A node's rows: some function of the features, another number of rows for each node. */
+/** Generates a node's samples. The row count and one label's offset differ per node. */
 function rowsOf(node: string): Samples {
   const index = NODES.indexOf(node as (typeof NODES)[number])
   const count = 30 + 7 * index
@@ -96,7 +96,7 @@ function csvOf({ x, y, count }: Samples): string {
 
 type LocalRequest = Pick<TrainRequest, 'samples' | 'epochs' | 'learningRate' | 'seed'>
 
-/** What a node is asked in a round, for a test that trains by itself. */
+/** Returns a node's training request for a round, for computing reference results. */
 export function localRequest(node: string, round: number): LocalRequest {
   const rows = rowsOf(node)
   const count = rows.count - Math.floor(rows.count * LOCAL.holdoutFraction)
@@ -111,10 +111,10 @@ export class LocalCampaign {
   readonly folder: string
   readonly log: Logger
   readonly stop = new AbortController()
-  /** What must have ended before the test is over. */
+  /** Tasks that end() waits for. */
   readonly running: Promise<unknown>[] = []
   readonly clients: ReturnType<typeof clientsOf>
-  /** That of the pods. */
+  /** The clock used by the pods. */
   readonly clock = new HurriedClock(50)
 
   readonly #compiler: ModelCompiler
@@ -132,9 +132,9 @@ export class LocalCampaign {
     this.clients = clientsOf({ port: hub.hub.port, authority: hub.authority })
   }
 
-  /** With the model admitted and the campaign planned, but no round yet. */
+  /** Admits the model and applies the campaign, without starting a round. */
   static async begin(settings: CampaignSettings, changes: Partial<HubOptions> = {}): Promise<LocalCampaign> {
-    // One for every hub that is started on the volume: a hub closes what it is given.
+    // Share one compiler across hub restarts. A hub closes its compiler, so it gets a no-op close().
     const compiler = startModelCompiler({ entry: startable(TOOL) })
     const lasting = { ...compiler, close: () => Promise.resolve() }
     const hub = await startTestHub({ compiler: lasting, port: await lastingPort(), ...changes })
@@ -160,7 +160,7 @@ export class LocalCampaign {
     return { host: '127.0.0.1', port, authority: this.hub.authority, readToken: async () => token }
   }
 
-  /** @param parent where the pod goes at first; the hub unless given */
+  /** @param parent the endpoint that the pod connects to first; defaults to the hub */
   async startPod(
     node: string,
     signal: AbortSignal = this.stop.signal,
@@ -248,7 +248,7 @@ export class LocalCampaign {
     return await compileTraining(readModel(modelFile), this.settings.training)
   }
 
-  /** The state once the round is done. */
+  /** Runs a round and returns the final state. */
   async finishRound(round: number): Promise<CampaignState> {
     await this.apply(this.planOf(round))
     const done = async () => {
@@ -259,7 +259,7 @@ export class LocalCampaign {
     return await this.state()
   }
 
-  /** The same, with the hub and the first node's pod stopped once an update is in; both come back. */
+  /** Like finishRound(), but restarts the hub and the first node's pod after the first update arrives. */
   async finishDisturbedRound(round: number): Promise<CampaignState> {
     const killed = new AbortController()
     const first = this.startPod(NODES[0], killed.signal)

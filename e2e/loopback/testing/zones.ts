@@ -1,5 +1,5 @@
-// Edge controllers for a campaign on one machine: real ones, in this process or as programs of their own, with tokens that the test's
-// own issuer signs.
+// Test harness that adds real edge controllers to a LocalCampaign, in-process or as child processes. A test issuer
+// signs their tokens.
 import { mkdir, mkdtemp, readFile, readdir, rm, stat } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -24,7 +24,7 @@ import { reviewTestToken } from '#operator/hub/testing/fakes.ts'
 
 import { CAMPAIGN, type CampaignSettings, LocalCampaign, NODES } from './local-campaign.ts'
 
-/** Where a controller is, as its state folder says. */
+/** The address and certificate that a controller registered with the hub. */
 interface Introduction {
   readonly address: string
   readonly certificate: string
@@ -33,7 +33,7 @@ interface Introduction {
 export class Zone {
   readonly node: TierNode
   readonly folder: string
-  /** How wrong the clock of a controller in this process is. */
+  /** Clock skew of an in-process controller. */
   clockAheadMs = 0
   readonly #zones: Zones
   readonly #stop = new AbortController()
@@ -46,13 +46,13 @@ export class Zone {
     this.folder = folder
   }
 
-  /** In this process; known to the hub afterwards. */
+  /** Starts the controller in-process and waits until it is connected to the hub. */
   async start(): Promise<void> {
     await this.launch()
     await this.isThere()
   }
 
-  /** In this process, wherever its parent is. */
+  /** Starts the controller in-process without waiting for it to connect. */
   async launch(): Promise<void> {
     const { campaign } = this.#zones
     const running = runAggregation({
@@ -68,7 +68,7 @@ export class Zone {
     this.#ended.catch(() => undefined)
   }
 
-  /** As a program of its own, to be killed. */
+  /** Starts the controller as a child process, so that it can be killed. */
   async startProgram(): Promise<EdgeProcess> {
     const hub = await this.#endpoint()
     const environment = {
@@ -78,22 +78,24 @@ export class Zone {
       TRIBUTARY_PORT: '0',
     }
     const args = ['aggregate', '--state-folder', this.folder]
-    // Each has a token file of its own.
+    // Each controller needs its own token file.
     await mkdir(`${this.folder}-token`, { recursive: true })
     this.#process = await startEdgeProcess(`${this.folder}-token`, args, { hub, environment })
     await this.isThere()
     return this.#process
   }
 
-  /** Without a word, as a power cut does; only for a program of its own. */
+  /** Simulates a power failure with SIGKILL. Has no effect on an in-process controller. */
   async kill(): Promise<void> {
     await this.#process?.kill('SIGKILL')
     this.#process = undefined
   }
 
-  /** Status of the program, once it has ended by itself. */
+  /** Resolves with the child process's exit status. */
   get exited(): Promise<unknown> {
-    return this.#process?.exited ?? Promise.reject(new Error('there is no program'))
+    return (
+      this.#process?.exited ?? Promise.reject(new Error('the controller is not running as a child process'))
+    )
   }
 
   async isThere(): Promise<void> {
@@ -104,7 +106,7 @@ export class Zone {
     await expect.poll(connected).toBe(true)
   }
 
-  /** Resolves with what it ended with. */
+  /** Resolves with the in-process controller's exit reason. */
   get ended(): Promise<unknown> {
     return this.#ended
   }
@@ -115,7 +117,7 @@ export class Zone {
     await this.kill()
   }
 
-  /** Where the pod of a node finds it. */
+  /** Returns the controller's endpoint, authenticated as the node's pod. */
   async endpointFor(node: string): Promise<HubEndpoint> {
     const token = await this.#zones.podToken(node)
     const { address, certificate } = await this.introduction()
@@ -127,14 +129,14 @@ export class Zone {
     return await this.#zones.introductionOf(this.node.name)
   }
 
-  /** Bytes of the blobs that it has. */
+  /** Returns the total size of the controller's cached blobs. */
   async cachedBytes(): Promise<number> {
     const folder = join(this.folder, 'blobs', 'sha256')
     const sizes = (await readdir(folder)).map(async (name) => (await stat(join(folder, name))).size)
     return (await Promise.all(sizes)).reduce((sum, size) => sum + size, 0)
   }
 
-  /** Whether it has ended its part of a round. */
+  /** Whether the controller has committed its part of the round. */
   async hasCommitted(round: number): Promise<boolean> {
     const record = join(this.folder, 'campaigns', CAMPAIGN, 'rounds', String(round), 'commit.json')
     return await stat(record).then(
@@ -172,7 +174,7 @@ export class Zones {
     return new Zones(campaign, issuer, await mkdtemp(join(tmpdir(), 'zones-')))
   }
 
-  /** @param disk where its state folder is made; the temporary folder unless given */
+  /** @param disk parent of the controller's state directory; defaults to a temporary directory */
   zone(name: string, nodes: readonly string[], changes: Partial<TierNode> = {}, disk = this.#folder): Zone {
     const node = { ...tierNode(name, nodes), deadlineSeconds: 300, ...changes }
     const zone = new Zone(this, node, join(disk, `${name}-${node.epoch}`))
@@ -180,7 +182,7 @@ export class Zones {
     return zone
   }
 
-  /** From now on plans name these zones. */
+  /** Includes these zones in all later plans. */
   planWith(...zones: readonly Zone[]): void {
     const { campaign } = this
     const planOf = campaign.planOf.bind(campaign)
@@ -189,13 +191,13 @@ export class Zones {
     }
   }
 
-  /** Bytes of blobs that left the hub, to whomever. */
+  /** Returns the total blob bytes that the hub has sent to all clients. */
   async sentByHub(): Promise<number> {
     const metric = await this.campaign.hub.registry.getSingleMetric('tributary_hub_sent_bytes_total')?.get()
     return metric?.values[0]?.value ?? Number.NaN
   }
 
-  /** With the hub's address, as the operator starts them. */
+  /** Starts pods with only the hub's address, as the operator does. */
   async startPods(...nodes: readonly string[]): Promise<void> {
     const { campaign } = this
     for (const node of nodes) {
@@ -204,7 +206,7 @@ export class Zones {
     }
   }
 
-  /** The state once a round has ended with the updates of all nodes. */
+  /** Waits until a round has finished with updates from all nodes, and returns the state. */
   async roundDone(): Promise<CampaignState> {
     const done = async (): Promise<number | undefined> => {
       const { current, history } = await this.campaign.state()
@@ -215,14 +217,14 @@ export class Zones {
     return await this.campaign.state()
   }
 
-  /** As the operator does after an attempt that ended short: a controller may have given up nodes that then go to the hub. */
+  /** Retries after a missed quorum, as the operator does. Nodes that a controller timed out may then reach the hub. */
   async #tryAgain({ round: number, attempt, minimumUpdates }: RoundState): Promise<void> {
     const planned = this.campaign.planOf(number)
     const round = planned.round && { ...planned.round, attempt: attempt + 1, minimumUpdates }
     await this.campaign.apply({ ...planned, round })
   }
 
-  /** What the last round was merged to. */
+  /** Returns the last round's merged parameters. */
   async model(): Promise<Float32Array> {
     const { history } = await this.campaign.state()
     return await this.campaign.parameters(history[0]?.parametersDigest ?? '')
@@ -232,7 +234,7 @@ export class Zones {
     return await this.issuer.token({ node, pod: `pod-${node}` })
   }
 
-  /** As the hub has written it down. */
+  /** Reads the controller's registration from the hub's volume. */
   async introductionOf(tier: string): Promise<Introduction> {
     const path = join(this.campaign.hub.directory, 'campaigns', CAMPAIGN, 'controllers', `${tier}.json`)
     const { hello } = JSON.parse(await readFile(path, 'utf8')) as { hello: Introduction }

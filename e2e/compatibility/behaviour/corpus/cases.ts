@@ -1,47 +1,47 @@
-// The four kinds of cases in the corpus. Each list is keyed by the name under which the recordings have the case.
+// The four case types of the corpus. Cases are keyed by name, and the recordings use the same names.
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 
-/** Admitted by a hub and asked once through an agent, with inputs that are made from its metadata. */
+/** A model that a hub admits and an agent serves for one request, with inputs generated from its metadata. */
 export interface ModelCase {
   readonly onnx: Uint8Array
   /** JSON value of the EdgeModel's `inputs` and `outputs`, as the operator sends them to the hub. */
   readonly data?: object
-  /** Size of each dimension that varies; 2 unless given. */
+  /** Size of each dynamic dimension. Defaults to 2. */
   readonly batch?: number
-  /** Also trained for one round, on numbers that are made up for it. */
+  /** If set, the model is also trained for one round on synthetic data. */
   readonly training?: {
     readonly features: number
-    /** Of a regression; without it the labels are the classes 0 and 1. */
+    /** Number of regression targets. If unset, the labels are the classes 0 and 1. */
     readonly targets?: number
     readonly batchSize?: number
     readonly output?: string
   }
 }
 
-/** Read as a training pod reads it. */
+/** A data file, read with the training pod's reader. */
 export interface DataCase {
   readonly content: string | Uint8Array
-  /** `samples.csv` unless given. */
+  /** Defaults to `samples.csv`. */
   readonly file?: string
-  /** Of TRIBUTARY_DATASET, besides `path` and `labelColumns: ['label']`. */
+  /** Fields of TRIBUTARY_DATASET in addition to `path` and `labelColumns: ['label']`. */
   readonly settings?: object
 }
 
-/** Sent to an agent that serves every model of the corpus, each under its name. */
+/** An HTTP request to an agent that serves every corpus model under its case name. */
 export interface RequestCase {
-  /** `/v2/models/dense/infer` unless given. */
+  /** Defaults to `/v2/models/dense/infer`. */
   readonly path?: string
   readonly headers?: Readonly<Record<string, string>>
-  /** Without it the method is GET. */
+  /** A request without a body uses GET. */
   readonly body?: string | Uint8Array
 }
 
-/** Run in a new directory that has `COMMAND_FILES`. */
+/** A command line, run in a fresh directory that contains `COMMAND_FILES`. */
 export interface CommandCase {
-  /** The entry file in a checkout, then its arguments, with spaces between. */
+  /** The entry file, relative to the checkout, followed by space-separated arguments. */
   readonly line: string
-  /** What is compared of standard output: its JSON without sentences, or the flags and commands that it lists. */
+  /** How to compare stdout: as JSON with prose masked, or as the flags and commands in a help text. */
   readonly prints?: 'json' | 'help'
 }
 

@@ -4,7 +4,7 @@ import { MODELS } from './models.ts'
 
 const SAMPLES = `a,b,c,d,label\n${Array.from({ length: 20 }, (_, n) => `${n % 3},${n % 5},${n % 2},1,${n % 2}\n`).join('')}`
 
-/** By their paths in the directory in which a command runs. */
+/** Keyed by path, relative to the command's working directory. */
 export const COMMAND_FILES: Readonly<Record<string, string | Uint8Array | undefined>> = {
   'model.onnx': MODELS['dense']?.onnx,
   'lstm.onnx': MODELS['lstm-state-inputs']?.onnx,

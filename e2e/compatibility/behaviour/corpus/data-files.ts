@@ -1,4 +1,4 @@
-// Data files. Many have the same three rows, and differ in how they are written.
+// Data file cases. Many contain the same three rows in different encodings and layouts.
 import { gzipSync, zstdCompressSync } from 'node:zlib'
 
 import { type DataCase, readCorpusFile } from './cases.ts'
@@ -9,13 +9,13 @@ const PLAIN = `a,b,label\n${ROWS}`
 
 const withHeader = (header: string): DataCase => ({ content: `${header}\n${ROWS}` })
 const withRows = (...rows: string[]): DataCase => ({ content: ['a,b,label', ...rows, ''].join('\n') })
-/** The first column has these cells. */
+/** Builds a table with these cells in its first column. */
 const withColumn = (...cells: string[]): DataCase =>
   withRows(...cells.map((cell, row) => `${cell},${row},${row % 2}`))
 const counting = (first: number, step: number, length = 6): string[] =>
   Array.from({ length }, (_, row) => String(first + row * step))
 
-/** What the first name of a header may begin with: signatures of other formats, and signs of comments. */
+/** Prefixes for the first column name that look like another format's magic bytes or a comment marker. */
 const BEGINNINGS = ['{', '{"', '[', 'PAR1', 'BZh', 'BZh91AY&SY', 'PK', 'SQLite format 3', 'NUMPY', 'ARROW1']
 const MORE_BEGINNINGS = ['ORC', 'Obj', '<', '<?xml', '%PDF', '#', '# ', '//', '%', ';', 'sep=', '7z', 'Rar!']
 const quoted = (name: string): string => (name.includes('"') ? `"${name.replaceAll('"', '""')}"` : name)

@@ -1,4 +1,4 @@
-// Models that can be trained, in the shapes that exporters write. Models that can only be served: served-models.ts.
+// Trainable models, structured as common exporters write them. Inference-only models are in served-models.ts.
 import { type ModelCase, readCorpusFile } from './cases.ts'
 import { DataType, type Graph, encodeModel, floats, integers, node, value, weight } from './onnx.ts'
 import { SERVED_MODELS } from './served-models.ts'

@@ -31,7 +31,7 @@ export function encodeModel({ inputs, outputs, nodes, initializers = [], opset =
   return toBinary(ModelProtoSchema, create(ModelProtoSchema, { irVersion: 8n, opsetImport, graph }))
 }
 
-/** An input or output. A string in the shape names a dimension that varies. */
+/** Declares a graph input or output. A string in `shape` names a dynamic dimension. */
 export function value(name: string, shape: (number | string)[], elemType = DataType.FLOAT): Value {
   const dim = shape.map((size) =>
     typeof size === 'string'
@@ -41,7 +41,7 @@ export function value(name: string, shape: (number | string)[], elemType = DataT
   return { name, type: { value: { case: 'tensorType', value: { elemType, shape: { dim } } } } }
 }
 
-/** Fixed numbers between -0.5 and 0.5. */
+/** Creates a weight tensor with deterministic values between -0.5 and 0.5. */
 export function weight(name: string, ...shape: number[]): Tensor {
   const length = shape.reduce((product, size) => product * size, 1)
   const floatData = Array.from({ length }, (_, index) => (((index * 7 + name.length * 3) % 17) - 8) / 16)
@@ -60,7 +60,7 @@ export function integers(name: string, ...values: number[]): Tensor {
 export function node(text: string, attributes: Record<string, number | number[]> = {}): Node {
   const [outputs = '', call = ''] = text.split(' = ')
   const [opType = '', ...input] = call.split(' ')
-  // An underscore stands for an optional input or output that is absent.
+  // An underscore marks an omitted optional input or output.
   const named = (names: string[]): string[] => names.map((name) => (name === '_' ? '' : name))
   const attribute = Object.entries(attributes).map(([name, given]): Attribute =>
     typeof given === 'number'

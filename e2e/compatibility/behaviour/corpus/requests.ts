@@ -1,4 +1,4 @@
-// Requests to an agent. Most ask the model `dense` for the same prediction, and differ in what surrounds it.
+// HTTP request cases. Most send the same input to the model `dense` and vary headers, parameters or encoding.
 import { deflateSync, gzipSync } from 'node:zlib'
 
 import type { RequestCase } from './cases.ts'

@@ -1,8 +1,8 @@
-// Models that no campaign can train, or only by accident: an EdgeModel with `serving` alone must still admit them.
+// Models that are not meant to be trained. An EdgeModel that is only served must still accept them.
 import { type ModelCase, readCorpusFile } from './cases.ts'
 import { DataType, type Graph, encodeModel, floats, integers, node, value, weight } from './onnx.ts'
 
-/** A linear layer `z` of `x`, with the given nodes behind it. */
+/** Builds a model that computes a linear layer `z` from `x`, followed by the given nodes. */
 function behindLinear({ nodes = [], initializers = [], ...changes }: Partial<Graph>): ModelCase {
   return {
     onnx: encodeModel({

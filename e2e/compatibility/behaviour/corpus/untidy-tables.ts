@@ -1,4 +1,4 @@
-// Tables with damage, or with times and groups that a reader has to interpret.
+// Tables that are damaged, or whose timestamps and group ids are ambiguous.
 import type { DataCase } from './cases.ts'
 
 const lines = (...all: string[]): string => `${all.join('\n')}\n`

@@ -1,4 +1,4 @@
-// Whether a command line of a release succeeds, which files it writes, and what it prints for programs.
+// Runs a command line with a release and records its success, the files it wrote and its parsed output.
 import { mkdir, mkdtempDisposable, readdir, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
@@ -12,7 +12,7 @@ import { COMMAND_FILES } from '../corpus/commands.ts'
 import { type Outcome, accepted, rejected } from '../outcome.ts'
 
 const TIMEOUT_MS = 600_000
-/** A flag, or a command at the beginning of its line in a help text. */
+/** Matches a flag, or a command name at the start of a line of help text. */
 const LISTED = /--[a-z-]+|(?<=^ {2})[a-z][a-z-]+/gm
 
 export async function observeCommand(sources: string, { line, prints }: CommandCase): Promise<Outcome> {
@@ -24,7 +24,7 @@ export async function observeCommand(sources: string, { line, prints }: CommandC
   const before = new Set(await readdir(folder.path, { recursive: true }))
   const [entry = '', ...args] = line.split(' ')
   const source = join(sources, entry)
-  // The bundles of a test run start sooner, but lack the examples that `new` copies.
+  // The test bundles start faster than the sources, but lack the examples that `new` copies.
   const program = args[0] === 'new' ? source : fileURLToPath(startable(pathToFileURL(source)))
   const options = { cwd: folder.path, environment: COMPILED_ONCE, timeoutMs: TIMEOUT_MS }
   try {
@@ -44,7 +44,7 @@ function parseOutput(output: string, prints: 'json' | 'help'): unknown {
   )
 }
 
-/** As fields, because a result may gain fields, and a list may not grow. */
+/** Uses an object because the comparison allows new fields but not new array elements. */
 function asSet(names: readonly string[]): Record<string, true> {
   return Object.fromEntries(names.toSorted().map((name) => [name, true]))
 }

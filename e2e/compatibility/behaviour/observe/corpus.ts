@@ -1,4 +1,4 @@
-// Runs the corpus through the code of one release, or today's. Recording and test both use this.
+// Runs the corpus against a release or the current code. Shared by the recorder and the test.
 import { lastingPort } from '#federation/wire/testing/lasting-port.ts'
 
 import { Site } from '../../testing/site.ts'
@@ -25,7 +25,7 @@ export const CORPUS = {
   commands: COMMANDS,
 } satisfies Record<Kind, object>
 
-/** Starts hub and agent only for the kinds that need them, and once. */
+/** Starts the hub and the agent lazily, at most once. */
 export class Observer implements AsyncDisposable {
   readonly #sources: string
   #site: Site | undefined

@@ -1,9 +1,9 @@
-// Observes the cases of a list, two at a time: most of them start processes.
+// Runs cases two at a time, because most of them start processes.
 import { sideBySide } from '#operator/side-by-side.ts'
 
 import type { Outcome, Outcomes } from '../outcome.ts'
 
-/** The outcomes are in the order of the cases. */
+/** Returns the outcomes in case order. */
 export async function observeEach<Case>(
   cases: Readonly<Record<string, Case>>,
   observe: (one: Case, name: string) => Promise<Outcome>,

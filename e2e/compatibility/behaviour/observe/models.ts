@@ -1,4 +1,4 @@
-// Whether a release's hub admits a model, what its agent predicts with it, and what one round of training makes of it.
+// Records whether a release's hub admits a model, the agent's prediction, and the result of one training round.
 import { createHash } from 'node:crypto'
 
 import { campaignPlan } from '#federation/coordinator/testing/plans.ts'
@@ -20,7 +20,7 @@ import { observeRequest } from './requests.ts'
 export interface Installation {
   readonly site: Site
   readonly sources: string
-  /** The agent's. */
+  /** The agent's HTTP port. */
   readonly port: number
 }
 
@@ -45,7 +45,7 @@ export async function observeModel(
     const state = await site.operator.getModel(uid)
     failure = failureOfModel(state)
     return failure !== undefined || state.agents.some(({ version }) => version === 1)
-  }, `the model ${name} is served or rejected`)
+  }, `model ${name} to be served or rejected`)
   if (failure !== undefined) return rejected(failure)
 
   const metadata = await observeRequest(port, { path: `/v2/models/${name}` })
@@ -58,7 +58,7 @@ export async function observeModel(
 }
 
 function failureOfModel({ phase, reason, message, agents }: ModelState): string | undefined {
-  // A hub that fails on a model retries for ever, with a reason.
+  // The hub retries a failed model indefinitely, so check `reason` instead of waiting for a final phase.
   if (phase !== ModelState_Phase.READY && reason !== '') return `${reason}: ${message}`
   const agent = agents.find(({ failureReason }) => failureReason !== '')
   return agent && `${agent.failureReason}: ${agent.failureMessage}`
@@ -78,7 +78,7 @@ function makeInputs({ inputs }: Metadata, batch: number): object[] {
   })
 }
 
-/** Of a model that observeModel() was given. The result is the loss during the round and after it. */
+/** Trains a model already passed to observeModel(). The result holds the training loss and evaluation metrics. */
 export async function observeTraining(
   { site, sources }: Installation,
   training: Training,
@@ -93,7 +93,7 @@ export async function observeTraining(
   await site.until(async () => {
     const state = await read()
     return failureOfCampaign(state) !== undefined || state.current?.phase === RoundState_Phase.DONE
-  }, `the model ${name} is trained or rejected`)
+  }, `training of model ${name} to finish or fail`)
   const state = await read()
   await pod.kill()
   const failure = failureOfCampaign(state)
@@ -107,7 +107,7 @@ function failureOfCampaign(state: CampaignState): string | undefined {
   return failed && `${failed.failureReason}: ${failed.failureMessage}`
 }
 
-/** One node, which is named after the model. */
+/** Plans one round on a single node, which is named after the model. */
 function planTraining({ targets, batchSize = 4, output }: Training, name: string): CampaignPlan {
   const { training, round, ...plan } = campaignPlan()
   const loss = { type: targets === undefined ? 'SoftmaxCrossEntropy' : 'MeanSquaredError' }
