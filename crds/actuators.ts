@@ -1,4 +1,4 @@
-// spec.actuators of a DeviceProfile: what is told to devices when a model has answered.
+// spec.actuators of a DeviceProfile: commands sent to devices based on a model's predictions.
 import { z } from 'zod'
 import { oneConnection } from './connections.ts'
 import { MqttTarget } from './mqtt.ts'
@@ -7,62 +7,64 @@ import { ObjectName } from './kubernetes.ts'
 import { rule, seconds, validations } from './rules.ts'
 import { ShortName } from './sensors.ts'
 
-const Payload = z.string().max(4096).describe('What is sent.')
+const Payload = z.string().max(4096).describe('Payload to send.')
 const Level = z.number().min(-1e15).max(1e15)
 
-// Not `on` and `off`: kubectl reads YAML 1.1, to which these are true and false.
+// Not named `on` and `off`: kubectl parses YAML 1.1, where these are booleans.
 const On = z
   .object({
-    atLeast: Level.describe('Class, counted from 0, or value of a model with one output.'),
+    atLeast: Level.describe('Threshold: a class index (from 0), or the value of a single-output model.'),
     payload: Payload,
   })
-  .describe('Sent when the answer reaches this.')
+  .describe('Sent when the prediction reaches the threshold.')
 
 const Off = z
-  .object({ below: Level.describe('Class or value, as in switchOn.'), payload: Payload })
-  .describe('Sent when the answer falls below this. Between the two limits nothing changes.')
+  .object({ below: Level.describe('Threshold, as in switchOn.'), payload: Payload })
+  .describe('Sent when the prediction falls below the threshold. Between the thresholds the state is kept.')
 
 const SetPoint = z
   .object({
-    minimum: Level.optional().describe('Smaller answers are sent as this value.'),
-    maximum: Level.optional().describe('Larger answers are sent as this value.'),
+    minimum: Level.optional().describe('Lower predictions are clamped to this value.'),
+    maximum: Level.optional().describe('Higher predictions are clamped to this value.'),
   })
   .meta(
     validations(
       rule(
         '!has(self.minimum) || !has(self.maximum) || self.minimum <= self.maximum',
-        'must not be above maximum',
+        'must not be greater than maximum',
         { fieldPath: '.minimum' },
       ),
     ),
   )
-  .describe('Sends the answer as a bare number, such as 21.5. Needs failSafe.')
+  .describe('Sends the prediction as a plain number, such as 21.5. Requires failSafe.')
 
 const FailSafe = z
   .object({
-    afterSeconds: seconds(1, 86_400).describe('How long no answer may come.'),
+    afterSeconds: seconds(1, 86_400).describe('Timeout for the next prediction.'),
     payload: Payload,
   })
-  .describe('Sent when a device has had no answer for so long: no readings, no model, or no agent.')
+  .describe(
+    'Sent when predictions for a device time out because readings, the model or the agent are missing.',
+  )
 
 const Actuator = z
   .object({
-    name: ShortName.describe('Name for people and metrics.'),
+    name: ShortName.describe('Name used in messages and metrics.'),
     mqtt: MqttTarget.optional(),
     opcua: OpcUaTarget.optional(),
     model: ObjectName.describe(
-      'EdgeModel in the same namespace that the agent of the node is asked with each new row or window. It needs inputs.',
+      "EdgeModel in the same namespace, queried through the node's agent for each new row or window. It must declare inputs.",
     ),
-    dataset: ObjectName.describe('Data set of this profile that it sees: one with a sensor.'),
+    dataset: ObjectName.describe('Input data set, from this profile. It must have a sensor.'),
     switchOn: On.optional(),
     switchOff: Off.optional(),
     setPoint: SetPoint.optional(),
     holdSeconds: seconds(0, 86_400)
       .optional()
-      .describe('After a change was delivered, the next one waits this long; failSafe does not.'),
+      .describe('Minimum time between delivered state changes. Does not delay failSafe.'),
     repeatSeconds: seconds(0, 86_400)
       .optional()
-      .describe('How often the current state, set point or failSafe is sent again. 0: never. Default: 30.'),
+      .describe('Interval for resending the current state, set point or failSafe. 0: never. Default: 30.'),
     failSafe: FailSafe.optional(),
   })
   .meta(
@@ -70,29 +72,33 @@ const Actuator = z
       oneConnection,
       rule(
         'has(self.switchOn) == has(self.switchOff)',
-        'switchOn and switchOff go together: without both every answer is sent',
+        'switchOn and switchOff must be set together; omit both to send every prediction',
       ),
       rule(
         '!has(self.switchOn) || has(self.failSafe)',
-        'switchOn and switchOff need failSafe: what holds when no answer comes',
+        'switchOn and switchOff require failSafe, which is sent when predictions stop',
       ),
       rule(
         '!has(self.switchOn) || !has(self.switchOff) || self.switchOff.below <= self.switchOn.atLeast',
-        'below must not be above switchOn.atLeast',
+        'below must not be greater than switchOn.atLeast',
         { fieldPath: '.switchOff' },
       ),
-      rule('!has(self.holdSeconds) || has(self.switchOn)', 'goes with switchOn and switchOff', {
+      rule('!has(self.holdSeconds) || has(self.switchOn)', 'requires switchOn and switchOff', {
         fieldPath: '.holdSeconds',
       }),
       rule('!has(self.setPoint) || !has(self.switchOn)', 'cannot be combined with switchOn and switchOff', {
         fieldPath: '.setPoint',
       }),
-      rule('!has(self.setPoint) || has(self.failSafe)', 'needs failSafe: what holds when no answer comes', {
-        fieldPath: '.setPoint',
-      }),
+      rule(
+        '!has(self.setPoint) || has(self.failSafe)',
+        'requires failSafe, which is sent when predictions stop',
+        {
+          fieldPath: '.setPoint',
+        },
+      ),
       rule(
         '!has(self.repeatSeconds) || has(self.failSafe)',
-        'needs failSafe: single answers are not repeated',
+        'requires failSafe: single predictions are not repeated',
         {
           fieldPath: '.repeatSeconds',
         },
@@ -105,22 +111,22 @@ export const Actuators = z
   .max(16)
   .optional()
   .meta({ 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['name'] })
-  .describe('Devices that the nodes tell what a model says of the newest readings.')
+  .describe('Devices that the nodes control with predictions on the latest readings.')
 export type Actuator = z.output<typeof Actuator>
 
 const TELLS_EACH = "(has(a.mqtt) && a.mqtt.topic.contains('{device}'))"
 const HEARS_SEVERAL = "has(s.mqtt) && (has(s.device) || s.mqtt.topic.contains('{device}'))"
 
-/** Of the spec: what actuators and sensors must have in common. */
+/** Spec-level rules that relate actuators to sensors. */
 export const actuatorRules = [
   rule(
     '!has(self.actuators) || self.actuators.all(a, self.datasets.exists(d, d.name == a.dataset && has(d.sensor)))',
-    'dataset must name one of datasets that has a sensor',
+    'dataset must name an entry of datasets that has a sensor',
     { fieldPath: '.actuators' },
   ),
   rule(
     `!has(self.actuators) || !has(self.sensors) || self.actuators.all(a, !(has(a.switchOn) || has(a.setPoint)) || ${TELLS_EACH} || !self.datasets.exists(d, d.name == a.dataset && has(d.sensor) && self.sensors.exists(s, s.name == d.sensor && ${HEARS_SEVERAL})))`,
-    'several devices would switch one target: put {device} into the topic of the actuator, or let its sensor hear one device',
+    'several devices would switch one target: add {device} to the actuator topic, or limit its sensor to one device',
     { fieldPath: '.actuators' },
   ),
 ]

@@ -1,5 +1,5 @@
-// How a FederatedRound's updates are merged. The strategies are those of federation/aggregation; how many updates each needs is
-// checked here when a manifest is applied, and by the hub again.
+// spec.aggregation of a FederatedRound. The strategies come from federation/aggregation. The minimum number of updates
+// for each is validated here on apply, and again by the hub.
 import { z } from 'zod'
 import { type Bound, STRATEGIES } from '#federation/aggregation/configuration.ts'
 import { formula, MOST_COMPARED } from '#federation/aggregation/preconditions.ts'
@@ -14,7 +14,7 @@ import {
 } from './members.ts'
 import { listOf, rule, validations, type Rule } from './rules.ts'
 
-/** Those with defaults come first: the API server names what is wrong in this order. */
+/** Types with defaults come first; the API server reports errors in this order. */
 const inOrder = typesWithMember(STRATEGIES).toSorted(
   (a, b) => Number(hasDefaults(STRATEGIES, b)) - Number(hasDefaults(STRATEGIES, a)),
 )
@@ -28,17 +28,17 @@ export const Aggregation = z
       })
       .meta(validations(...memberRules(STRATEGIES, inOrder)))
       .prefault({})
-      .describe('Aggregation strategy; docs/api.md says when to take which.'),
+      .describe('Aggregation strategy; docs/api.md explains how to choose one.'),
   })
   .prefault({})
-  .describe('How updates are merged. Cannot be changed.')
+  .describe('How updates are merged. Immutable.')
 
 const strategy = 'self.aggregation.strategy'
 export const strategyType = `${strategy}.type`
 const quorum = 'self.completion.minUpdates'
 const buffer = `${strategy}.fedBuff`
 
-/** The quorum is enough for the strategy. */
+/** Requires the quorum to cover the strategy's minimum number of updates. */
 function isEnough(type: string, bound: Bound): Rule {
   const member = `${strategy}.${memberOf(type)}`
   const needed = formula(bound, (parameter) => `${member}.${parameter}`)
@@ -52,18 +52,18 @@ function isEnough(type: string, bound: Bound): Rule {
 const rows = Object.entries(STRATEGIES)
 const comparing = rows.flatMap(([type, { comparesUpdates }]) => (comparesUpdates ? [type] : []))
 
-/** Strategies of which an edge controller may send the sum of its nodes' updates in their place. */
+/** Strategies for which an edge controller may send the sum of its nodes' updates instead of each update. */
 const summable = rows.flatMap(([type, { allowsTiers }]) => (allowsTiers ? [type] : []))
 
-/** Whether the strategy takes sums, in CEL, and in words which do. */
+/** A CEL test for strategies that accept sums, and their names for messages. */
 export const takesSums = { cel: `${strategyType} in ${listOf(summable)}`, types: summable.join(', ') }
 
-/** Rules on the whole spec: every round that reaches its quorum can be merged. */
+/** Spec-level rules which ensure that every round that reaches its quorum can be merged. */
 export const aggregationRules: Rule[] = [
   ...rows.flatMap(([type, { fewest = [] }]) => fewest.map((bound) => isEnough(type, bound))),
   rule(
     `!(${strategyType} in ${listOf(comparing)}) || (has(self.participants.perRound) && self.participants.perRound <= ${MOST_COMPARED})`,
-    `a strategy that compares every two updates needs participants.perRound, of at most ${MOST_COMPARED}`,
+    `a strategy that compares updates pairwise requires participants.perRound of at most ${MOST_COMPARED}`,
     { fieldPath: '.participants.perRound', value: strategyType },
   ),
   rule(
@@ -73,12 +73,12 @@ export const aggregationRules: Rule[] = [
   ),
   rule(
     `${strategyType} != 'FedBuff' || !has(${buffer}) || !has(self.participants.perRound) || ${buffer}.bufferSize <= self.participants.perRound`,
-    'participants.perRound is too low for FedBuff: so many nodes cannot fill fedBuff.bufferSize',
+    'participants.perRound is too low for FedBuff: it must be at least fedBuff.bufferSize',
     { fieldPath: '.participants.perRound' },
   ),
   rule(
     `${strategyType} != 'Scaffold' || self.training.optimizer.type == 'SGD'`,
-    'Scaffold needs training.optimizer.type SGD: its control variates are means of gradients',
+    'Scaffold requires training.optimizer.type SGD: its control variates are mean gradients',
     { fieldPath: '.training.optimizer.type', value: 'self.training.optimizer.type' },
   ),
 ]

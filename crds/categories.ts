@@ -1,5 +1,4 @@
-// A column of an EdgeModel's input that holds texts. Their list is the same on all nodes, and says which number each
-// text is.
+// A categorical input column of an EdgeModel. The category list is the same on all nodes and defines the encoding.
 import { z } from 'zod'
 import { rule } from './rules.ts'
 
@@ -7,22 +6,22 @@ export const Categories = z
   .array(z.string().max(256))
   .min(2)
   .max(1024)
-  // A list, because sets are equal in any order.
+  // Not a set: order matters here, and sets compare equal in any order.
   .meta({ 'x-kubernetes-list-type': 'atomic' })
   .describe(
-    'What stands in the column, where that is texts. The model has an input for each, in this order, of which one is 1 and the others are 0; or one input for the column, which is the index in this list, from 0, as embeddings take it. A row with anything else is refused on its node.',
+    'Allowed values of a categorical column. The model takes either a one-hot encoding in this order, or a single input with the 0-based index in this list, as for embeddings. Rows with other values are rejected on the node.',
   )
 
-/** Of a column. */
+/** Column-level rules. */
 export const categoriesRules = [
   rule(
     "!has(self.categories) || !has(self.scale) || !has(self.scale.type) || self.scale.type == 'None'",
-    'a column with categories has no scale: leave it out',
+    'a column with categories cannot be scaled: remove scale',
     { fieldPath: '.scale', value: 'self.scale.type' },
   ),
   rule(
     "!has(self.missing) || !has(self.missing.type) || self.missing.type == 'Refuse' || has(self.categories) == (self.missing.type == 'NoCategory')",
-    'NoCategory stands for missing values of columns with categories, and of no others',
+    'columns with categories must use Refuse or NoCategory; other columns cannot use NoCategory',
     { fieldPath: '.missing', value: 'self.missing.type' },
   ),
 ]

@@ -1,11 +1,13 @@
-// A schedule as a CronJob accepts it: five fields, or a descriptor such as @daily. operator/cron.ts evaluates it.
+// A schedule in CronJob syntax: five fields, or a descriptor such as @daily. Only the syntax is validated here.
 import { matching } from './rules.ts'
 
-/** A pattern of a CRD has no flags. */
+/** CRD patterns have no case-insensitive flag. */
 const inAnyCase = (names: string): string =>
   names.replaceAll(/[A-Z]/g, (letter) => `[${letter}${letter.toLowerCase()}]`)
 
-/** Values, ranges and steps, such as 5, 1-5, 8-18/2 or 5/15. Every text matches in one way only, so matching is linear. */
+/**
+ * Values, ranges and steps, such as 5, 1-5, 8-18/2 or 5/15. The pattern is unambiguous, so it matches in linear time.
+ */
 function cronField(numbers: string, names?: string): string {
   const value = `(0*(${numbers})${names === undefined ? '' : `|${inAnyCase(names)}`})`
   const part = `([*?]|${value}(-${value})?)(/0*[1-9][0-9]*)?`
@@ -25,5 +27,5 @@ const DESCRIPTOR = `@(yearly|annually|monthly|weekly|daily|midnight|hourly|every
 export const CronSchedule = matching(
   new RegExp(`^(\\s*${CRON_FIELDS.join('\\s+')}\\s*|${DESCRIPTOR})$`),
   100,
-  'a schedule of five fields: minute, hour, day of the month, month, day of the week; "0 2 * * *" is each night at two. Or @hourly, @daily, @weekly, @monthly, @yearly or "@every 1h30m"',
+  'a schedule of five fields: minute, hour, day of month, month, day of week, such as "0 2 * * *" for 02:00 daily. Or @hourly, @daily, @weekly, @monthly, @yearly or "@every 1h30m"',
 )

@@ -1,7 +1,7 @@
-// spec.datasets[].csv of a DeviceProfile: how CSV files are written, where a node cannot find it out.
+// spec.datasets[].csv of a DeviceProfile: CSV settings that override auto-detection.
 import { z } from 'zod'
 
-/** Names of the Encoding Standard, as browsers and Node.js know them. */
+/** Labels from the WHATWG Encoding Standard, as supported by Node.js. */
 const ENCODINGS = [
   ...['UTF-8', 'UTF-16LE', 'UTF-16BE', 'Windows-1250', 'Windows-1251', 'Windows-1252', 'Windows-1253'],
   ...['Windows-1254', 'Windows-1255', 'Windows-1256', 'Windows-1257', 'Windows-1258', 'ISO-8859-1'],
@@ -13,29 +13,27 @@ export const CsvSettings = z
     delimiter: z
       .enum([',', ';', '\t', '|', ' '])
       .optional()
-      .describe('What separates cells; a tab is "\\t". Several spaces are one.'),
+      .describe('Cell delimiter; a tab is "\\t". Repeated spaces count as one.'),
     decimal: z
       .enum(['.', ','])
       .optional()
-      .describe('Mark before the decimals. The other one may stand between thousands.'),
-    encoding: z.enum(ENCODINGS).optional().describe('How letters are written.'),
+      .describe('Decimal separator. The other character may separate thousands.'),
+    encoding: z.enum(ENCODINGS).optional().describe('Character encoding.'),
     skipLines: z
       .array(z.int().min(1).max(1e9))
       .min(1)
       .max(1024)
       .meta({ 'x-kubernetes-list-type': 'set' })
       .optional()
-      .describe(
-        'Numbers of lines that are neither header nor rows, such as a line of units; the first is 1.',
-      ),
-    comment: z.string().min(1).max(8).optional().describe('How lines begin that are left out, such as "!".'),
+      .describe('Line numbers to skip, from 1, such as a line of units.'),
+    comment: z.string().min(1).max(8).optional().describe('Prefix of comment lines, such as "!".'),
     header: z
       .array(z.string().min(1).max(256))
       .min(2)
       .max(4096)
       .meta({ 'x-kubernetes-list-type': 'set' })
       .optional()
-      .describe('Names of all columns, in their order, for files that have no line with names.'),
+      .describe('Names of all columns, in order, for files without a header line.'),
   })
-  .describe('How CSV files are written. What is left out is found out.')
+  .describe('CSV format settings. Unset fields are auto-detected.')
 export type CsvSettings = z.output<typeof CsvSettings>

@@ -1,4 +1,4 @@
-// What tells the rows of a data set apart in time, and whose they are.
+// Data set fields that order rows by time and group them by source.
 import { z } from 'zod'
 import { matching, rule, validations } from './rules.ts'
 
@@ -7,12 +7,12 @@ const ColumnName = z.string().min(1).max(256)
 export const TimeZone = matching(
   /^[A-Za-z][A-Za-z0-9_+-]*(\/[A-Za-z0-9_+-]+)*$/,
   64,
-  'a name of the IANA time zone database, such as Europe/Berlin',
+  'an IANA time zone name, such as Europe/Berlin',
 )
 
 export const DataTime = z
   .object({
-    column: ColumnName.describe('Name of the column. It is no feature unless the EdgeModel names it.'),
+    column: ColumnName.describe('Name of the time column. Not a feature unless the EdgeModel lists it.'),
     timeOfDayColumn: ColumnName.optional().describe(
       'Column with the time of day, such as 23:59:00, if column holds only dates.',
     ),
@@ -30,11 +30,9 @@ export const DataTime = z
       ])
       .default('Auto')
       .describe(
-        'Auto: ISO 8601, dates with the year first, with a month in English or with dots as in 31.12.2026, yyyymmddhh[mm[ss]], and Unix time of 10, 13, 16 or 19 digits. DayFirst, MonthFirst: how to read 03/04/2026. Compact: 2026030100 is yyyymmddhh, never Unix time. Nanoseconds to Minutes: numbers in that unit, from any origin.',
+        'Auto: ISO 8601, dates with the year first, an English month name or dots (31.12.2026), yyyymmddhh[mm[ss]], and Unix time of 10, 13, 16 or 19 digits. DayFirst, MonthFirst: how to read 03/04/2026. Compact: 2026030100 is yyyymmddhh, never Unix time. Nanoseconds to Minutes: numbers in that unit, from any origin.',
       ),
-    timeZone: TimeZone.default('UTC').describe(
-      'Of times that say none themselves, as the IANA time zone database names it.',
-    ),
+    timeZone: TimeZone.default('UTC').describe('IANA time zone of timestamps that have no offset.'),
   })
   .meta(
     validations(
@@ -43,11 +41,11 @@ export const DataTime = z
       }),
     ),
   )
-  .describe('When the rows were measured: they are ordered by it, and the newest are held out.')
+  .describe('Timestamp of each row. Rows are ordered by it, and the newest are held out.')
 
 export const LongForm = z
   .object({
-    tagColumn: ColumnName.describe('Column with the name of what was measured.'),
+    tagColumn: ColumnName.describe('Column with the name of the measurement.'),
     valueColumn: ColumnName.describe('Column with the value.'),
     stepSeconds: z
       .number()
@@ -55,7 +53,7 @@ export const LongForm = z
       .max(31_622_400)
       .optional()
       .describe(
-        'For tags that are recorded at different moments: the last value of each tag within a step makes one row. Absent: values of exactly the same time do.',
+        'For tags recorded at different times: the last value of each tag within a step forms one row. If unset, only values with identical timestamps do.',
       ),
   })
   .meta(
@@ -64,7 +62,7 @@ export const LongForm = z
     ),
   )
   .describe(
-    "The files have one row for each time and tag. The EdgeModel's inputs and the labels name tags, each of which becomes a column. Needs time.",
+    "Reads files in long format, with one row per time and tag. Each tag named by the EdgeModel's inputs or the labels becomes a column. Requires time.",
   )
 
 export const GroupBy = z
@@ -73,5 +71,5 @@ export const GroupBy = z
   .max(8)
   .meta({ 'x-kubernetes-list-type': 'set' })
   .describe(
-    'Columns that say whose a row is, such as a sensor or a road: rows that are alike in all of them belong together. They are no features unless the EdgeModel names them.',
+    'Columns that identify the source of a row, such as a sensor or a road. Rows with equal values form a group. Not features unless the EdgeModel lists them.',
   )

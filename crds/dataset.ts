@@ -1,4 +1,4 @@
-// A data set of a DeviceProfile: where it lies on the nodes, and how its files are written.
+// A data set of a DeviceProfile: its location on the nodes and its file format.
 import { z } from 'zod'
 import { CsvSettings } from './csv.ts'
 import { DataTime, GroupBy, LongForm } from './data-time.ts'
@@ -7,7 +7,7 @@ import { type Rule, matching, rule, validations } from './rules.ts'
 import { ShortName } from './sensors.ts'
 import { SqliteSettings } from './sqlite.ts'
 
-/** How the names of files end that are data. */
+/** Supported file extensions. */
 const [CSV, SQLITE] = [
   ['csv', 'tsv', 'txt'],
   ['sqlite', 'sqlite3', 'db'],
@@ -16,23 +16,23 @@ const OTHERS = ['jsonl', 'ndjson', 'parquet', 'npy', 'npz']
 const ARROW = ['arrow', 'arrows', 'feather', 'ipc']
 const ENDINGS = [...CSV, ...OTHERS, ...ARROW, ...SQLITE]
 
-/** One part of a pattern. It cannot begin with a dot, so the pattern never leaves its folder. */
+/** One segment of a glob. It cannot start with a dot, so the glob cannot escape its directory. */
 const PATTERN_PART = '[A-Za-z0-9_*?-][A-Za-z0-9._*?=%-]*'
 
-/** Of a path. */
+/** One path segment, with its leading slash. */
 const PART = '/[A-Za-z0-9_-][A-Za-z0-9._-]*'
 const IS_PLAIN = new RegExp(`^(${PART})+$`)
-const LETTERS = 'of letters, digits, -, _ and . without hidden or parent folders'
+const LETTERS = 'using letters, digits, -, _ and ., without hidden or parent directories'
 
-/** @param endings of files that it says nothing of */
+/** @param endings file extensions to which the field does not apply */
 const goesWithItsFiles = (field: string, what: string, endings: readonly string[]): Rule =>
   rule(
     `!has(self.${field}) || !has(self.hostPath) || !(has(self.files) ? self.files : self.hostPath).matches(r'[.](${endings.join('|')})([.]|$)')`,
-    `${field} says ${what}: leave it out for others`,
+    `${field} applies only to ${what}: remove it for other files`,
     { fieldPath: `.${field}` },
   )
 
-/** What says how files are read. Rows of a sensor have one form. */
+/** Fields that configure file reading. They do not apply to sensors, whose rows have a fixed format. */
 const OF_FILES = ['files', 'csv', 'sqlite', 'missing', 'rename', 'time', 'groupBy', 'longForm', 'reread']
 
 const ColumnName = z.string().min(1).max(256)
@@ -43,27 +43,27 @@ const MissingValue = z
 
 export const Dataset = z
   .object({
-    name: ObjectName.describe('Name that FederatedRounds use.'),
+    name: ObjectName.describe('Name that FederatedRounds refer to.'),
     sensor: ShortName.optional().describe(
-      'One of sensors of this profile: the data set is what its devices have sent so far, and each round reads it anew. In place of hostPath.',
+      'Sensor of this profile whose readings form the data set, reread in each round. Mutually exclusive with hostPath.',
     ),
     hostPath: z
       .string()
       .max(1024)
-      // The rules below say the same to the API server, and which files there may be.
+      // The CEL rules below enforce the same on the API server, and also check the file extension.
       .refine((path) => IS_PLAIN.test(path), `must be an absolute path ${LETTERS}`)
       .optional()
       .describe(
-        'Absolute path on every node of the profile: of one file, such as /srv/x.csv, or, with files, of a folder. The folder, which cannot be /, is mounted read-only into training pods. A row is one sample; how the file is written is found out.',
+        'Absolute path on every node of the profile: a file, such as /srv/x.csv, or a directory if files is set. The directory, which cannot be /, is mounted read-only into training pods. Each row is a sample; the format is auto-detected.',
       ),
     files: matching(
       new RegExp(`^${PATTERN_PART}([/]${PATTERN_PART})*$`),
       256,
-      'the name of a file, such as counts-*.csv or site=*/*.parquet, of letters, digits, -, _, ., =, %, * and ? without hidden or parent folders',
+      'a file pattern, such as counts-*.csv or site=*/*.parquet, using letters, digits, -, _, ., =, %, * and ?, without hidden or parent directories',
     )
       .optional()
       .describe(
-        'Which files of the folder are read, such as counts-*.csv, site=*/day=*/*.parquet or **/*.parquet: as one table, in the order of their names, 2 before 10. Each may be written in its own way. Subfolders named key=value add a column.',
+        'Glob of the files to read, such as counts-*.csv, site=*/day=*/*.parquet or **/*.parquet. They form one table, in natural name order (2 before 10), and may differ in format. Subdirectories named key=value add a column.',
       ),
     labelColumns: z
       .array(ColumnName)
@@ -72,7 +72,7 @@ export const Dataset = z
       .meta({ 'x-kubernetes-list-type': 'set' })
       .optional()
       .describe(
-        "Columns that hold the label: one integer class from 0 for SoftmaxCrossEntropy, else numbers. Absent: the EdgeModel's outputs name it.",
+        "Label columns: one integer class from 0 for SoftmaxCrossEntropy, otherwise numbers. If unset, the EdgeModel's outputs name the label.",
       ),
     csv: CsvSettings.optional(),
     sqlite: SqliteSettings.optional(),
@@ -83,15 +83,13 @@ export const Dataset = z
       .meta({ 'x-kubernetes-list-type': 'atomic' })
       .optional()
       .describe(
-        'Further words and numbers that mean a missing value, such as "?", Offline or -200; put decimals in quotes. Empty cells, NA, NaN, null and the like always do.',
+        'Additional strings and numbers treated as missing, such as "?", Offline or -200; quote decimals. Empty cells, NA, NaN, null and similar are always missing.',
       ),
     rename: z
       .record(z.string().max(256), ColumnName)
       .meta({ maxProperties: 256 })
       .optional()
-      .describe(
-        'Names of columns in the files, each with the name that the EdgeModel and labelColumns have for it.',
-      ),
+      .describe('Maps column names in the files to the names used by the EdgeModel and labelColumns.'),
     time: DataTime.optional(),
     groupBy: GroupBy.optional(),
     longForm: LongForm.optional(),
@@ -99,38 +97,38 @@ export const Dataset = z
       .enum(['Never', 'EachRound'])
       .optional()
       .describe(
-        'Never: a pod reads the data once, when it first trains. EachRound: again before it trains in each round, as more data come. Default: Never.',
+        'Never: a pod reads the data once, when it first trains. EachRound: it rereads the data before each round. Default: Never.',
       ),
   })
   .meta(
     validations(
-      rule('has(self.hostPath) != has(self.sensor)', 'needs exactly one of hostPath and sensor'),
+      rule('has(self.hostPath) != has(self.sensor)', 'must set exactly one of hostPath and sensor'),
       ...OF_FILES.map((field) =>
-        rule(`!has(self.sensor) || !has(self.${field})`, 'goes with hostPath, not with sensor', {
+        rule(`!has(self.sensor) || !has(self.${field})`, 'requires hostPath and cannot be used with sensor', {
           fieldPath: `.${field}`,
         }),
       ),
-      rule('!has(self.longForm) || has(self.time)', 'needs time, which tells the values of one row', {
+      rule('!has(self.longForm) || has(self.time)', 'requires time, which groups values into rows', {
         fieldPath: '.longForm',
       }),
-      // Training pods mount the folder, which must not be the node's root.
+      // Training pods mount the file's directory, which must not be the node's root.
       rule(
         `!has(self.hostPath) || has(self.files) || self.hostPath.matches(r'^(${PART}){2,}[.](${ENDINGS.join('|')})([.](gz|zst))?$')`,
-        `must be an absolute path of a folder and a file, such as /srv/x.csv, ${LETTERS}, ending in .${ENDINGS.join(', .')}, or those with .gz or .zst; or a folder, with the names of its files in files`,
+        `must be an absolute file path outside /, such as /srv/x.csv, ${LETTERS}, ending in .${ENDINGS.join(', .')}, optionally plus .gz or .zst; or a directory, if files is set`,
         { fieldPath: '.hostPath', value: 'self.hostPath' },
       ),
       rule(
         `!has(self.hostPath) || !has(self.files) || self.hostPath.matches(r'^(${PART})+$')`,
-        `must be an absolute path of a folder, such as /srv/counts, ${LETTERS}`,
+        `must be an absolute directory path, such as /srv/counts, ${LETTERS}`,
         { fieldPath: '.hostPath', value: 'self.hostPath' },
       ),
-      goesWithItsFiles('csv', 'how CSV files are written', [...OTHERS, ...SQLITE]),
-      goesWithItsFiles('sqlite', 'what is read of SQLite databases', [...CSV, ...OTHERS]),
+      goesWithItsFiles('csv', 'CSV files', [...OTHERS, ...SQLITE]),
+      goesWithItsFiles('sqlite', 'SQLite databases', [...CSV, ...OTHERS]),
       rule(
         `!has(self.hostPath) || has(self.files) || !(has(self.csv) || has(self.sqlite)) || !self.hostPath.matches(r'[.](${ARROW.join('|')})$')`,
-        'csv and sqlite do not apply to Arrow files: leave them out',
+        'csv and sqlite do not apply to Arrow files: remove them',
       ),
     ),
   )
-  .describe('A data set that lies on the nodes and never leaves them.')
+  .describe('A data set that is stored on the nodes and never leaves them.')
 export type Dataset = z.output<typeof Dataset>

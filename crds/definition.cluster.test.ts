@@ -1,5 +1,5 @@
-// The kinds on a real API server, the only judge of CEL rules and their cost: what it installs, fills in, refuses, and
-// what people read there.
+// Tests the CRDs on a real API server, the only authority on CEL rules and their cost: installation, defaulting,
+// validation and kubectl output.
 import { globSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
@@ -33,7 +33,7 @@ const examples = globSync('examples/*/{manifests,sensors}/*.yaml', { cwd: ROOT }
 
 const now = '2026-01-02T03:04:05Z'
 
-describe('the kinds on an API server', () => {
+describe('CRDs on an API server', () => {
   let server: ApiServer
   let kubectl: Kubectl
 
@@ -51,7 +51,7 @@ describe('the kinds on an API server', () => {
   const applied = async (manifest: Manifest): Promise<Manifest> =>
     JSON.parse(await kubectl(['apply', '--filename=-', '--output=json'], manifest)) as Manifest
 
-  it('are structural: no condition of the definitions says otherwise', async () => {
+  it('are established and structural', async () => {
     const names = KINDS.map(({ plural }) => `${plural}.${GROUP}`)
     const path = '{range .items[*].status.conditions[?(@.status=="True")]}{.type} {end}'
     const conditions = await kubectl([
@@ -65,7 +65,7 @@ describe('the kinds on an API server', () => {
   })
 
   it.each([minimalRound(), minimalModel(), staged(), retrained(), minimalProfile(), listeningProfile()])(
-    'fill in the $kind $metadata.name exactly as our own reader does',
+    'apply the same defaults as the zod schema to $kind $metadata.name',
     async (manifest) => {
       const { spec } = await applied(manifest)
       expect(spec).toEqual(SHAPES[manifest.kind as keyof typeof SHAPES].parse(manifest.spec))
@@ -73,19 +73,19 @@ describe('the kinds on an API server', () => {
   )
 
   it.each([minimalRound({}, 'unseen'), minimalModel({}, 'unseen'), minimalProfile({}, 'unseen')])(
-    'say of a new $kind that nobody has looked at it yet',
+    'default observedGeneration of a new $kind to -1',
     async (manifest) => {
       expect(await applied(manifest)).toMatchObject({ status: { observedGeneration: -1 } })
     },
   )
 
-  it('take whole numbers as quantities', async () => {
+  it('accept integers as quantities', async () => {
     const resources = { requests: { cpu: 1 }, limits: { cpu: 2, memory: '1.5Gi' } }
     const { spec } = await applied(minimalRound({ template: { resources } }, 'whole-numbers'))
     expect(spec).toMatchObject({ template: { resources } })
   })
 
-  it('take FedBuff with a buffer between quorum and draw, and fill in its staleness', async () => {
+  it('accept a FedBuff buffer size between minUpdates and perRound, and default maxStaleness', async () => {
     const strategy = { type: 'FedBuff', fedBuff: { bufferSize: 4 } }
     const participants = { profiles: ['gateway'], perRound: 4 }
     const spec = { aggregation: { strategy }, participants, completion: { minUpdates: 4 } }
@@ -96,7 +96,7 @@ describe('the kinds on an API server', () => {
   })
 
   it.each([1, '50%'])(
-    'take zones with a quorum of %s, and fill in where controllers run',
+    'accept zones with a quorum of %s, and default the controller settings',
     async (minUpdates) => {
       const { spec } = await applied(
         minimalRound({ hierarchy: { type: 'Zones', zones: { minUpdates } } }, 'zones'),
@@ -109,7 +109,7 @@ describe('the kinds on an API server', () => {
     },
   )
 
-  it.each(examples)('take the example %s', async (file) => {
+  it.each(examples)('accept the example %s', async (file) => {
     const said = await kubectl([
       'create',
       '--dry-run=server',
@@ -120,7 +120,7 @@ describe('the kinds on an API server', () => {
     expect(said).toContain('created (server dry run)')
   })
 
-  describe('refuse', () => {
+  describe('reject', () => {
     it.each(WRONG_MANIFESTS)('$name', async ({ manifest, says }) => {
       const refusal = await refusalOf(kubectl(['create', '--filename=-', '--dry-run=server'], manifest))
       expect(refusal).toBeDefined()
@@ -136,26 +136,26 @@ describe('the kinds on an API server', () => {
     ) as Manifest
   }
 
-  describe('keep what must not change', () => {
+  describe('enforce immutability of', () => {
     it.each(WRONG_CHANGES)('$name', async (change) => {
       expect(await refusalOf(changed(change).then(String))).toContain(change.says)
     })
 
-    it.each(RIGHT_CHANGES)('but not $name', async (change) => {
+    it.each(RIGHT_CHANGES)('everything except $name', async (change) => {
       expect((await changed(change)).spec).toMatchObject(change.change)
     })
   })
 
-  it('explain themselves', async () => {
+  it('provide descriptions for kubectl explain', async () => {
     const optimizer = await kubectl(['explain', 'federatedround.spec.training.optimizer'])
-    expect(optimizer).toContain('How a node improves the parameters.')
+    expect(optimizer).toContain('Optimizer for local training.')
     expect(optimizer).toMatch(/learningRate\s+<number>\s+Step size\. Default: 0\.01\./)
     expect(optimizer).toMatch(/enum: SGD, Adam/)
     const profile = await kubectl(['explain', 'devprof.spec.datasets.hostPath'])
     expect(profile.replace(/\s+/g, ' ')).toContain('Absolute path on every node of the profile')
   })
 
-  describe('show', () => {
+  describe('make kubectl show', () => {
     const status = async (kind: string, name: string, fields: unknown): Promise<string> => {
       const patch = JSON.stringify({ status: fields })
       await kubectl(['patch', kind, name, '--subresource=status', '--type=merge', `--patch=${patch}`])
@@ -175,7 +175,7 @@ describe('the kinds on an API server', () => {
       expect(line).toMatch(/\nshown +Training +3\/20 +7\/10 +0\.942 +v4 +\S+\n$/)
     })
 
-    it('fifty zones as a list that says of each where its controller is, and in what state', async () => {
+    it('the controller and state of each of fifty zones', async () => {
       await applied(minimalRound({ hierarchy: { type: 'Zones' } }, 'fifty'))
       const tiers = Array.from({ length: 50 }, (_, k) => ({
         ...{
@@ -204,11 +204,11 @@ describe('the kinds on an API server', () => {
         ],
         ...['Received: 2', 'State: Lost', 'Wanted: 3', 'Zone: zone-7'],
       ])
-      // Eight lines a zone, nine with a message.
+      // Eight lines per zone, nine with a message.
       expect(described.slice(from).findIndex((line) => line.startsWith('Zones Progress:'))).toBe(402)
     })
 
-    it('why it waits, when asked for more', async () => {
+    it('the reason for waiting with --output=wide', async () => {
       await applied(minimalRound({}, 'waiting'))
       const condition = {
         type: 'Progressing',
@@ -237,7 +237,7 @@ describe('the kinds on an API server', () => {
       expect(profile).toMatch(/^NAME +NODES +READY +DEVICES +AGE\nshown +4 +3 +12 +\S+\n$/)
     })
 
-    it('all three under their category', async () => {
+    it('all three kinds under the tributary category', async () => {
       const everything = await kubectl(['get', 'tributary', '--output=name'])
       for (const { plural, kind } of KINDS)
         expect([plural, everything]).toEqual([

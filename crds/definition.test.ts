@@ -1,5 +1,5 @@
-// What the API server refuses in a schema, and what people miss in one, found without a cluster. Only a real API server
-// can say whether CEL rules compile and fit the cost budget: definition.cluster.test.ts.
+// Checks the schemas, without a cluster, for unsupported keywords and missing descriptions. Only a real API server can
+// tell whether CEL rules compile and fit the cost budget; see definition.cluster.test.ts.
 import { readFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
 import { parse } from 'yaml'
@@ -30,13 +30,13 @@ const REFUSED_KEYWORDS = [
 const isObject = (value: unknown): value is SchemaNode =>
   typeof value === 'object' && value !== null && !Array.isArray(value)
 
-/** Everything that can be wrong with one node, by its name. */
+/** Checks on a single schema node, keyed by the problem that they detect. */
 const COMPLAINTS: Record<string, (node: SchemaNode) => boolean> = {
   'additionalProperties beside properties': (node) =>
     isObject(node['properties']) && 'additionalProperties' in node,
   'exclusiveMinimum is a number': (node) => typeof node['exclusiveMinimum'] === 'number',
   'exclusiveMaximum is a number': (node) => typeof node['exclusiveMaximum'] === 'number',
-  // For a whole number in the manifest the API server rounds such a bound: 0 passes a minimum of 0.01.
+  // The API server rounds a fractional bound when the value is an integer: 0 passes a minimum of 0.01.
   'a bound is a fraction': (node) =>
     ['minimum', 'maximum'].some((bound) => bound in node && !Number.isInteger(node[bound])),
   'no type': (node) => node['type'] === undefined && node['x-kubernetes-int-or-string'] !== true,
@@ -65,7 +65,7 @@ describe.each(KINDS.map((kind) => ({ name: kind.kind, kind })))('$name', ({ kind
     ['status', openApiSchema(kind.status)],
   ]
 
-  it.each(roots)('%s has no keyword that a structural schema may not have', (_name, root) => {
+  it.each(roots)('%s uses only keywords allowed in a structural schema', (_name, root) => {
     expect(findings(root, complaints)).toEqual([])
   })
 
@@ -78,14 +78,14 @@ describe.each(KINDS.map((kind) => ({ name: kind.kind, kind })))('$name', ({ kind
     expect(missing.map(({ path }) => path)).toEqual([])
   })
 
-  it.each(roots)('%s gives every rule a message that says what is right', (_name, root) => {
+  it.each(roots)('%s gives every rule a descriptive message', (_name, root) => {
     const rules = [...walk(root)].flatMap(
       ({ node }) => (node['x-kubernetes-validations'] ?? []) as { rule: string; message?: string }[],
     )
     expect(rules.filter(({ message }) => message === undefined || message.length < 15)).toEqual([])
   })
 
-  it('has the generated YAML committed as it is now', () => {
+  it('has up-to-date generated YAML committed', () => {
     const committed = readFileSync(
       new URL(`./yaml/${customResourceDefinitionFile(kind)}`, import.meta.url),
       'utf8',
@@ -94,7 +94,7 @@ describe.each(KINDS.map((kind) => ({ name: kind.kind, kind })))('$name', ({ kind
     expect(parse(committed)).toEqual(customResourceDefinition(kind))
   })
 
-  it('has printer columns that read fields of the status, or the age', () => {
+  it('has printer columns that refer only to status fields or the age', () => {
     const status = new Set([...walk(openApiSchema(kind.status))].map(({ path }) => `.status${path}`))
     const unknown = kind.columns
       .map((column) => column.jsonPath.replace(/\[.*$/, ''))
@@ -103,7 +103,7 @@ describe.each(KINDS.map((kind) => ({ name: kind.kind, kind })))('$name', ({ kind
   })
 })
 
-describe('the check itself', () => {
+describe('structural schema check', () => {
   it.each([
     { name: 'a union', shape: z.union([z.string(), z.int()]), want: ': anyOf' },
     {

@@ -1,5 +1,5 @@
-// zod to CustomResourceDefinition. The API server accepts structural schemas only; definition.test.ts walks the
-// result for everything that it would refuse, and the cluster test has the real server compile the CEL rules.
+// Converts the zod schemas to CustomResourceDefinitions. The API server accepts only structural schemas:
+// definition.test.ts checks for unsupported keywords, and the cluster test has a real server compile the CEL rules.
 import { z } from 'zod'
 import { GROUP, VERSION } from './names.ts'
 import { DeviceProfileSpec, DeviceProfileStatus } from './device-profile.ts'
@@ -23,7 +23,7 @@ export interface Kind {
   spec: z.ZodType
   status: z.ZodType
   columns: PrinterColumn[]
-  /** Rules on the whole object, its name included. */
+  /** Rules on the whole object, including its name. */
   rules?: Rule[]
 }
 
@@ -44,7 +44,7 @@ export const KINDS: Kind[] = [
     plural: 'federatedrounds',
     shortNames: ['fr'],
     description:
-      'One federated campaign: nodes train an EdgeModel on their own data, round by round, and the hub merges what they learned.',
+      'A federated learning campaign: in each round, nodes train an EdgeModel on their local data and the hub merges their updates.',
     rules: [
       rule(
         'size(self.metadata.name) <= 63',
@@ -57,22 +57,22 @@ export const KINDS: Kind[] = [
     spec: FederatedRoundSpec,
     status: FederatedRoundStatus,
     columns: [
-      column('Phase', '.status.phase', 'What the campaign is doing.'),
-      column('Round', '.status.roundProgress', 'Round of rounds.'),
-      column('Updates', '.status.updatesProgress', 'Updates received of nodes asked in this round.'),
+      column('Phase', '.status.phase', 'Current phase of the campaign.'),
+      column('Round', '.status.roundProgress', 'Current and total rounds.'),
+      column('Updates', '.status.updatesProgress', 'Received and expected updates in this round.'),
       column('Metric', '.status.metric', 'Metric of the last finished round.'),
-      column('Model', '.status.modelVersion', 'Version published last.'),
+      column('Model', '.status.modelVersion', 'Last published version.'),
       age,
       column(
         'Zones',
         '.status.zonesProgress',
-        'Zones whose edge controller takes updates, of those that have work.',
+        'Zones whose edge controller accepts updates, out of those with work.',
         1,
       ),
       column(
         'Reason',
         '.status.conditions[?(@.type=="Progressing")].reason',
-        'Why it is going on or not.',
+        'Reason of the Progressing condition.',
         1,
       ),
     ],
@@ -85,49 +85,49 @@ export const KINDS: Kind[] = [
     spec: EdgeModelSpec,
     status: EdgeModelStatus,
     columns: [
-      column('Version', '.status.latestVersion', 'Version that the nodes serve or get.'),
-      column('Phase', '.status.phase', 'What is happening to it.'),
-      column('Updated', '.status.updated', 'Agents that have loaded this version, of the serving nodes.'),
+      column('Version', '.status.latestVersion', 'Version that the nodes should serve.'),
+      column('Phase', '.status.phase', 'Current phase of the model.'),
+      column('Updated', '.status.updated', 'Serving nodes that have loaded this version, out of all.'),
       column('Metric', '.status.metric', 'Metric of this version.'),
       age,
-      column('Step', '.status.rollout.step', 'Step of steps that a new version is on.', 1),
-      column('Reason', '.status.conditions[?(@.type=="Ready")].reason', 'Why it is ready or not.', 1),
+      column('Step', '.status.rollout.step', 'Current and total rollout steps.', 1),
+      column('Reason', '.status.conditions[?(@.type=="Ready")].reason', 'Reason of the Ready condition.', 1),
     ],
   },
   {
     kind: 'DeviceProfile',
     plural: 'deviceprofiles',
     shortNames: ['devprof'],
-    description: 'A class of edge nodes: which nodes they are and where their training data lie.',
+    description: 'A class of edge nodes and the location of their training data.',
     rules: [
       rule(
         '!has(self.spec.sensors) || size(self.metadata.name) <= 63',
-        'metadata.name must have at most 63 characters where there are sensors: folders on the nodes are named after it',
+        'metadata.name must have at most 63 characters when sensors is set: directories on the nodes are named after it',
         { value: 'self.metadata.name' },
       ),
     ],
     spec: DeviceProfileSpec,
     status: DeviceProfileStatus,
     columns: [
-      { name: 'Nodes', type: 'integer', jsonPath: '.status.matchedNodes', description: 'Nodes that match.' },
+      { name: 'Nodes', type: 'integer', jsonPath: '.status.matchedNodes', description: 'Matching nodes.' },
       {
         name: 'Ready',
         type: 'integer',
         jsonPath: '.status.readyNodes',
-        description: 'Nodes that match and are Ready.',
+        description: 'Matching nodes that are Ready.',
       },
       {
         name: 'Devices',
         type: 'integer',
         jsonPath: '.status.devices',
-        description: 'Devices that sensors have heard lately.',
+        description: 'Devices that recently sent readings.',
       },
       age,
     ],
   },
 ]
 
-/** JSON schema of a zod shape as the API server wants it: structural, every default and description in place. */
+/** Converts a zod schema to a structural OpenAPI schema, including all defaults and descriptions. */
 export function openApiSchema(shape: z.ZodType): Record<string, unknown> {
   const schema = z.toJSONSchema(shape, { target: 'openapi-3.0', io: 'input', reused: 'inline' })
   const { $schema: _dialect, ...rest } = schema as Record<string, unknown>
@@ -145,18 +145,20 @@ function structural(node: unknown): unknown {
   return Object.fromEntries(kept.map(([key, value]) => inItsWords(key, structural(value))))
 }
 
-/** What a schema that plans share says in the words of JSON Schema, or in our own (training/choice.ts). */
+/**
+ * Maps `uniqueItems` and our `cel` keyword (training/choice.ts), used by schemas shared with plans, to x-kubernetes-*.
+ */
 function inItsWords(key: string, value: unknown): [string, unknown] {
   if (key === 'uniqueItems') return ['x-kubernetes-list-type', 'set']
   return [key === 'cel' ? 'x-kubernetes-validations' : key, value]
 }
 
-/** False for what zod adds and the API server refuses or does not need. */
+/** False for keywords that zod emits but the API server rejects or does not need. */
 function isWanted(node: SchemaNode, [key, value]: [string, unknown]): boolean {
   switch (key) {
     case 'propertyNames': // key schemas of maps
       return typeof value !== 'object'
-    case 'pattern': // beside format, and where a rule says the same in words
+    case 'pattern': // dropped next to a format, or when a CEL rule checks the same pattern
       return typeof value !== 'string' || (node['format'] !== 'date-time' && !hasRuleOf(node, value))
     case 'anyOf':
       return node['x-kubernetes-int-or-string'] !== true
@@ -171,17 +173,16 @@ function isWanted(node: SchemaNode, [key, value]: [string, unknown]): boolean {
 const hasRuleOf = (node: SchemaNode, pattern: string): boolean =>
   JSON.stringify(node['x-kubernetes-validations'] ?? '').includes(JSON.stringify(pattern).slice(1, -1))
 
-/** `kubectl explain` shows no defaults, so the description says them. */
+/** `kubectl explain` does not show defaults, so they are appended to the description. */
 function withDefault(node: SchemaNode): SchemaNode {
   const { description, default: value } = node
   if (typeof description !== 'string' || !['string', 'number', 'boolean'].includes(typeof value)) return node
   return { ...node, description: `${description} Default: ${String(value)}.` }
 }
 
-/** Until the operator has seen an object, whoever waits for it must not take it for one that is done. */
+/** Default status, so that clients do not treat an object as ready before the operator has reconciled it. */
 const NOT_SEEN_YET = { observedGeneration: -1 }
 
-/** The CustomResourceDefinition of one kind. */
 export function customResourceDefinition(kind: Kind): Record<string, unknown> {
   return {
     apiVersion: 'apiextensions.k8s.io/v1',

@@ -1,4 +1,4 @@
-// DeviceProfile: a class of edge nodes, which nodes they are and where their training data lie.
+// DeviceProfile: a class of edge nodes and the location of their training data.
 import { z } from 'zod'
 import { Actuators, actuatorRules } from './actuators.ts'
 import { Dataset } from './dataset.ts'
@@ -11,19 +11,19 @@ const bandwidth = 'string(self.bandwidth)'
 const Link = z
   .object({
     bandwidth: Quantity.describe(
-      'Bytes a second that the link carries in each direction, such as 1250k for 10 Mbit/s.',
+      'Bandwidth in bytes per second in each direction, such as 1250k for 10 Mbit/s.',
     ),
   })
   .meta(
     validations(
       rule(
         `!isQuantity(${bandwidth}) || quantity(${bandwidth}).compareTo(quantity('1Ki')) >= 0`,
-        'must be at least 1Ki bytes a second',
+        'must be at least 1Ki bytes per second',
         { fieldPath: '.bandwidth', value: bandwidth },
       ),
     ),
   )
-  .describe("Each of these nodes' link to the hub.")
+  .describe('Network link from each node to the hub.')
 
 export const DeviceProfileSpec = z
   .object({
@@ -44,13 +44,13 @@ export const DeviceProfileSpec = z
     validations(
       rule(
         'self.datasets.all(d, !has(d.sensor) || (has(self.sensors) && self.sensors.exists(s, s.name == d.sensor)))',
-        'sensor must name one of sensors',
+        'sensor must name an entry of sensors',
         { fieldPath: '.datasets' },
       ),
       ...actuatorRules,
     ),
   )
-  .describe('What is wanted.')
+  .describe('Desired state.')
 export type DeviceProfileSpec = z.output<typeof DeviceProfileSpec>
 
 const countsByReason = (what: string) =>
@@ -59,7 +59,7 @@ const countsByReason = (what: string) =>
     .optional()
     .meta({ maxProperties: 64 })
     .describe(
-      `${what}, by reason, since the connected collectors started. Updated at the latest when a count has doubled.`,
+      `${what}, by reason, since the connected collectors started. Updated at least whenever a count doubles.`,
     )
 
 export const DeviceProfileStatus = z
@@ -72,18 +72,16 @@ export const DeviceProfileStatus = z
       .int()
       .min(0)
       .optional()
-      .describe('Devices that the collectors have heard lately. One that two sensors hear counts twice.'),
+      .describe('Devices that recently sent readings, counted once per sensor.'),
     failSafeDevices: z
       .int()
       .min(1)
       .optional()
-      .describe(
-        'Devices that are in their fail-safe for lack of answers, counted for each actuator. Absent: none.',
-      ),
-    skipped: countsByReason('Messages, readings and values that were dropped'),
-    guessed: countsByReason('Readings and values that are stored but uncertain, such as carried ones'),
+      .describe('Devices in fail-safe because predictions stopped, counted per actuator. Omitted if zero.'),
+    skipped: countsByReason('Dropped messages, readings and values'),
+    guessed: countsByReason('Stored but uncertain readings and values, such as carried-forward ones'),
     ignored: countsByReason('Rows that actuators did not act on'),
     conditions: Conditions.optional().describe('Conditions; docs/api.md lists the types and reasons.'),
   })
-  .describe('What was seen.')
+  .describe('Observed state.')
 export type DeviceProfileStatus = z.output<typeof DeviceProfileStatus>

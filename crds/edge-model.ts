@@ -9,7 +9,7 @@ import { Retraining, RetrainingStatus } from './retraining.ts'
 import { Rollout, RolloutStatus } from './rollout.ts'
 import { immutable, matching, rule, validations } from './rules.ts'
 
-/** The ConfigMap that a storageUri names, and the key in it; undefined where it names none. */
+/** Parses a configmap:// storageUri into name and key; undefined for any other URI. */
 export function configMapOf(storageUri: string): { name: string; key: string } | undefined {
   const [, name, key] = /^configmap:\/\/([^/]+)\/([^/]+)$/.exec(storageUri) ?? []
   return name === undefined || key === undefined ? undefined : { name, key }
@@ -22,9 +22,9 @@ const Source = z
       2048,
       'configmap://NAME/KEY or https://HOST/PATH',
     ).describe(
-      'Where the first version comes from: configmap://NAME/KEY, a ConfigMap in the same namespace (files below 1 MiB), or https://HOST/PATH.',
+      'Location of the first version: configmap://NAME/KEY for a ConfigMap in the same namespace (below 1 MiB), or https://HOST/PATH.',
     ),
-    digest: matching(/^sha256:[0-9a-f]{64}$/, 71, 'sha256: and 64 lower-case hexadecimal digits')
+    digest: matching(/^sha256:[0-9a-f]{64}$/, 71, 'sha256: followed by 64 lower-case hexadecimal digits')
       .optional()
       .describe('Expected digest of the file, sha256:HEX. Required for https.'),
   })
@@ -32,20 +32,18 @@ const Source = z
     validations(
       rule(
         "has(self.digest) || !self.storageUri.startsWith('https://')",
-        'a storageUri with https needs a digest, sha256:HEX of the file',
+        'an https storageUri requires a digest, sha256:HEX of the file',
         { fieldPath: '.digest', value: 'self.storageUri' },
       ),
     ),
   )
-  .describe(
-    'One plain ONNX file: float32 parameters inside it, standard operators only. Cannot be changed: create another EdgeModel.',
-  )
+  .describe('A single ONNX file with embedded float32 parameters and standard operators only. Immutable.')
 
 const Serving = z
   .object({
     nodeSelector: LabelSelector.describe('Nodes whose agent serves the latest version.'),
   })
-  .describe('Where the model is served. Absent: nowhere.')
+  .describe('Where the model is served. If unset, it is not served.')
 
 export const EdgeModelSpec = z
   .object({
@@ -59,21 +57,21 @@ export const EdgeModelSpec = z
     recovery: Recovery.optional(),
   })
   .meta(validations(immutable('EdgeModel', 'source'), ...inputsRules, ...outputsRules))
-  .describe('What is wanted.')
+  .describe('Desired state.')
 export type EdgeModelSpec = z.output<typeof EdgeModelSpec>
 
 const Version = z.object({
-  version: z.int().min(1).describe('Number of the version, from 1.'),
+  version: z.int().min(1).describe('Version number, from 1.'),
   digest: z.string().max(71).describe('sha256 of the .onnx file.'),
   parentDigest: z.string().max(71).optional().describe('Digest of the version that training started from.'),
-  createdAt: z.iso.datetime().describe('When it was published.'),
-  federatedRound: z.string().max(64).optional().describe('UID of the FederatedRound that made it.'),
+  createdAt: z.iso.datetime().describe('Time of publication.'),
+  federatedRound: z.string().max(64).optional().describe('UID of the FederatedRound that produced it.'),
   round: z.int().min(1).optional().describe('Round of that campaign.'),
   participants: z
     .int()
     .min(0)
     .optional()
-    .describe('How many nodes contributed to the last round; who is not recorded.'),
+    .describe('Number of nodes that contributed to the last round; names are not recorded.'),
   samples: z.int().min(0).optional().describe('Training samples of the last round.'),
   metrics: z
     .record(z.string().max(63), z.number())
@@ -85,28 +83,31 @@ const Version = z.object({
 const AgentAttention = z.object({
   node: z.string().max(253).describe('Name of the node.'),
   version: z.int().min(0).describe('Version that the agent has loaded; 0 for none.'),
-  reason: z.string().max(64).describe('Why it does not count as updated; docs/api.md lists the reasons.'),
-  message: z.string().max(512).describe('A sentence for people.'),
+  reason: z
+    .string()
+    .max(64)
+    .describe('Why the node is not counted as updated; docs/api.md lists the reasons.'),
+  message: z.string().max(512).describe('Human-readable details.'),
 })
 
 export const EdgeModelStatus = z
   .object({
     observedGeneration: ObservedGeneration,
-    phase: z.string().max(32).optional().describe('One word for people, derived from the conditions.'),
+    phase: z.string().max(32).optional().describe('One-word summary of the conditions.'),
     latestVersion: z
       .string()
       .max(16)
       .optional()
       .describe(
-        'Column VERSION, for example v4: the latest version or, with spec.rollout, the one that the fleet gets.',
+        'VERSION column, such as v4: the latest version or, with spec.rollout, the target of the fleet.',
       ),
     updated: z
       .string()
       .max(32)
       .optional()
-      .describe('Column UPDATED: agents that have loaded this version and are heard, of the serving nodes.'),
-    metric: z.string().max(32).optional().describe('Column METRIC: metric of this version.'),
-    parameterCount: z.int().min(0).optional().describe('Parameters that train.'),
+      .describe('UPDATED column: connected agents that have loaded this version, out of all serving nodes.'),
+    metric: z.string().max(32).optional().describe('METRIC column: metric of this version.'),
+    parameterCount: z.int().min(0).optional().describe('Number of trainable parameters.'),
     versions: z
       .array(Version)
       .max(10)
@@ -117,12 +118,12 @@ export const EdgeModelStatus = z
       .max(50)
       .optional()
       .describe(
-        'Serving nodes whose agent has not loaded the version that it should have, is held, is not heard or does not run.',
+        'Serving nodes whose agent has not loaded its target version, is held, is disconnected or is not running.',
       ),
     history: HistoryStatus.optional(),
     rollout: RolloutStatus.optional(),
     retraining: RetrainingStatus.optional(),
     conditions: Conditions.optional().describe('Conditions; docs/api.md lists the types and reasons.'),
   })
-  .describe('What was seen.')
+  .describe('Observed state.')
 export type EdgeModelStatus = z.output<typeof EdgeModelStatus>

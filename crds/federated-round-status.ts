@@ -1,4 +1,4 @@
-// What a FederatedRound's status says. Bounded: a handful of rounds and nodes; the hub has the whole history.
+// The status of a FederatedRound. Lists of rounds and nodes are bounded; the hub has the full history.
 import { z } from 'zod'
 import { DataStatus } from './data-status.ts'
 import { Conditions, ObservedGeneration } from './kubernetes.ts'
@@ -11,69 +11,63 @@ const Late = z
     counted: z
       .int()
       .min(0)
-      .describe('Updates of the round that were trained from the parameters of an earlier one.'),
+      .describe('Updates in this round that were trained from the parameters of an earlier round.'),
     dropped: z
       .int()
       .min(0)
-      .describe(
-        'Nodes that came with an update to the round, or were still training for it, when it could not count any more.',
-      ),
+      .describe('Nodes that submitted an update, or were still training, after it could no longer count.'),
   })
   .optional()
-  .describe('Late updates; absent when there are none.')
+  .describe('Late updates. Omitted if there are none.')
 
 const RoundSummary = z.object({
-  round: z.int().min(1).describe('Number of the round, from 1.'),
-  updates: z.int().min(0).describe('Updates that were merged.'),
-  wanted: z.int().min(0).describe('Nodes that were asked; with FedBuff, the buffer size.'),
+  round: z.int().min(1).describe('Round number, from 1.'),
+  updates: z.int().min(0).describe('Number of merged updates.'),
+  wanted: z.int().min(0).describe('Selected nodes; with FedBuff, the buffer size.'),
   samples: z.int().min(0).describe('Training samples behind the merged model.'),
   evaluations: z.int().min(0).describe('Nodes whose evaluation is in the metrics.'),
   metrics: Metrics.describe('Metrics of the merged model, weighted by held-out samples.'),
   late: Late,
-  completedAt: z.iso.datetime().describe('When the round was done.'),
+  completedAt: z.iso.datetime().describe('Time the round completed.'),
 })
 
 const AttentionNeeded = z.object({
   node: z.string().max(253).describe('Name of the node.'),
   reason: z.string().max(64).describe('Why it needs attention, in CamelCase; docs/api.md lists the reasons.'),
-  message: z.string().max(512).describe('A sentence for people.'),
+  message: z.string().max(512).describe('Human-readable details.'),
 })
 
 const RefusedUpdate = z.object({
   round: z.int().min(1).describe('Round of the update.'),
   node: z.string().max(253).describe('Name of the node.'),
-  acceptedDigest: z.string().max(80).describe('SHA-256 of the bytes that count.'),
-  refusedDigest: z.string().max(80).describe('SHA-256 of the bytes that were refused.'),
+  acceptedDigest: z.string().max(80).describe('SHA-256 of the accepted update.'),
+  refusedDigest: z.string().max(80).describe('SHA-256 of the rejected update.'),
 })
 
-/** Edge controllers of a campaign; nodes of further zones belong to the hub. */
+/** Maximum edge controllers per campaign; nodes in further zones connect directly to the hub. */
 export const MOST_ZONES = 100
 
 const Tier = z.object({
-  zone: z.string().max(63).describe('The zone: value of the node label.'),
+  zone: z.string().max(63).describe('Zone name: the value of the node label.'),
   state: z
     .string()
     .max(64)
-    .describe(
-      'What its edge controller is doing, or what is wrong with it, in CamelCase; docs/api.md lists them.',
-    ),
-  node: z.string().max(253).describe('Node that the controller runs on; empty when there is none.'),
-  pod: z.string().max(253).describe("The controller's pod; empty when there is none."),
+    .describe('State of the edge controller, in CamelCase; docs/api.md lists the states.'),
+  node: z.string().max(253).describe('Node that runs the controller; empty if there is none.'),
+  pod: z.string().max(253).describe("The controller's pod; empty if there is none."),
   podUid: z
     .string()
     .max(64)
     .optional()
-    .describe('UID of the pod, once it was seen, until the campaign has ended.'),
+    .describe('UID of the pod. Set from when it is observed until the campaign ends.'),
   epoch: z
     .int()
     .min(0)
-    .describe(
-      'How often the zone was given a controller. A controller of an earlier epoch is not heard any more.',
-    ),
+    .describe('Number of controller placements in this zone. Controllers of earlier epochs are ignored.'),
   placedAt: z.iso.datetime().optional().describe('When the controller of this epoch was placed.'),
   received: z.int().min(0).describe('Updates that the controller has accepted in the current round.'),
-  wanted: z.int().min(0).describe('Nodes of the zone that were asked in the current round.'),
-  message: z.string().max(512).optional().describe('A sentence for people, when something is wrong.'),
+  wanted: z.int().min(0).describe('Nodes of the zone selected for the current round.'),
+  message: z.string().max(512).optional().describe('Human-readable details of a problem.'),
 })
 
 const TrainedOn = z.object({
@@ -82,14 +76,14 @@ const TrainedOn = z.object({
     .string()
     .max(63)
     .describe(
-      'Requested: training.device says so. Faster: it won the trial. NoGpu: the pod finds none. GpuFailed: its GPU fails with this model.',
+      'Requested: set by training.device. Faster: it won the benchmark. NoGpu: the pod has no GPU. GpuFailed: the GPU fails with this model.',
     ),
-  count: z.int().min(1).describe('Number of these nodes.'),
-  nodes: z.array(z.string().max(253)).max(50).describe('The first 50 by name.'),
+  count: z.int().min(1).describe('Number of such nodes.'),
+  nodes: z.array(z.string().max(253)).max(50).describe('The first 50, by name.'),
   message: z
     .string()
     .max(512)
-    .describe('What the first says: the time of a step and operators that its GPU lacks, or what is wrong.'),
+    .describe('Report of the first node: step time and operators that its GPU lacks, or the error.'),
 })
 
 export const FederatedRoundStatus = z
@@ -106,35 +100,36 @@ export const FederatedRoundStatus = z
       .string()
       .max(256)
       .optional()
-      .describe(
-        'Why the campaign started again from round 1. Absent unless it was restored before it ended.',
-      ),
-    phase: z.string().max(32).optional().describe('One word for people, derived from the conditions.'),
-    round: z.int().min(0).optional().describe('The round that runs or ran last; 0 before the first.'),
+      .describe('Why the campaign restarted from round 1. Set only if it was restored before it ended.'),
+    phase: z.string().max(32).optional().describe('One-word summary of the conditions.'),
+    round: z.int().min(0).optional().describe('Current or last round; 0 before the first.'),
     rounds: z.int().min(0).optional().describe('spec.rounds, for the ROUND column.'),
-    roundProgress: z.string().max(32).optional().describe('Column ROUND: done or running of wanted.'),
+    roundProgress: z.string().max(32).optional().describe('ROUND column: current and total rounds.'),
     updates: z
       .object({
         received: z.int().min(0).describe('Updates accepted in the current round.'),
-        wanted: z.int().min(0).describe('Nodes asked in the current round; with FedBuff, the buffer size.'),
+        wanted: z
+          .int()
+          .min(0)
+          .describe('Nodes selected for the current round; with FedBuff, the buffer size.'),
         late: Late,
       })
       .optional()
       .describe('Updates of the current round.'),
-    updatesProgress: z.string().max(32).optional().describe('Column UPDATES: received of wanted.'),
+    updatesProgress: z.string().max(32).optional().describe('UPDATES column: received and expected.'),
     attempt: z.int().min(0).optional().describe('Attempt at the current round, from 1.'),
     waitingSince: z.iso
       .datetime()
       .optional()
-      .describe('Since when the campaign waits for its model or for nodes; absent while it does not.'),
-    roundDeadline: z.iso.datetime().optional().describe('When the current round closes at the latest.'),
-    metric: z.string().max(32).optional().describe('Column METRIC: the metric of the last finished round.'),
-    metricName: z.string().max(63).optional().describe('Which metric the METRIC column shows.'),
+      .describe('Time since which the campaign has been waiting for its model or for nodes, if it is.'),
+    roundDeadline: z.iso.datetime().optional().describe('Deadline of the current round.'),
+    metric: z.string().max(32).optional().describe('METRIC column: metric of the last finished round.'),
+    metricName: z.string().max(63).optional().describe('Name of the metric in the METRIC column.'),
     modelVersion: z
       .string()
       .max(16)
       .optional()
-      .describe('Column MODEL: version published last by this campaign.'),
+      .describe('MODEL column: last version published by this campaign.'),
     baseVersion: z
       .int()
       .min(0)
@@ -150,7 +145,7 @@ export const FederatedRoundStatus = z
       .max(50)
       .optional()
       .describe(
-        'Nodes that need attention, with the reason: those that cannot train, and those of the current round.',
+        'Nodes that need attention, with reasons: ineligible nodes, and participants of the current round.',
       ),
     survey: SurveyStatus.optional(),
     data: DataStatus.optional(),
@@ -158,28 +153,26 @@ export const FederatedRoundStatus = z
       .array(TrainedOn)
       .max(8)
       .optional()
-      .describe(
-        'Which nodes of the last rounds trained on what. Absent unless training.device is GPU or Auto.',
-      ),
+      .describe('Accelerators that nodes used in recent rounds. Set only if training.device is GPU or Auto.'),
     zonesProgress: z
       .string()
       .max(32)
       .optional()
-      .describe('Column ZONES: zones whose edge controller takes updates, of those that have work.'),
+      .describe('ZONES column: zones whose edge controller accepts updates, out of those with work.'),
     tiers: z
       .array(Tier)
       .max(MOST_ZONES)
       .meta({ 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['zone'] })
       .optional()
-      .describe('Zones and their edge controllers; absent when spec.hierarchy is Flat.'),
+      .describe('Zones and their edge controllers. Omitted if spec.hierarchy is Flat.'),
     refusedUpdates: z
       .array(RefusedUpdate)
       .max(10)
       .optional()
       .describe(
-        'Nodes that sent other bytes after their update to a round was accepted, newest first: each once a round.',
+        'Nodes that sent a different update after one was accepted, newest first, at most once per round.',
       ),
     conditions: Conditions.optional().describe('Conditions; docs/api.md lists the types and reasons.'),
   })
-  .describe('What was seen.')
+  .describe('Observed state.')
 export type FederatedRoundStatus = z.output<typeof FederatedRoundStatus>

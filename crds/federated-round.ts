@@ -1,5 +1,5 @@
-// FederatedRound: one federated campaign over one EdgeModel. This file is the only source of its type, schema,
-// defaults, descriptions and CEL rules; docs/campaigns.md says how the parts work together.
+// FederatedRound: one federated campaign for one EdgeModel. The single source of its type, schema, defaults,
+// descriptions and CEL rules.
 import { z } from 'zod'
 import { lossesOf } from '#training/configuration.ts'
 import { Aggregation, aggregationRules } from './aggregation.ts'
@@ -14,7 +14,7 @@ import { Transfer } from './transfer.ts'
 
 const ModelRef = z
   .object({ name: ObjectName.describe('Name of the EdgeModel.') })
-  .describe('The EdgeModel that the campaign improves, in the same namespace. Cannot be changed.')
+  .describe('The EdgeModel to train, in the same namespace. Immutable.')
 
 const Participants = z
   .object({
@@ -24,19 +24,19 @@ const Participants = z
       .max(32)
       .meta({ 'x-kubernetes-list-type': 'set' })
       .describe(
-        'DeviceProfiles in the same namespace whose nodes may take part. They say where the data set lies.',
+        'DeviceProfiles in the same namespace whose nodes may participate. They define where the data set is.',
       ),
-    nodeSelector: LabelSelector.optional().describe('Narrows the nodes of the profiles further.'),
+    nodeSelector: LabelSelector.optional().describe('Further restricts the nodes of the profiles.'),
     perRound: z
       .int()
       .min(1)
       .max(10000)
       .optional()
       .describe(
-        'Nodes that train in one round at most, drawn anew each round; with FedBuff, at one time. Default: every Ready node that matches.',
+        'Maximum nodes per round, sampled again each round; with FedBuff, maximum concurrent nodes. Default: every matching Ready node.',
       ),
   })
-  .describe('Who takes part.')
+  .describe('Selects the participating nodes.')
 
 const Completion = z
   .object({
@@ -46,12 +46,12 @@ const Completion = z
       .max(10000)
       .default(1)
       .describe(
-        'Quorum: a round with fewer accepted updates at its deadline does not count. It also needs so many nodes that can train to start.',
+        'Quorum: accepted updates required by the deadline for a round to count. A round also needs this many eligible nodes to start.',
       ),
     deadlineSeconds: seconds(1, 604800)
       .default(600)
       .describe(
-        'Seconds from the start of a round (or of a further attempt) until it closes with the updates that are in.',
+        'Seconds from the start of a round or attempt until it closes with the updates received so far.',
       ),
     maxAttempts: z
       .int()
@@ -59,7 +59,7 @@ const Completion = z
       .max(100)
       .default(3)
       .describe(
-        'Attempts at one round, the first included, before the campaign fails with QuorumNotReached. Accepted updates carry over from attempt to attempt; one more follows when the quorum has come since the last.',
+        'Total attempts per round before the campaign fails with QuorumNotReached. Accepted updates carry over; one extra attempt is made if the quorum was reached after the last one.',
       ),
   })
   .prefault({})
@@ -70,17 +70,20 @@ const Until = z
     metric: z
       .enum(['loss', 'accuracy', 'meanAbsoluteError', 'meanSquaredError'])
       .describe(
-        'Metric of the federated evaluation, weighted by held-out samples. accuracy goes with the cross-entropy losses, the errors with MeanSquaredError and Huber.',
+        'Evaluation metric, weighted by held-out samples. accuracy applies to the cross-entropy losses, the error metrics to MeanSquaredError and Huber.',
       ),
-    atLeast: z.number().optional().describe('Stop after the first round whose metric is this or more.'),
-    atMost: z.number().optional().describe('Stop after the first round whose metric is this or less.'),
+    atLeast: z
+      .number()
+      .optional()
+      .describe('Stop after the first round whose metric is at least this value.'),
+    atMost: z.number().optional().describe('Stop after the first round whose metric is at most this value.'),
   })
   .meta(
     validations(
-      rule('has(self.atLeast) != has(self.atMost)', 'until needs exactly one of atLeast and atMost'),
+      rule('has(self.atLeast) != has(self.atMost)', 'until must set exactly one of atLeast and atMost'),
     ),
   )
-  .describe('Stop before all rounds are done when the metric is good enough.')
+  .describe('Stops the campaign early when a metric reaches its target.')
 
 const PodTemplate = z
   .object({
@@ -93,24 +96,24 @@ const PodTemplate = z
       .max(32)
       .default([{ key: 'node-role.kubernetes.io/edge', operator: 'Exists' }])
       .describe(
-        'Tolerations of the training pods, beside those for unreachable and not-ready nodes that the operator adds.',
+        'Tolerations of the training pods. The operator adds those for unreachable and not-ready nodes.',
       ),
     imagePullSecrets: z
       .array(z.object({ name: ObjectName.describe('Name of the Secret.') }))
       .max(16)
       .optional()
-      .describe("Secrets in the FederatedRound's namespace to pull the image with."),
+      .describe("Image pull Secrets in the FederatedRound's namespace."),
     runtimeClassName: ObjectName.optional().describe(
-      "RuntimeClass of the training pods, such as one that gives them the node's GPU driver. Absent: the node's default.",
+      "RuntimeClass of the training pods, for example to expose the GPU driver. Defaults to the node's runtime.",
     ),
     priorityClassName: ObjectName.optional().describe(
-      "PriorityClass of the training pods, which says what goes when a node has not enough for all. Absent: the cluster's default.",
+      "PriorityClass of the training pods. If unset, the cluster's default applies.",
     ),
   })
   .prefault({})
-  .describe('The training pods. A change applies to pods created after it.')
+  .describe('Settings of the training pods. Changes apply only to new pods.')
 
-/** What a training pod takes before it trains: Node.js, ONNX Runtime, the parameters as they came. */
+/** Baseline memory of a training pod: Node.js, ONNX Runtime and the downloaded parameters. */
 const PROCESS_MEMORY = '192Mi'
 const trainingLimit = 'string(self.training.memoryLimit)'
 const podLimit = "string(self.template.resources.limits['memory'])"
@@ -121,34 +124,28 @@ const limitsGiven =
 export const FederatedRoundSpec = z
   .object({
     modelRef: ModelRef,
-    dataset: ObjectName.describe('Name of the data set in the DeviceProfiles. Cannot be changed.'),
-    rounds: z
-      .int()
-      .min(1)
-      .max(100000)
-      .describe('Rounds of the campaign. May be raised or lowered while it runs.'),
+    dataset: ObjectName.describe('Name of the data set in the DeviceProfiles. Immutable.'),
+    rounds: z.int().min(1).max(100000).describe('Number of rounds. May be changed while the campaign runs.'),
     suspend: z
       .boolean()
       .default(false)
       .describe(
-        'True: no further round is started and the training pods go away after the running round; what was accepted is kept.',
+        'If true, no new round starts and the training pods are deleted after the current one. Accepted updates are kept.',
       ),
     participants: Participants,
     completion: Completion,
     startDeadlineSeconds: seconds(1, 2592000)
       .default(3600)
       .describe(
-        'Seconds that a round may wait for enough nodes that can train before the campaign fails with StartDeadlineExceeded.',
+        'Seconds that a round may wait for enough eligible nodes before the campaign fails with StartDeadlineExceeded.',
       ),
     activeDeadlineSeconds: seconds(1, 31536000)
       .optional()
-      .describe(
-        'Seconds from creation after which the campaign fails with DeadlineExceeded. Absent: no limit.',
-      ),
+      .describe('Seconds from creation until the campaign fails with DeadlineExceeded. Unlimited if unset.'),
     maxOfflineSeconds: seconds(60, 2592000)
       .default(86400)
       .describe(
-        'Seconds that a node may be unreachable before its training pod is given up. Until then the pod is not evicted, and its token stays good. A change applies to pods created after it.',
+        'Seconds that a node may be unreachable before its training pod is abandoned. Until then the pod is not evicted and its token stays valid. Changes apply only to new pods.',
       ),
     training: Training,
     evaluation: Evaluation,
@@ -178,7 +175,7 @@ export const FederatedRoundSpec = z
       ),
       rule(
         `!(${limitsGiven}) || quantity(${podLimit}).compareTo(quantity(${trainingLimit}).add(quantity('${PROCESS_MEMORY}'))) >= 0`,
-        `template.resources.limits.memory must be at least training.memoryLimit and ${PROCESS_MEMORY} for the process; the samples come on top`,
+        `template.resources.limits.memory must be at least training.memoryLimit plus ${PROCESS_MEMORY} for the process; samples need extra memory`,
         { fieldPath: '.template.resources.limits' },
       ),
       ...aggregationRules,
@@ -186,12 +183,12 @@ export const FederatedRoundSpec = z
       ...lateUpdatesRules,
       rule(
         `!has(self.until) || self.until.metric == 'loss' || (self.until.metric == 'accuracy') == (self.training.loss.type in ${listOf(lossesOf('Classes'))})`,
-        `until.metric does not fit training.loss.type: accuracy goes with ${lossesOf('Classes').join(' and ')}, meanAbsoluteError and meanSquaredError with ${lossesOf('Numbers').join(' and ')}`,
+        `until.metric does not match training.loss.type: accuracy applies to ${lossesOf('Classes').join(' and ')}, meanAbsoluteError and meanSquaredError to ${lossesOf('Numbers').join(' and ')}`,
         { fieldPath: '.until.metric', value: 'self.until.metric' },
       ),
     ),
   )
-  .describe('What is wanted.')
+  .describe('Desired state.')
 export type FederatedRoundSpec = z.output<typeof FederatedRoundSpec>
 
 export { FederatedRoundStatus } from './federated-round-status.ts'

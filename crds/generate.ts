@@ -1,5 +1,5 @@
-// The CRD YAML of every kind, and where it lies. `make generate` writes it, and the tables in docs/api.md;
-// definition.test.ts checks that what is committed is what the kinds say now.
+// Generates the CRD YAML of every kind and the tables in docs/api.md. Run by `make generate`; definition.test.ts checks
+// that the committed YAML is up to date.
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { stringify } from 'yaml'

@@ -1,5 +1,5 @@
-// Who takes the nodes' updates: the hub itself, or an edge controller in each zone that merges them and sends one
-// intermediate update up. docs/zones.md says where controllers run and what happens when one is lost.
+// spec.hierarchy of a FederatedRound: nodes send updates either to the hub, or to an edge controller in their zone,
+// which merges them and forwards one intermediate update.
 import { z } from 'zod'
 import { strategyType, takesSums } from './aggregation.ts'
 import { LabelKey, LabelSelector, ObjectName, ResourceRequirements } from './kubernetes.ts'
@@ -23,7 +23,7 @@ const CountOrPercentage = z.union([z.int().min(1).max(10000), z.string().max(4).
 const Controller = z
   .object({
     nodeSelector: LabelSelector.optional().describe(
-      'Nodes of a zone that may run its controller. Absent: any node of the zone, whether it trains or not.',
+      'Nodes that may run the controller of their zone. If unset, any node in the zone, even one that does not train.',
     ),
     port: z
       .int()
@@ -31,41 +31,41 @@ const Controller = z
       .max(65535)
       .optional()
       .describe(
-        "Port of the node on which the controller listens, in the node's network. Absent: a free one, which it announces; with a fixed one, a node can run one controller at a time.",
+        'Host port on which the controller listens. If unset, it picks and announces a free port. With a fixed port, a node can run only one controller at a time.',
       ),
     resources: ResourceRequirements.prefault({
       requests: { cpu: '100m', memory: '192Mi' },
       limits: { memory: '512Mi' },
     }).describe('Resources of the controller.'),
     priorityClassName: ObjectName.optional().describe(
-      "PriorityClass of the controllers, on which the updates of their zones depend. Absent: the cluster's default.",
+      "PriorityClass of the controllers, on which their zones' updates depend. If unset, the cluster's default applies.",
     ),
     lostAfterSeconds: seconds(0, 604800)
       .default(60)
       .describe(
-        'Seconds that the node may not be Ready, while the hub does not hear the controller either, before the controller counts as lost. Kubernetes itself takes about 50 s to notice that a node is unreachable. A deleted node is lost at once. A controller whose pod does not run, as its image cannot be had or it fails again and again, has as long, at least a minute, and twice as long in each epoch, up to an hour.',
+        'Seconds that the node may be not Ready, with the controller also disconnected from the hub, before the controller is considered lost. Kubernetes needs about 50 s to notice an unreachable node. A deleted node is lost immediately. A pod that cannot start (image pull failure, crash loop) gets the same timeout, at least a minute, doubled in each epoch up to an hour.',
       ),
     whenLost: z
       .enum(['Replace', 'UseHub'])
       .default('Replace')
       .describe(
-        'Replace: another node of the zone takes over, if there is one. UseHub: the nodes of the zone belong to the hub until the controller is back.',
+        'Replace: move the controller to another node in the zone, if any. UseHub: the nodes connect directly to the hub until it is back.',
       ),
   })
   .prefault({})
-  .describe('Where the edge controllers run. A change applies to controllers placed after it.')
+  .describe('Placement of the edge controllers. Changes apply only to newly placed controllers.')
 
 const Zones = z.object({
   nodeLabel: LabelKey.default(DEFAULT_LABEL).describe(
-    'Node label whose value is the zone. A node without it, or with an empty value, belongs to the hub. Cannot be changed.',
+    'Node label whose value is the zone. Nodes without a value connect directly to the hub. Immutable.',
   ),
   minUpdates: CountOrPercentage.default(1).describe(
-    "Quorum of a zone, as a number of updates or as a percentage of the zone's nodes that the round asked, rounded up. It is never more than were asked. A zone with fewer at its deadline sends nothing for the round; with lateUpdates Carry or Discount they count in a later one.",
+    'Quorum of a zone: a number of updates, or a percentage (rounded up) of its selected nodes, capped at the number selected. A zone below quorum at its deadline sends nothing; with lateUpdates Carry or Discount its updates count in a later round.',
   ),
   deadlineSeconds: seconds(1, 604799)
     .optional()
     .describe(
-      'Seconds from the start of a round until a zone closes with the updates that are in; less than completion.deadlineSeconds, so that there is time to send them up. Absent: four fifths of completion.deadlineSeconds.',
+      'Seconds from the start of a round until a zone closes with the updates received so far. Must be less than completion.deadlineSeconds, to leave time for the upload. Defaults to 80 % of it.',
     ),
   controller: Controller,
 })
@@ -76,18 +76,18 @@ export const Hierarchy = z
       .enum(['Flat', 'Zones'])
       .default('Flat')
       .describe(
-        'Flat: all nodes send their updates to the hub. Zones: the nodes of a zone send them to an edge controller in it, which merges them and sends one intermediate update up.',
+        'Flat: all nodes send updates to the hub. Zones: nodes send them to the edge controller of their zone, which merges them and forwards one intermediate update.',
       ),
     zones: Zones.optional().describe('Parameters of type Zones.'),
   })
   .meta(validations(...goesWithItsType('Zones')))
   .prefault({})
-  .describe('The tree through which updates go up. type and zones.nodeLabel cannot be changed.')
+  .describe('Aggregation topology. type and zones.nodeLabel are immutable.')
 
 type Hierarchy = z.output<typeof Hierarchy>
 export type Zones = z.output<typeof Zones>
 
-/** The zones of a tiered campaign, defaults filled in; undefined when it is flat. */
+/** The zone settings with defaults applied; undefined for a flat campaign. */
 export function zonesOf({ type, zones }: Hierarchy): Zones | undefined {
   return type === 'Zones' ? (zones ?? Zones.parse({})) : undefined
 }
@@ -96,7 +96,7 @@ const deadline = 'self.hierarchy.zones.deadlineSeconds'
 const label = (self: string): string =>
   `(has(${self}.hierarchy.zones) ? ${self}.hierarchy.zones.nodeLabel : '${DEFAULT_LABEL}')`
 
-/** Rules on the whole spec. */
+/** Spec-level rules. */
 export const hierarchyRules: Rule[] = [
   rule(
     `self.hierarchy.type == oldSelf.hierarchy.type && ${label('self')} == ${label('oldSelf')}`,
@@ -105,12 +105,12 @@ export const hierarchyRules: Rule[] = [
   ),
   rule(
     `self.hierarchy.type != 'Zones' || ${takesSums.cel}`,
-    `this strategy needs every single update: hierarchy.type Zones goes with ${takesSums.types}`,
+    `this strategy needs individual updates: hierarchy.type Zones supports ${takesSums.types}`,
     { fieldPath: '.hierarchy.type', value: strategyType },
   ),
   rule(
     `!has(self.hierarchy.zones) || !has(${deadline}) || ${deadline} < self.completion.deadlineSeconds`,
-    'hierarchy.zones.deadlineSeconds must be less than completion.deadlineSeconds: a zone sends its updates up inside the round',
+    'hierarchy.zones.deadlineSeconds must be less than completion.deadlineSeconds: a zone must upload before the round closes',
     { fieldPath: '.hierarchy.zones.deadlineSeconds' },
   ),
 ]

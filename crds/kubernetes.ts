@@ -1,4 +1,4 @@
-// The parts of Kubernetes' own API that our kinds embed, under Kubernetes' own names, bounded so that CEL rules stay cheap.
+// Kubernetes API types that the three kinds embed, under their upstream names, with bounds that keep CEL rules cheap.
 import { z } from 'zod'
 import { matching, rule, validations } from './rules.ts'
 
@@ -29,7 +29,7 @@ export const LabelSelectorRequirement = z
     validations(
       rule(
         "(self.operator in ['In', 'NotIn']) == (has(self.values) && size(self.values) > 0)",
-        'operator In and NotIn need values, Exists and DoesNotExist must have none',
+        'operators In and NotIn require values; Exists and DoesNotExist must have none',
       ),
     ),
   )
@@ -53,7 +53,7 @@ export const LabelSelector = z.object({
     .array(LabelSelectorRequirement)
     .max(32)
     .optional()
-    .describe('Requirements that a node must meet, all of them.'),
+    .describe('Requirements that a node must all meet.'),
 })
 export type LabelSelector = z.infer<typeof LabelSelector>
 
@@ -72,7 +72,7 @@ export const Condition = z.object({
     .min(1)
     .max(1024)
     .describe('Reason of the last transition, in CamelCase; docs/api.md lists them.'),
-  message: z.string().max(32768).describe('A sentence for people.'),
+  message: z.string().max(32768).describe('Human-readable details.'),
 })
 export type Condition = z.infer<typeof Condition>
 
@@ -82,12 +82,11 @@ export const Conditions = z
   .max(16)
   .meta({ 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['type'] })
 
-/** Of a status. */
 export const ObservedGeneration = z
   .int()
   .min(-1)
   .optional()
-  .describe('metadata.generation that this status was computed for; -1 before the first time.')
+  .describe('metadata.generation that this status was computed for; -1 until first reconciled.')
 
 /** corev1.Toleration. */
 export const Toleration = z
@@ -96,20 +95,20 @@ export const Toleration = z
       .string()
       .max(317)
       .optional()
-      .describe('Taint key that the toleration applies to; absent matches all keys.'),
+      .describe('Taint key that the toleration applies to. If unset, matches all keys.'),
     operator: z
       .enum(['Exists', 'Equal'])
       .optional()
-      .describe("Relation to the taint's value; default Equal."),
+      .describe("Relationship to the taint's value. Defaults to Equal."),
     value: z.string().max(63).optional().describe('Taint value for operator Equal.'),
     effect: z
       .enum(['NoSchedule', 'PreferNoSchedule', 'NoExecute'])
       .optional()
-      .describe('Taint effect to match; absent matches all.'),
+      .describe('Taint effect to match. If unset, matches all.'),
     tolerationSeconds: z
       .int()
       .optional()
-      .describe('How long a NoExecute taint is tolerated, in seconds; absent: for ever.'),
+      .describe('Seconds that a NoExecute taint is tolerated. If unset, forever.'),
   })
   .meta(
     validations(
@@ -125,7 +124,7 @@ export const Toleration = z
       ),
       rule(
         "!has(self.tolerationSeconds) || (has(self.effect) && self.effect == 'NoExecute')",
-        'tolerationSeconds goes with effect NoExecute only',
+        'tolerationSeconds requires effect NoExecute',
         { fieldPath: '.tolerationSeconds' },
       ),
     ),
@@ -134,7 +133,7 @@ export type Toleration = z.infer<typeof Toleration>
 
 const QUANTITY = /^([0-9]+|[0-9]+\.[0-9]+)(m|k|Ki|M|Mi|G|Gi|T|Ti)?$/
 
-/** resource.Quantity: people write `cpu: 2` as well as `cpu: 500m`. */
+/** resource.Quantity; accepts both `cpu: 2` and `cpu: 500m`. */
 export const Quantity = z
   .union([z.int().min(0), z.string().max(32).regex(QUANTITY)])
   .meta({ 'x-kubernetes-int-or-string': true, pattern: QUANTITY.source })
@@ -145,12 +144,12 @@ const ResourceList = z.record(z.string().max(253), Quantity).meta({
   ...validations(
     rule(
       "self.all(name, name in ['cpu', 'memory', 'ephemeral-storage'] || name.contains('/'))",
-      'a resource is cpu, memory, ephemeral-storage or a name with a domain such as nvidia.com/gpu',
+      'a resource must be cpu, memory, ephemeral-storage or a qualified name such as nvidia.com/gpu',
     ),
   ),
 })
 
-/** A pod that asks for more than its limit would be refused later, when nobody looks. */
+/** Rejects a request above its limit on apply; otherwise pod creation would fail later, unnoticed. */
 const withinLimit = (name: string) => {
   const text = (list: string) => `string(self.${list}['${name}'])`
   const quantity = (list: string) => `quantity(${text(list)})`
@@ -159,7 +158,7 @@ const withinLimit = (name: string) => {
     .join(' && ')
   return rule(
     `!(${given}) || ${quantity('requests')}.compareTo(${quantity('limits')}) <= 0`,
-    `requests.${name} must not be above limits.${name}`,
+    `requests.${name} must not exceed limits.${name}`,
     { fieldPath: '.requests' },
   )
 }
@@ -167,18 +166,16 @@ const withinLimit = (name: string) => {
 /** corev1.ResourceRequirements without claims. */
 export const ResourceRequirements = z
   .object({
-    requests: ResourceList.optional().describe(
-      'What the pod is guaranteed, for example cpu: 500m, memory: 256Mi.',
-    ),
-    limits: ResourceList.optional().describe('What the pod may use at most.'),
+    requests: ResourceList.optional().describe('Guaranteed resources, such as cpu: 500m, memory: 256Mi.'),
+    limits: ResourceList.optional().describe('Maximum resources allowed.'),
   })
   .meta(validations(withinLimit('cpu'), withinLimit('memory')))
 export type ResourceRequirements = z.infer<typeof ResourceRequirements>
 
-/** Of a folder on nodes, without hidden and parent folders. */
+/** An absolute host path without hidden or parent directory segments. */
 export const HOST_PATH = /^(\/[A-Za-z0-9_-][A-Za-z0-9._-]*)+$/
 
-/** Name of an object, as Kubernetes takes it. */
+/** A Kubernetes object name. */
 export const ObjectName = matching(
   /^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$/,
   253,

@@ -1,18 +1,18 @@
-// Choices with parameters: a field `type`, and beside it one member for each type that has parameters, named after the type.
-// `type: FedAvgM` goes with `fedAvgM: {…}` and with no other member. The types stand in tables, which plans are read by, too.
+// Kubernetes-style unions: a `type` discriminator plus one member per type that has parameters. `type: FedAvgM` allows
+// `fedAvgM: {…}` and no other member. The types come from tables that are also used to parse plans.
 import { z } from 'zod'
 import { type Row, ruled, type Table, type TypeIn, typesIn } from '#training/choice.ts'
 import { rule, type Rule } from './rules.ts'
 
-/** The member that holds the parameters of a type: fedAvgM of FedAvgM, sgd of SGD, rmsProp of RMSProp. */
+/** The member name for a type: FedAvgM gives fedAvgM, SGD gives sgd, RMSProp gives rmsProp. */
 export const memberOf = (type: string): string =>
   type.replace(/^([A-Z]+(?=[A-Z][a-z]|$)|[A-Z])/, (start) => start.toLowerCase())
 
-/** The field `type`, without its default and description. */
+/** The schema of the `type` field, without default or description. */
 export const typesOf = <T extends Table>(table: T): z.ZodEnum<{ [Type in TypeIn<T>]: Type }> =>
   z.enum(typesIn(table))
 
-/** "Int8 and Int4: unbiased rounding. TopK: the largest values." */
+/** Describes all types, such as "Int8 and Int4: unbiased rounding. TopK: the largest values." */
 export function meaningsOf(table: Table): string {
   const groups: { names: string[]; meaning: string }[] = []
   for (const [name, { meaning }] of Object.entries(table)) {
@@ -25,7 +25,7 @@ export function meaningsOf(table: Table): string {
     .join(' ')
 }
 
-/** The members of all types. Nobody reads them by name, but `flat`. */
+/** The member schemas of all types. Untyped, because only `flattenUnion` reads members by name. */
 export function membersOf(table: Table): object {
   return Object.fromEntries(
     typesWithMember(table).map((type) => {
@@ -39,7 +39,7 @@ export function membersOf(table: Table): object {
   )
 }
 
-/** Each member goes with its own type, and a type without a sensible default needs its member. */
+/** Rules that allow each member only with its own type, and require it if the type has mandatory parameters. */
 export const memberRules = (table: Table, types = typesWithMember(table)): Rule[] => [
   ...goesWithItsType(...types),
   ...needsItsMember(...types.filter((type) => !hasDefaults(table, type))),
@@ -48,32 +48,32 @@ export const memberRules = (table: Table, types = typesWithMember(table)): Rule[
 export const typesWithMember = (table: Table): string[] =>
   Object.keys(table).filter((type) => Object.keys(table[type]?.parameters ?? {}).length > 0)
 
-/** Whether all parameters of the type may be left out. */
+/** Whether all parameters of the type are optional. */
 export const hasDefaults = (table: Table, type: string): boolean =>
   z.object(table[type]?.parameters ?? {}).safeParse({}).success
 
-/** A member that is given goes with its own type only. */
+/** Rules that allow a member only with its own type. */
 export const goesWithItsType = (...types: string[]): Rule[] =>
   types.map((type) => {
     const member = memberOf(type)
-    return rule(`!has(self.${member}) || self.type == '${type}'`, `${member} goes with type ${type} only`, {
+    return rule(`!has(self.${member}) || self.type == '${type}'`, `${member} requires type ${type}`, {
       fieldPath: `.${member}`,
       value: 'self.type',
     })
   })
 
-/** A type without a sensible default needs its member. */
+/** Rules that require the member of each given type. */
 export const needsItsMember = (...types: string[]): Rule[] =>
   types.map((type) => {
     const member = memberOf(type)
     return rule(
       `!has(self.type) || self.type != '${type}' || has(self.${member})`,
-      `type ${type} needs ${member}`,
+      `type ${type} requires ${member}`,
       { fieldPath: '.type', value: 'self.type' },
     )
   })
 
-/** A choice as plans write it: the parameters stand beside the type. */
+/** Converts a union to the form used in plans, with the parameters next to `type`. */
 export function flat(choice: { readonly type: string }): { type: string } & Record<string, unknown> {
   const parameters = (choice as Record<string, unknown>)[memberOf(choice.type)]
   return { type: choice.type, ...(parameters as object | undefined) }

@@ -1,4 +1,4 @@
-// spec.inputs of an EdgeModel: which columns of the data make the model's input, and how the model sees them.
+// spec.inputs of an EdgeModel: the columns that form the model's input, and their preprocessing.
 import { z } from 'zod'
 import { Window, windowRules } from './model-window.ts'
 import { goesWithItsType, needsItsMember } from './members.ts'
@@ -11,25 +11,18 @@ const Scale = z
       .enum(['None', 'Standard', 'Fixed'])
       .default('None')
       .describe(
-        'None: the model takes the values as they are. Standard: it takes (value - mean) / standard deviation; before the first round of the first campaign all nodes say theirs, and the hub puts them together. Fixed: it takes (value - center) / width.',
+        'None: raw values. Standard: (value - mean) / standard deviation, with statistics that the hub combines from all nodes before the first round of the first campaign. Fixed: (value - center) / width.',
       ),
     fixed: z
       .object({
-        center: z
-          .number()
-          .min(-1e15)
-          .max(1e15)
-          .default(0)
-          .describe('Value that becomes 0, such as the mean.'),
-        width: z.number().gt(0).max(1e15).describe('What is divided by, such as the standard deviation.'),
+        center: z.number().min(-1e15).max(1e15).default(0).describe('Value mapped to 0, such as the mean.'),
+        width: z.number().gt(0).max(1e15).describe('Divisor, such as the standard deviation.'),
       })
       .optional()
       .describe('Parameters of type Fixed.'),
   })
   .meta(validations(...goesWithItsType('Fixed'), ...needsItsMember('Fixed')))
-  .describe(
-    'How the model sees the values. The scale becomes a part of the model: whoever asks for predictions sends the values as they are.',
-  )
+  .describe('Scaling of the column. It is built into the model, so inference requests send raw values.')
 
 const Missing = z
   .object({
@@ -37,28 +30,28 @@ const Missing = z
       .enum(['Refuse', 'Mean', 'NoCategory', 'Fixed'])
       .default('Refuse')
       .describe(
-        'Refuse: a node whose data lack a value does not train. Mean: the mean of all nodes stands for those that are missing. NoCategory: the row is in none of the categories, whose inputs are all 0. Fixed: a value stands for those that are missing.',
+        'Refuse: a node with a missing value does not train. Mean: impute the mean over all nodes. NoCategory: set all category inputs to 0. Fixed: impute a constant.',
       ),
     fixed: z
-      .object({ value: z.number().min(-1e15).max(1e15).describe('Before it is scaled.') })
+      .object({ value: z.number().min(-1e15).max(1e15).describe('Imputed value, before scaling.') })
       .optional()
       .describe('Parameters of type Fixed.'),
   })
   .meta(validations(...goesWithItsType('Fixed'), ...needsItsMember('Fixed')))
   .describe(
-    'What becomes of cells that are empty, or hold NA, NaN, null and the like. Whoever asks for predictions sends null in JSON, and NaN in binary.',
+    'Handling of cells that are empty or hold NA, NaN, null or similar. Inference requests send null in JSON and NaN in binary.',
   )
 
 const Column = z
   .object({
-    name: z.string().min(1).max(256).describe('Name of the column in the header of the data.'),
+    name: z.string().min(1).max(256).describe('Name of the column in the data.'),
     categories: Categories.optional(),
     scale: Scale.optional(),
     missing: Missing.optional(),
   })
   .meta(validations(...categoriesRules))
 
-/** Whether a campaign has to ask nodes for the numbers. */
+/** Whether the column needs statistics from the survey of the nodes. */
 export function isLearnt({ scale, missing }: Pick<z.output<typeof Column>, 'scale' | 'missing'>): boolean {
   return scale?.type === 'Standard' || missing?.type === 'Mean'
 }
@@ -70,11 +63,11 @@ const Input = z
       .min(1)
       .max(4096)
       .meta({ 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['name'] })
-      .describe('Columns of the data set in the order of the input. Others are not read.'),
+      .describe('Columns of the data set, in input order. Other columns are not read.'),
     window: Window.optional(),
   })
   .meta(validations(...windowRules))
-  .describe("What the model's input is made of.")
+  .describe('Composition of the model input.')
 
 export const Inputs = z
   .array(Input)
@@ -82,13 +75,13 @@ export const Inputs = z
   .max(1)
   .meta({ 'x-kubernetes-list-type': 'atomic' })
   .describe(
-    'What nodes make the input of, from whatever columns their data have, in whatever order. Cannot be changed: create another EdgeModel. Absent: every column but the labels, in the order of the file.',
+    'Columns that form the model input, matched by name in any order. Immutable. Defaults to all columns except the labels, in file order.',
   )
 
-/** Sets, and lists with a key, are equal in any order; what map() makes is compared in its own. */
+/** CEL compares sets and map-type lists ignoring order, but compares the result of map() in order. */
 const names = (object: string): string => `${object}.inputs.map(i, i.columns.map(c, c.name))`
 
-/** Of the spec. */
+/** Spec-level rules. */
 export const inputsRules = [
   rule(
     `has(self.inputs) == has(oldSelf.inputs) && (!has(self.inputs) || (self.inputs == oldSelf.inputs && ${names('self')} == ${names('oldSelf')}))`,

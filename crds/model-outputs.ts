@@ -1,4 +1,4 @@
-// spec.outputs of an EdgeModel: what of the data the model learns to say.
+// spec.outputs of an EdgeModel: the label that the model learns to predict.
 import { z } from 'zod'
 import { ObjectName } from './kubernetes.ts'
 import { rule, seconds, validations } from './rules.ts'
@@ -6,10 +6,10 @@ import { rule, seconds, validations } from './rules.ts'
 const Later = z
   .object({
     dataset: ObjectName.describe(
-      'Data set of the same DeviceProfile whose rows have the label column, such as findings of inspections. Both have a sensor.',
+      'Data set in the same DeviceProfile that has the label column, such as inspection results. Both must have a sensor.',
     ),
     withinSeconds: seconds(1, 31_536_000).describe(
-      'The first row about the same device counts that comes within this time after the sample ends.',
+      'The label comes from the first row for the same device within this time after the sample ends.',
     ),
     otherwise: z
       .string()
@@ -17,10 +17,10 @@ const Later = z
       .max(256)
       .optional()
       .describe(
-        'The label when that time has passed and no row came, as it would stand in the column, such as "0". Absent: such samples are left out.',
+        'Label to use if no row arrives in time, written as in the column, such as "0". If unset, such samples are skipped.',
       ),
   })
-  .describe('The label comes later, from another data set. Samples that have none yet are not trained on.')
+  .describe('Takes delayed labels from another data set. Samples without a label yet are not trained on.')
 
 const Output = z
   .object({
@@ -29,16 +29,14 @@ const Output = z
       .min(1)
       .max(256)
       .optional()
-      .describe(
-        'Column that holds the label, in place of labelColumns of the data set. It may be an input, too.',
-      ),
+      .describe('Label column, instead of labelColumns of the data set. It may also be an input.'),
     ahead: z
       .int()
       .min(1)
       .max(100_000)
       .optional()
       .describe(
-        'The label is that of so many rows after the last row of the input: the model forecasts. Absent: that of the last row itself.',
+        'Forecast horizon: the label is taken this many rows after the last input row. If unset, from that row itself.',
       ),
     classes: z
       .array(z.string().min(1).max(256))
@@ -47,7 +45,7 @@ const Output = z
       .meta({ 'x-kubernetes-list-type': 'set' })
       .optional()
       .describe(
-        'What stands in the label column, class 0 of the model first. A row with anything else is refused on its node. With below: names of the classes.',
+        'Values of the label column, in class order from 0. Rows with other values are rejected on the node. With below: the class names.',
       ),
     below: z
       .array(z.number().min(-1e15).max(1e15))
@@ -56,7 +54,7 @@ const Output = z
       .meta({ 'x-kubernetes-list-type': 'set' })
       .optional()
       .describe(
-        'Makes classes of numbers, by how many of these limits they are below: with [0.67, 0.4] from 0.67 on class 0, from 0.4 on class 1, else class 2.',
+        'Thresholds that bin a number into classes. With [0.67, 0.4], values from 0.67 are class 0, from 0.4 class 1, and the rest class 2.',
       ),
     later: Later.optional(),
   })
@@ -64,17 +62,17 @@ const Output = z
     validations(
       rule(
         '!has(self.later) || (has(self.column) && !has(self.ahead))',
-        'later needs column, the name in the other data set, and goes without ahead',
+        'later requires column (its name in the other data set) and cannot be used with ahead',
         { fieldPath: '.later' },
       ),
       rule(
         '!has(self.below) || !has(self.classes) || self.classes.size() == self.below.size() + 1',
-        'must be one more than the limits in below',
+        'must have one more entry than below',
         { fieldPath: '.classes' },
       ),
     ),
   )
-  .describe("What the model's output means.")
+  .describe('Meaning of the model output.')
 
 export const Outputs = z
   .array(Output)
@@ -82,14 +80,14 @@ export const Outputs = z
   .max(1)
   .meta({ 'x-kubernetes-list-type': 'atomic' })
   .describe(
-    'What nodes make the label of. Cannot be changed: create another EdgeModel. Absent: the numbers in the label columns; classes count from 0.',
+    'How labels are derived from the data. Immutable. Defaults to the numbers in the label columns, with classes from 0.',
   )
 
-/** A set is equal in any order; what map() makes is compared in its own. */
+/** CEL compares sets ignoring order, but compares the result of map() in order. */
 const classes = (object: string): string =>
   `${object}.outputs.map(o, has(o.classes) ? o.classes.map(c, c) : [])`
 
-/** Of the spec. */
+/** Spec-level rules. */
 export const outputsRules = [
   rule(
     `has(self.outputs) == has(oldSelf.outputs) && (!has(self.outputs) || (self.outputs == oldSelf.outputs && ${classes('self')} == ${classes('oldSelf')}))`,

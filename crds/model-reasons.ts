@@ -1,9 +1,9 @@
-// The reasons of an EdgeModel's conditions, in the form that reasons.ts describes.
+// The condition reasons of an EdgeModel, in the format defined in crds/reasons.ts.
 
 export const MODEL_REASONS = {
   Admitting: {
     conditions: ['Admitted', 'RolledOut'],
-    meaning: 'The hub reads the file; there is no version yet.',
+    meaning: 'The hub is reading the file; there is no version yet.',
   },
   ModelRefused: {
     conditions: ['Admitted'],
@@ -23,7 +23,7 @@ export const MODEL_REASONS = {
   NameConflict: {
     conditions: ['ShortNameAmbiguous'],
     meaning:
-      'Another EdgeModel on the same nodes answers to the same short name, so requests with that name fail. Use `<namespace>.<name>`.',
+      'Another EdgeModel on the same nodes has the same short name, so requests with that name fail. Use `<namespace>.<name>`.',
   },
   SourceUnreachable: {
     conditions: ['Admitted'],
@@ -36,7 +36,7 @@ export const MODEL_REASONS = {
   HubOutdated: {
     conditions: ['RolledOut', 'Published'],
     meaning:
-      'The hub is of an older release that does not know `spec.rollout`, one of its fields, or `spec.publishTo`. Upgrade it. A hub that knows no `rollout` at all publishes no version until then.',
+      'The hub is too old to support `spec.rollout`, one of its fields, or `spec.publishTo`. Upgrade it. A hub without any `rollout` support publishes no version until then.',
   },
   RollingOut: { conditions: ['RolledOut'], meaning: 'Agents are loading or shadowing the version.' },
   NoMatchingNodes: {
@@ -50,27 +50,27 @@ export const MODEL_REASONS = {
   },
   Soaking: {
     conditions: ['RolledOut'],
-    meaning: 'The nodes of the step serve the version, but not yet for `minReadySeconds`.',
+    meaning: 'The nodes of the step have not yet served the version for `minReadySeconds`.',
   },
   Measuring: {
     conditions: ['RolledOut'],
-    meaning: 'The gates have not decided yet. `GatesPassed` says what they wait for.',
+    meaning: 'The gates have not decided yet. `GatesPassed` shows what they need.',
   },
   WaitingForWindow: { conditions: ['RolledOut'], meaning: 'Nodes switch when the next window opens.' },
   AwaitingConfirmation: {
     conditions: ['RolledOut'],
-    meaning: 'Nodes wait until somebody [confirms](edge.md#the-owners-word) the version there.',
+    meaning: 'Nodes wait for a [local confirmation](edge.md#the-owners-word) of the version.',
   },
   AwaitingPin: {
     conditions: ['RolledOut'],
     meaning:
-      'The last step has ended, and other nodes still have the version before. Promote or pin it to bring it to them.',
+      'The last step has ended, and the remaining nodes still serve the previous version. Promote or pin the new one to update them.',
   },
   Paused: { conditions: ['RolledOut'], meaning: '`rollout.paused` is true. Nodes still roll back.' },
   ProgressDeadlineExceeded: {
     conditions: ['RolledOut'],
     meaning:
-      'The step has not ended within `progressDeadlineSeconds`. It continues if answers come; otherwise abort or promote it.',
+      'The step exceeded `progressDeadlineSeconds`. It continues if more results arrive; otherwise abort or promote it.',
   },
   RollingBack: {
     conditions: ['RolledOut'],
@@ -79,7 +79,7 @@ export const MODEL_REASONS = {
   RolledBack: {
     conditions: ['RolledOut'],
     meaning:
-      'The fleet has rolled back, and the message says why. The next version starts its own rollout; `rollout.retry` repeats this one.',
+      'The fleet has rolled back; the message gives the cause. The next version starts its own rollout; `rollout.retry` repeats this one.',
   },
   DiskFull: {
     conditions: ['RolledOut'],
@@ -92,7 +92,7 @@ export const MODEL_REASONS = {
   },
   VersionNotFound: {
     conditions: ['RolledOut'],
-    meaning: 'The hub has no version of the number in `rollout.version`. See `status.versions`.',
+    meaning: 'The version in `rollout.version` does not exist on the hub. See `status.versions`.',
   },
   GateFailed: {
     conditions: ['GatesPassed'],
@@ -105,27 +105,29 @@ export const MODEL_REASONS = {
   NoMeasurements: {
     conditions: ['GatesPassed'],
     meaning:
-      'Nothing was counted for a gate: the model receives no requests or no labels, or agents are of an older release.',
+      'A gate has no measurements: the model receives no requests or no labels, or the agents are outdated.',
   },
   Drifted: {
     conditions: ['Drifted'],
     meaning:
-      'The predictions differ from those on the first day of the version, on as many nodes as `retraining.drift` requires. A campaign starts automatically.',
+      "Predictions have drifted from the version's first day on as many nodes as `retraining.drift` requires. A campaign starts automatically.",
   },
   CampaignNotFound: {
     conditions: ['RetrainingReady'],
-    meaning:
-      'No FederatedRound has the name in `retraining.federatedRoundRef`, so nothing can be copied. Create it.',
+    meaning: 'The FederatedRound in `retraining.federatedRoundRef` does not exist. Create it.',
   },
   CampaignOfOtherModel: {
     conditions: ['RetrainingReady'],
-    meaning: 'That FederatedRound trains another EdgeModel. Name one that trains this model.',
+    meaning: 'The referenced FederatedRound trains another EdgeModel. Refer to one that trains this model.',
   },
   ScheduleUnusable: {
     conditions: ['RetrainingReady'],
     meaning: 'The schedule never fires, such as on 30 February, or its time zone does not exist.',
   },
-  NodesNotReady: { conditions: ['RolledOut'], meaning: 'Only nodes that are not Ready are behind.' },
+  NodesNotReady: {
+    conditions: ['RolledOut'],
+    meaning: 'All nodes that still lack the version are not Ready.',
+  },
   AgentsNotConnected: {
     conditions: ['RolledOut'],
     meaning: 'Some agents have been disconnected for two minutes, although their nodes are Ready.',
@@ -136,22 +138,22 @@ export const MODEL_REASONS = {
   },
   AwaitingRollout: {
     conditions: ['Published'],
-    meaning: 'A version is copied once `RolledOut` is True for it.',
+    meaning: 'A version is exported once `RolledOut` is True for it.',
   },
-  Publishing: { conditions: ['Published'], meaning: 'The hub copies the version.' },
+  Publishing: { conditions: ['Published'], meaning: 'The hub is exporting the version.' },
   CredentialsMissing: {
     conditions: ['Published'],
     meaning:
-      'The installation does not name the server: see [publishing](rollouts.md#copies-in-a-registry-or-bucket). The message says which Secret needs what.',
+      'The installation has no credentials for the server: see [publishing](rollouts.md#copies-in-a-registry-or-bucket). The message names the Secret to fix.',
   },
   PublishDenied: {
     conditions: ['Published'],
-    meaning: 'The hub is authenticated, but not allowed to write there. Change the permissions of its user.',
+    meaning: 'The hub is authenticated but has no write permission. Grant it to its user.',
   },
   VersionTaken: {
     conditions: ['Published'],
     meaning:
-      'Something else has the name of the version, such as a version of an earlier EdgeModel of this name. The hub replaces nothing: delete it, or change the `storageUri`.',
+      'The target name is taken, for example by a version of an earlier EdgeModel with this name. The hub never overwrites: delete it, or change `storageUri`.',
   },
   PublishFailed: {
     conditions: ['Published'],

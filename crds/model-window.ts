@@ -1,14 +1,14 @@
-// spec.inputs[].window of an EdgeModel: the model sees several rows at once.
+// spec.inputs[].window of an EdgeModel: samples that span several consecutive rows.
 import { z } from 'zod'
 import { rule } from './rules.ts'
 
 export const Window = z
   .object({
-    rows: z.int().min(1).max(10_000).describe('Rows of one sample, the oldest first.'),
+    rows: z.int().min(1).max(10_000).describe('Rows per sample, oldest first.'),
     order: z
       .enum(['RowsFirst', 'ColumnsFirst'])
       .describe(
-        "How the model's input lies. RowsFirst: [batch, rows, columns], as recurrent networks take it. ColumnsFirst: [batch, columns, rows], as convolutions do.",
+        'Layout of the input tensor. RowsFirst: [batch, rows, columns], as for recurrent networks. ColumnsFirst: [batch, columns, rows], as for convolutions.',
       ),
     everySeconds: z
       .number()
@@ -16,34 +16,32 @@ export const Window = z
       .max(1e9)
       .optional()
       .describe(
-        'From the beginning of one window to that of the next, at fixed times, so that windows stay the same when old rows go. Absent: one begins at every row. Without a column of times rows are a second apart.',
+        'Stride between windows, aligned to fixed times so that windows are stable when old rows are deleted. If unset, a window starts at every row. Without a time column, rows are one second apart.',
       ),
     maximumGapSeconds: z
       .number()
       .gt(0)
       .max(1e9)
       .optional()
-      .describe(
-        'Neighbouring rows that are further apart are not neighbours: no window holds both. Absent: they always are.',
-      ),
+      .describe('Largest time gap between consecutive rows within a window. Unlimited if unset.'),
   })
   .describe(
-    'Several rows make one sample: rows of one group in the order of their times, as the data set of the DeviceProfile says. Absent: one row does.',
+    "Builds each sample from consecutive rows of one group, in time order, as defined by the DeviceProfile's data set. If unset, each row is a sample.",
   )
 
-/** The scales of all have to fit a message. */
+/** The scales of all values must fit in one message. */
 const MOST_VALUES = 32_768
 
-/** Of an input. */
+/** Input-level rules. */
 export const windowRules = [
   rule(
     `!has(self.window) || self.window.rows * self.columns.size() <= ${MOST_VALUES}`,
-    `a window has at most ${MOST_VALUES} values, rows times columns`,
+    `a window may have at most ${MOST_VALUES} values (rows times columns)`,
     { fieldPath: '.window.rows' },
   ),
   rule(
     '!has(self.window) || !self.columns.exists(column, has(column.categories))',
-    'windows are of numbers: leave out columns with categories',
+    'windows must be numeric: remove columns with categories',
     { fieldPath: '.window' },
   ),
 ]

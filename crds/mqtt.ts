@@ -7,15 +7,15 @@ const MqttAddress = matching(
   new RegExp(`^(mqtts?://${HOST}(:[0-9]{1,5})?|wss?://${HOST}(:[0-9]{1,5})?(/[-A-Za-z0-9._~%/]*)?)$`),
   300,
   'mqtts://HOST:PORT, or mqtt://HOST:PORT without TLS; for WebSockets wss://HOST:PORT/PATH or ws://HOST:PORT/PATH',
-).describe('Address of the broker. Without a port: 8883 for mqtts, 1883 for mqtt, 443 for wss and 80 for ws.')
+).describe('Address of the broker. Default ports: 8883 for mqtts, 1883 for mqtt, 443 for wss and 80 for ws.')
 
 const ClientId = matching(/^([-A-Za-z0-9_.:@/]|[{]node[}])+$/, 128, 'letters, digits, - _ . : @ / and {node}')
   .optional()
   .describe(
-    'MQTT client id; {node} becomes the name of the node. A broker allows one connection for each id, so every sensor on every node needs its own; actuators can share one. Absent: generated from the node, the DeviceProfile and the connection.',
+    'MQTT client ID; {node} expands to the node name. A broker allows one connection per ID, so each sensor on each node needs its own; actuators can share one. If unset, generated from the node, DeviceProfile and connection.',
   )
 
-/** A level is all of what stands between two slashes. */
+/** CEL check that a placeholder occurs at most once and fills a whole topic level. */
 const once = (word: string): string =>
   `self.topic.split('/').filter(level, level.contains('{${word}}')).size() <= 1 && self.topic.split('/').all(level, !level.contains('{${word}}') || level == '{${word}}')`
 
@@ -33,13 +33,13 @@ export const MqttSource = z
   .object({
     address: MqttAddress,
     topic: Topic.describe(
-      'What is subscribed to; + and # stand for any levels. {device} is the level that names the device, {property} the one that names the only value of a message, {node} the name of the node: with one broker for all nodes it gives each node its own devices. $share/GROUP/ in front makes it a shared subscription.',
+      'Topic filter; + and # are wildcards. {device} captures the device name, and {property} the property of a single-value message. {node} expands to the node name, so nodes that share a broker each get their own devices. A $share/GROUP/ prefix creates a shared subscription.',
     ),
     clientId: ClientId,
     sessionExpirySeconds: seconds(0, 2_592_000)
       .optional()
       .describe(
-        'How long the broker queues QoS 1 messages while the collector is disconnected. Absent: 3600, or 0 if the broker refuses a persistent session. With 0 the collector uses a clean session and QoS 0. MQTT 3.1.1 cannot pass the time on, so the expiry configured in the broker applies there.',
+        "How long the broker queues QoS 1 messages while the collector is disconnected. Defaults to 3600, or 0 if the broker rejects persistent sessions. With 0 the collector uses a clean session and QoS 0. With MQTT 3.1.1 the broker's own expiry applies.",
       ),
     secretRef: SecretRef,
   })
@@ -48,18 +48,18 @@ export const MqttSource = z
       ...placeholderRules('device', 'property', 'node'),
       rule(
         "self.topic.split('/').all(level, level == '+' || !level.contains('+'))",
-        '+ stands for a whole level, such as plant/+/values',
+        '+ must be a whole level, such as plant/+/values',
         { fieldPath: '.topic', value: 'self.topic' },
       ),
       rule(
         "!self.topic.contains('#') || (self.topic.indexOf('#') == size(self.topic) - 1 && (size(self.topic) == 1 || self.topic.endsWith('/#')))",
-        '# stands for all further levels, at the end, such as plant/#',
+        '# must be the whole last level, such as plant/#',
         { fieldPath: '.topic', value: 'self.topic' },
       ),
     ),
   )
   .describe(
-    'Messages of an MQTT broker, version 5 or 3.1.1: JSON, single values, SenML, Influx line protocol or Sparkplug B.',
+    'Subscribes to an MQTT 5 or 3.1.1 broker. Supports JSON, single values, SenML, Influx line protocol and Sparkplug B.',
   )
 
 export const MqttTarget = z
@@ -69,7 +69,7 @@ export const MqttTarget = z
       .meta(
         validations(rule("!self.contains('+') && !self.contains('#')", 'must be a topic without + and #')),
       )
-      .describe('Where messages go. {device} becomes the name of the device, {node} that of the node.'),
+      .describe('Topic to publish to. {device} and {node} expand to the device and node names.'),
     clientId: ClientId,
     secretRef: SecretRef,
   })
@@ -78,7 +78,7 @@ export const MqttTarget = z
       ...placeholderRules('device', 'node'),
       rule(
         "!self.topic.contains('{property}')",
-        '{property} is for sensors: a message to a device is about no property',
+        '{property} is for sensors and cannot be used in an actuator topic',
         {
           fieldPath: '.topic',
           value: 'self.topic',
@@ -86,4 +86,4 @@ export const MqttTarget = z
       ),
     ),
   )
-  .describe('A topic of an MQTT broker.')
+  .describe('Publishes to an MQTT topic.')

@@ -1,13 +1,13 @@
-// Names that the API group, its objects and everything that reads them share.
+// The API group and the labels, annotations and finalizer shared by all components.
 
 export const GROUP = 'tributary.dev'
 export const VERSION = 'v1alpha1'
 export const API_VERSION = `${GROUP}/${VERSION}`
 
-/** Finalizer on FederatedRounds and EdgeModels: the hub deletes their data before they go. */
+/** Finalizer on FederatedRounds and EdgeModels; removed once the hub has deleted their data. */
 export const FINALIZER = `${GROUP}/hub-data`
 
-/** Labels on the pods that the operator makes. A campaign's have federatedRound, edge controllers zone and epoch, collectors deviceProfile. */
+/** Pod labels. Campaign pods get federatedRound, edge controllers also zone and epoch, collectors deviceProfile. */
 export const LABELS = {
   managedBy: 'app.kubernetes.io/managed-by',
   component: 'app.kubernetes.io/component',
@@ -17,14 +17,14 @@ export const LABELS = {
   epoch: `${GROUP}/epoch`,
 } as const
 
-/** On the copies of a FederatedRound that spec.retraining of an EdgeModel makes: of which it is one, and why it was made. */
+/** Set on FederatedRounds created by spec.retraining: the campaign that was copied, and the reason. */
 export const COPY_OF_LABEL = `${GROUP}/copy-of`
 export const REASON_ANNOTATION = `${GROUP}/reason`
 
-/** Label on a node: with any value but `false` it keeps the versions that it has of models with `spec.rollout`. */
+/** Node label: any value except `false` keeps the node on its current versions of models with `spec.rollout`. */
 export const HOLD_LABEL = `${GROUP}/hold`
 
-/** Values of the label `component` on the pods that the operator makes. */
+/** Values of the `component` label on pods that the operator creates. */
 export const COMPONENTS = {
   training: 'training',
   controller: 'edge-controller',

@@ -1,4 +1,4 @@
-// Models of which a part, or a whole second one, belongs to each node. What a node does is in edge-agent/train/personal.ts.
+// spec.personalization of a FederatedRound: each node keeps some parameters, or a whole second model, to itself.
 import { z } from 'zod'
 import { PERSONALIZATIONS } from '#training/configuration.ts'
 import { meaningsOf, memberRules, membersOf, typesOf } from './members.ts'
@@ -11,5 +11,5 @@ export const Personalization = z
   })
   .meta(validations(...memberRules(PERSONALIZATIONS)))
   .describe(
-    "A model of its own for each node. Metrics are then those of the nodes' own models; what is published is the global one. Cannot be changed.",
+    'Trains a personalized model on each node. Metrics then refer to these models; the global model is published. Immutable.',
   )

@@ -1,15 +1,15 @@
-// The reasons of a DeviceProfile's conditions, as reasons.ts has them.
+// The condition reasons of a DeviceProfile, in the format defined in crds/reasons.ts.
 
 export const PROFILE_REASONS = {
   NodesMatched: { conditions: ['Ready'] },
   NoNodesMatched: {
     conditions: ['Ready', 'Collecting'],
-    meaning: 'No node has the labels of `nodeSelector`.',
+    meaning: 'No node matches `nodeSelector`.',
   },
   SpecWarnings: {
     conditions: ['Misconfigured'],
     meaning:
-      'A sensor or an actuator is accepted but cannot work as written. The message names the fields, as `tributary check` does. The condition exists only while it is True.',
+      'A sensor or actuator is valid but cannot work as written. The message names the fields, as `tributary check` does. The condition exists only while it is True.',
   },
   ModelNotFound: {
     conditions: ['Collecting'],
@@ -18,75 +18,74 @@ export const PROFILE_REASONS = {
   ModelMismatch: {
     conditions: ['Collecting'],
     meaning:
-      'The EdgeModel of an actuator has no `inputs`, takes columns that the sensor has not, or refuses what it is asked.',
+      "An actuator's EdgeModel has no `inputs`, needs columns that the sensor lacks, or rejects the inference requests.",
   },
   CollectorsFailing: {
     conditions: ['Collecting'],
     meaning:
-      'The pod of a collector does not run, or cannot be told of so many sensors. The message says why.',
+      'A collector pod is not running, or its sensor configuration is too large. The message gives the cause.',
   },
   CollectorsStarting: {
     conditions: ['Collecting'],
     meaning:
-      'Some collectors have not reached the hub yet. If it stays so, `kubectl describe` the DaemonSet that the message names.',
+      'Some collectors have not connected to the hub yet. If this persists, `kubectl describe` the DaemonSet in the message.',
   },
   SourceUnreachable: {
     conditions: ['Collecting'],
-    meaning: 'A broker or PLC does not answer, or refuses the collector. The collector tries again.',
+    meaning: 'A broker or PLC does not respond, or rejects the collector. The collector retries.',
   },
   SecretNotFound: {
     conditions: ['Collecting'],
     meaning:
-      'The Secret of a `secretRef` does not exist in the namespace, or is empty. Create it: the collector goes on a minute or two later.',
+      'The Secret of a `secretRef` is missing from the namespace, or empty. Create it; the collector resumes in a minute or two.',
   },
   MessagesRefused: {
     conditions: ['Collecting'],
-    meaning: 'Messages come that are no readings. The message names the sensor and what is wrong.',
+    meaning: 'Messages cannot be parsed as readings. The message names the sensor and the cause.',
   },
   ReadingsDropped: {
     conditions: ['Collecting'],
     meaning:
-      'A sensor drops more than 10 % of its recent readings or values, or has doubts about readings that it keeps. The message gives the cause.',
+      'A sensor drops more than 10 % of its recent readings or values, or stores uncertain readings. The message gives the cause.',
   },
   ValuesUnavailable: {
     conditions: ['Collecting'],
     meaning:
-      'An OPC UA server does not know a node id, or has only bad values for it. The other properties are collected.',
+      'An OPC UA server does not know a node ID, or returns only bad values for it. The other properties are collected.',
   },
   PayloadMismatch: {
     conditions: ['Collecting'],
-    meaning: 'The OPC UA node of an actuator cannot take one of its payloads, or is not writable.',
+    meaning: "An actuator's OPC UA node does not accept one of its payloads, or is not writable.",
   },
   NoReadings: {
     conditions: ['Collecting'],
-    meaning: 'No device has sent anything lately. Check topics, and whether the devices are on.',
+    meaning: 'No device has sent readings recently. Check the topics and that the devices are on.',
   },
   DiskFull: {
     conditions: ['Collecting'],
-    meaning: 'A node has no room for readings. Free some, or lower `maximumSize`.',
+    meaning: 'A node has no disk space for readings. Free some, or lower `maximumSize`.',
   },
   StoreFailed: {
     conditions: ['Collecting'],
-    meaning: 'The disk of a node takes no readings, as the message says.',
+    meaning: "Readings cannot be written to a node's disk. See the message.",
   },
   StoreReplaced: {
     conditions: ['Collecting'],
     meaning:
-      'The readings of a sensor were damaged on a node. The collector has set the file aside and begun a new one.',
+      "A sensor's database on a node was corrupt. The collector quarantined the file and created a new one.",
   },
   AgentUnreachable: {
     conditions: ['Collecting'],
     meaning:
-      "The agent of a node does not answer an actuator, has not loaded the model, rejects the collector's token, or has an untrusted certificate. See the EdgeModel's `serving`, and the values `agent.hostNetwork`, `agent.tokens` and `agent.tls`.",
+      "A node's agent does not respond to an actuator, has not loaded the model, rejects the collector's token, or has an untrusted certificate. Check the EdgeModel's `serving` and the values `agent.hostNetwork`, `agent.tokens` and `agent.tls`.",
   },
   HubUnreachable: {
     conditions: ['Collecting'],
-    meaning: 'The hub does not answer: see [operations.md](operations.md). Collectors go on without it.',
+    meaning: 'The hub does not respond: see [operations.md](operations.md). Collectors keep running.',
   },
   HubOutdated: {
     conditions: ['Collecting'],
-    meaning:
-      'The hub is of an older release that does not hear collectors. Upgrade it; they collect all the same.',
+    meaning: 'The hub is too old to receive collector reports. Upgrade it; collection is not affected.',
   },
   Collecting: { conditions: ['Collecting'] },
 } as const

@@ -16,7 +16,7 @@ const switched = (on: string, off = 'OFF') => ({
   ...failSafe(9),
 })
 
-/** The fields that are warned of. */
+/** Returns the paths of the fields that get a warning. */
 function warned(sensor: object = {}, actuator: object = {}): string[] {
   const { spec } = listeningProfile({
     sensors: [
@@ -40,10 +40,13 @@ it.each([
   ['plant/{device}/+/#', 'plant/{device}', false],
   ['plant/values', 'plant/{device}', false],
   ['#', '$aws/set', false],
-])('a sensor on %s receives an actuator on %s: %s', (subscription, topic, isWarned) => {
-  const fields = warned({ mqtt: { address, topic: subscription } }, { mqtt: { address, topic } })
-  expect(fields).toEqual(isWarned ? ['spec.actuators[0].mqtt.topic'] : [])
-})
+])(
+  'warns of a feedback loop between sensor topic %s and actuator topic %s: %s',
+  (subscription, topic, isWarned) => {
+    const fields = warned({ mqtt: { address, topic: subscription } }, { mqtt: { address, topic } })
+    expect(fields).toEqual(isWarned ? ['spec.actuators[0].mqtt.topic'] : [])
+  },
+)
 
 it.each([
   ['mqtt://127.0.0.1:1883', ['spec.actuators[0].mqtt.topic']],
@@ -53,61 +56,86 @@ it.each([
   ['mqtt://[::1:0]', []],
   ['mqtt://[::1]:0', ['spec.actuators[0].mqtt.address']],
   ['mqtt://127.0.0.1:99999', ['spec.actuators[0].mqtt.address']],
-])("an actuator with the sensor's topic at %s is warned of in %j", (other, want) => {
+])("an actuator that uses the sensor's topic on broker %s gets warnings for %j", (other, want) => {
   expect(warned({}, { mqtt: { address: other, topic: 'a/{device}' } })).toEqual(want)
 })
 
 it.each<[string, object, object, string[]]>([
-  ['a property without a node id', plc(), {}, ['spec.sensors[0].properties[0].field']],
-  ['a node id with an index', plc('ns=2;i=1'), {}, []],
-  ['a node id with a URI', plc('nsu=http://example.org/plc;s=Speed'), {}, []],
+  ['warns of an OPC UA property without a node ID', plc(), {}, ['spec.sensors[0].properties[0].field']],
+  ['accepts a numeric node ID', plc('ns=2;i=1'), {}, []],
+  ['accepts a node ID with a namespace URI', plc('nsu=http://example.org/plc;s=Speed'), {}, []],
   [
-    'an impossible port of a server',
+    'warns of a server port out of range',
     { ...plc('i=1'), opcua: { address: 'opc.tcp://plc:65536/path' } },
     {},
     ['spec.sensors[0].opcua.address'],
   ],
   [
-    'a fail-safe within a step',
+    'warns of a fail-safe timeout shorter than one step',
     { stepSeconds: 60 },
     failSafe(30),
     ['spec.actuators[0].failSafe.afterSeconds'],
   ],
-  ['a fail-safe of one step', { stepSeconds: 60 }, failSafe(60), ['spec.actuators[0].failSafe.afterSeconds']],
-  ['a longer fail-safe', { stepSeconds: 60 }, failSafe(61), []],
-  ['plain answers to an OPC UA node', {}, written, ['spec.actuators[0].opcua']],
-  ['a set point to an OPC UA node', {}, { ...written, setPoint: {}, ...failSafe(9) }, []],
-  ['an unknown zone', { timestamp: 't', timeZone: 'Europe/Berlim' }, {}, ['spec.sensors[0].timeZone']],
-  ['a known zone', { timestamp: 't', timeZone: 'Europe/Berlin' }, {}, []],
   [
-    'unknown placeholders',
+    'warns of a fail-safe timeout of exactly one step',
+    { stepSeconds: 60 },
+    failSafe(60),
+    ['spec.actuators[0].failSafe.afterSeconds'],
+  ],
+  ['accepts a fail-safe timeout longer than one step', { stepSeconds: 60 }, failSafe(61), []],
+  ['warns of raw predictions written to an OPC UA node', {}, written, ['spec.actuators[0].opcua']],
+  ['accepts a set point written to an OPC UA node', {}, { ...written, setPoint: {}, ...failSafe(9) }, []],
+  [
+    'warns of an unknown time zone',
+    { timestamp: 't', timeZone: 'Europe/Berlim' },
+    {},
+    ['spec.sensors[0].timeZone'],
+  ],
+  ['accepts a known time zone', { timestamp: 't', timeZone: 'Europe/Berlin' }, {}, []],
+  [
+    'warns of unknown topic placeholders',
     topic('a/{Device}'),
     topic('b/{nodes}'),
     ['spec.sensors[0].mqtt.topic', 'spec.actuators[0].mqtt.topic'],
   ],
-  ['an unclosed bracket', stepped({ field: 'a[name=x.value' }), {}, ['spec.sensors[0].properties[0].field']],
-  ['a selector', stepped({ field: 'a[name=x].value' }), {}, []],
   [
-    'a carried sum',
+    'warns of an unclosed bracket in a field path',
+    stepped({ field: 'a[name=x.value' }),
+    {},
+    ['spec.sensors[0].properties[0].field'],
+  ],
+  ['accepts a list selector in a field path', stepped({ field: 'a[name=x].value' }), {}, []],
+  [
+    'warns of carryForwardSeconds with Sum',
     stepped({ aggregate: 'Sum', carryForwardSeconds: 9 }),
     {},
     ['spec.sensors[0].properties[0].carryForwardSeconds'],
   ],
   [
-    'the mean of three states',
+    'warns of the mean of three states',
     stepped({ values: states(3) }),
     {},
     ['spec.sensors[0].properties[0].aggregate'],
   ],
-  ['the mean of two states', stepped({ values: states(2) }), {}, []],
-  ['one payload for both states', {}, switched('X', 'X'), ['spec.actuators[0].switchOff.payload']],
+  ['accepts the mean of two states', stepped({ values: states(2) }), {}, []],
   [
-    'a switch on a shared subscription',
+    'warns of the same payload for switchOn and switchOff',
+    {},
+    switched('X', 'X'),
+    ['spec.actuators[0].switchOff.payload'],
+  ],
+  [
+    'warns of a switch fed by a shared subscription',
     topic('$share/g/a/{device}'),
     switched('ON'),
     ['spec.actuators[0].dataset'],
   ],
-  ["a switch on one node's shared subscription", topic('$share/g/{node}/a/{device}'), switched('ON'), []],
+  [
+    'accepts a switch fed by a per-node shared subscription',
+    topic('$share/g/{node}/a/{device}'),
+    switched('ON'),
+    [],
+  ],
 ])('%s', (_name, sensor, actuator, want) => {
   expect(warned(sensor, actuator)).toEqual(want)
 })

@@ -1,5 +1,5 @@
-// What an API server accepts in a DeviceProfile although it cannot work as written. Released versions accepted all of it, so these are
-// warnings and no validation rules.
+// Finds DeviceProfile settings that the API server accepts but that cannot work. Released versions accepted them, so
+// they are warnings rather than validation rules.
 import type { Actuator } from './actuators.ts'
 import type { DeviceProfileSpec } from './device-profile.ts'
 import type { Sensor } from './sensors.ts'
@@ -12,7 +12,7 @@ const DEFAULT_PORTS: Partial<Record<string, number>> = { mqtt: 1883, mqtts: 8883
 const WILDCARDS = new Set(['+', '{device}', '{property}'])
 const UNKNOWN_PLACEHOLDER = /[{](?!(?:device|node|property)[}])[A-Za-z]+[}]/
 
-/** Each begins with the path of its field, and ends with the remedy. */
+/** Each warning starts with the field path and ends with the remedy. */
 export function profileWarnings({ sensors = [], actuators = [], datasets }: Spec): string[] {
   const ofSensors = sensors.flatMap((sensor, place) =>
     [
@@ -43,7 +43,7 @@ function portWarnings(part: Sensor | Actuator): string[] {
   const field = part.mqtt ? 'mqtt' : 'opcua'
   const [, , , port = '1'] = ADDRESS.exec(part[field]?.address ?? '') ?? []
   if (Number(port) >= 1 && Number(port) <= 65_535) return []
-  return [`${field}.address: port ${port} does not exist: use one from 1 to 65535`]
+  return [`${field}.address: port ${port} is out of range: use 1 to 65535`]
 }
 
 function nodeIdWarnings({ opcua, properties }: Sensor): string[] {
@@ -51,7 +51,9 @@ function nodeIdWarnings({ opcua, properties }: Sensor): string[] {
   return properties.flatMap(({ name, field = name }, place) =>
     NODE_ID.test(field)
       ? []
-      : [`properties[${place}].field: ${JSON.stringify(field)} is no node id: give one such as ns=2;s=Speed`],
+      : [
+          `properties[${place}].field: ${JSON.stringify(field)} is not a node ID: use one such as ns=2;s=Speed`,
+        ],
   )
 }
 
@@ -78,7 +80,7 @@ function failSafeWarnings({ failSafe }: Actuator, sensor: Sensor | undefined): s
 function jsonWarnings({ opcua, switchOn, setPoint }: Actuator): string[] {
   if (!opcua || switchOn || setPoint) return []
   return [
-    'opcua: without setPoint or switchOn each answer is written once, without limits, and as JSON unless the node is numeric: add setPoint and failSafe to write a number',
+    'opcua: without setPoint or switchOn each prediction is written once, without limits, and as JSON unless the node is numeric: add setPoint and failSafe to write a number',
   ]
 }
 
@@ -101,7 +103,7 @@ function timeZoneWarnings({ timeZone }: Sensor): string[] {
 function propertyWarnings({ mqtt, stepSeconds, properties }: Sensor): string[] {
   return properties.flatMap(({ field = '', values = [], aggregate, carryForwardSeconds }, place) => {
     const hasSteps = stepSeconds !== undefined
-    // The mean of two states is the share of one of them, which may be wanted.
+    // The mean of two states is the share of time in one of them, which may be intended.
     const hasStates = new Set(values.map(({ value }) => value)).size > 2
     const warnings: [boolean, string][] = [
       [
@@ -110,7 +112,7 @@ function propertyWarnings({ mqtt, stepSeconds, properties }: Sensor): string[] {
       ],
       [
         hasSteps && aggregate === 'Sum' && carryForwardSeconds !== undefined,
-        'carryForwardSeconds: with Sum an amount is counted again in each step without one: use default 0',
+        'carryForwardSeconds: with Sum, a carried value is counted again in every empty step: use default 0',
       ],
       [
         hasSteps && aggregate === 'Mean' && hasStates,
@@ -125,12 +127,12 @@ function switchWarnings({ switchOn, switchOff, failSafe }: Actuator, sensor: Sen
   const warnings: string[] = []
   if (switchOn && switchOn.payload === switchOff?.payload)
     warnings.push(
-      'switchOff.payload: it equals that of switchOn, so the device cannot tell them apart: send states, such as ON and OFF',
+      'switchOff.payload: equals switchOn.payload, so the device cannot tell them apart: send states, such as ON and OFF',
     )
   const { topic = '' } = sensor?.mqtt ?? {}
   if (failSafe && topic.startsWith('$share/') && !topic.includes('{node}'))
     warnings.push(
-      'dataset: its sensor has a shared subscription, so several nodes command each device from a part of its readings: use {node} in place of $share',
+      'dataset: its sensor has a shared subscription, so several nodes control each device from partial readings: use {node} instead of $share',
     )
   return warnings
 }
@@ -150,7 +152,7 @@ function rivalWarnings(actuator: Actuator, earlier: readonly Actuator[]): string
   const rival = key === undefined ? undefined : earlier.find((other) => keyOf(other) === key)
   if (!rival) return []
   return [
-    `mqtt.topic: actuator ${rival.name} sends the same commands there, and their repeats overwrite each other: use one actuator for each topic`,
+    `mqtt.topic: actuator ${rival.name} sends the same commands to this topic, and their repeats overwrite each other: use one actuator per topic`,
   ]
 }
 
@@ -159,7 +161,7 @@ function brokerOf(address: string): string {
   return `${host === 'localhost' ? '127.0.0.1' : host} ${Number(port ?? DEFAULT_PORTS[scheme])}`
 }
 
-/** Whether a sensor's subscription gets an actuator's topic, whatever devices and nodes are named. */
+/** Whether a sensor's subscription matches an actuator's topic for all device and node names. */
 function matches(subscription: string, topic: string): boolean {
   const filter = subscription.replace(/^\$share\/[^/]+\//, '').split('/')
   const levels = topic.split('/')

@@ -1,4 +1,4 @@
-// Kubernetes quantities ("500m", "1Gi", "2e3") as numbers.
+// Parses Kubernetes quantities ("500m", "1Gi", "2e3") into numbers.
 
 const SUFFIXES: Record<string, number> = {
   n: 1e-9,
@@ -19,7 +19,7 @@ const SUFFIXES: Record<string, number> = {
   Ei: 2 ** 60,
 }
 
-/** Undefined for what is not a quantity. */
+/** Returns undefined if the value is not a quantity. */
 export function parseQuantity(value: unknown): number | undefined {
   if (typeof value === 'number') return Number.isFinite(value) ? value : undefined
   if (typeof value !== 'string') return undefined

@@ -1,9 +1,9 @@
-// Where collectors keep the rows of sensors on a node. To whoever trains they are files like others: an SQLite database for each sensor, with
-// a table `readings` of the columns time, device and one for each property.
+// Where collectors store sensor rows on a node. Training reads them like any other file: one SQLite database per
+// sensor, with a `readings` table whose columns are time, device and one per property.
 import type { Dataset } from './dataset.ts'
 import type { DeviceProfileSpec } from './device-profile.ts'
 
-/** Unless the chart says another. */
+/** The default; the chart can override it. */
 export const READINGS_FOLDER = '/var/lib/tributary-readings'
 export const READINGS_TABLE = 'readings'
 
@@ -12,22 +12,22 @@ export interface ProfileName {
   readonly name: string
 }
 
-/** A data set as files, whoever writes them. */
+/** A data set resolved to files, whether written by the user or by a collector. */
 export type FileDataset = Omit<Dataset, 'sensor' | 'hostPath'> & {
   hostPath: string
-  /** Rows that collectors keep, which may lack values. */
+  /** Set if a collector wrote the rows, which may then have missing values. */
   collected?: true
-  /** Between the rows of one device, where they are in steps. */
+  /** Interval between the rows of one device, if the sensor has a fixed step. */
   stepSeconds?: number
 }
 
-/** On each node; a profile that is made anew under its name finds its rows again. Neither name has a `_`. */
+/** Keyed by name, so a recreated profile finds its rows again. Unambiguous, because neither name can contain `_`. */
 export const folderOfProfile = (root: string, { namespace, name }: ProfileName): string =>
   `${root}/${namespace}_${name}`
 
 export const fileOfSensor = (sensor: string): string => `${sensor}.sqlite`
 
-/** The spec with its data sets as files. */
+/** Returns the spec with its sensor data sets resolved to files. */
 export function withFiles(
   profile: ProfileName & { readonly spec: DeviceProfileSpec },
   root = READINGS_FOLDER,

@@ -1,13 +1,13 @@
-// Every reason that a condition can have: in which conditions it stands, and what it means. The tables of reasons in docs/api.md
-// are made of it, and a condition of the operator cannot have another reason.
+// Every condition reason, with the conditions that use it and its meaning. The reason tables in docs/api.md are
+// generated from this list, and the operator cannot set any other reason.
 
 import { MODEL_REASONS } from './model-reasons.ts'
 import { PROFILE_REASONS } from './profile-reasons.ts'
 
 export interface Row {
-  /** `Ready` has the reasons of all others. */
+  /** Excludes `Ready`, which can have the reason of any other condition. */
   readonly conditions: readonly string[]
-  /** And what to do. Absent: all is well. */
+  /** The meaning and the remedy. Absent for healthy states. */
   readonly meaning?: string
 }
 
@@ -16,23 +16,23 @@ export const REASONS = {
     HubUnreachable: {
       conditions: ['ModelReady', 'ControllersAvailable', 'Progressing'],
       meaning:
-        'The hub does not answer. The message says what is wrong with its pod or node: see [operations.md](operations.md).',
+        'The hub does not respond. The message describes the problem with its pod or node: see [operations.md](operations.md).',
     },
     ModelNotFound: {
       conditions: ['ModelReady'],
-      meaning: 'No EdgeModel of this name exists in the namespace. Create it.',
+      meaning: 'The EdgeModel does not exist in the namespace. Create it.',
     },
     ProfileNotFound: {
       conditions: ['ParticipantsAvailable'],
-      meaning: 'No DeviceProfile of this name exists in the namespace. Create it.',
+      meaning: 'The DeviceProfile does not exist in the namespace. Create it.',
     },
     DatasetNotFound: {
       conditions: ['ParticipantsAvailable'],
-      meaning: 'No DeviceProfile of the campaign has this data set, or the one that its labels come from.',
+      meaning: "None of the campaign's DeviceProfiles has the data set, or the data set of its labels.",
     },
     LinkUnknown: {
       conditions: ['ParticipantsAvailable'],
-      meaning: '`transfer.linkFraction` needs `link.bandwidth` in each DeviceProfile.',
+      meaning: '`transfer.linkFraction` requires `link.bandwidth` in each DeviceProfile.',
     },
     ModelNotReady: {
       conditions: ['ModelReady'],
@@ -40,30 +40,28 @@ export const REASONS = {
     },
     WaitingForModel: {
       conditions: ['Progressing'],
-      meaning: 'The campaign waits for its EdgeModel. `ModelReady` says why.',
+      meaning: 'The campaign is waiting for its EdgeModel. See `ModelReady`.',
     },
     ModelRefused: {
       conditions: ['ModelReady', 'Failed'],
-      meaning:
-        'The hub has refused the model. The message says why. Make another EdgeModel and FederatedRound.',
+      meaning: 'The hub rejected the model; see the message. Create a new EdgeModel and FederatedRound.',
     },
     ModelReplaced: {
       conditions: ['Failed'],
-      meaning:
-        'Someone deleted the EdgeModel and made a new one of the same name. Create the FederatedRound again.',
+      meaning: 'The EdgeModel was deleted and recreated with the same name. Recreate the FederatedRound.',
     },
     TrainingNotPossible: {
       conditions: ['ModelReady', 'Failed'],
-      meaning: 'The hub cannot compile the training. The message names the field or memory limit to change.',
+      meaning:
+        'The hub cannot compile the training graphs. The message names the field or memory limit to change.',
     },
     NotEnoughNodes: {
       conditions: ['ParticipantsAvailable'],
-      meaning:
-        'Fewer nodes than `completion.minUpdates` can train. `status.participants` says why each cannot.',
+      meaning: 'Fewer than `completion.minUpdates` nodes can train. `status.participants` gives the reasons.',
     },
     WaitingForNodes: {
       conditions: ['Progressing'],
-      meaning: 'The campaign waits for nodes, or for what names them. `ParticipantsAvailable` says why.',
+      meaning: 'The campaign is waiting for nodes or DeviceProfiles. See `ParticipantsAvailable`.',
     },
     StartDeadlineExceeded: {
       conditions: ['ParticipantsAvailable', 'Failed'],
@@ -76,7 +74,7 @@ export const REASONS = {
     RetryingRound: {
       conditions: ['Progressing'],
       meaning:
-        'An attempt had too few updates. The next one starts after 10 s; the pause doubles each time, up to 10 minutes.',
+        'An attempt had too few updates. The next starts after 10 s; the backoff doubles each time, up to 10 minutes.',
     },
     QuorumNotReached: {
       conditions: ['Failed'],
@@ -85,20 +83,20 @@ export const REASONS = {
     },
     MergeDiverged: {
       conditions: ['Failed'],
-      meaning: 'The merged parameters were not finite numbers. Lower the learning rate.',
+      meaning: 'The merged parameters were infinite or NaN. Lower the learning rate.',
     },
     DiskFull: {
       conditions: ['ControllersAvailable', 'Progressing'],
       meaning:
-        "The hub's volume, or a controller's node, has no room. Free some: the round goes on by itself, and no accepted update is lost.",
+        "The hub's volume or a controller's disk is full. Free some space: the round resumes, and no accepted update is lost.",
     },
     HubDataLost: {
       conditions: ['Failed'],
-      meaning: 'The hub has lost a campaign that had begun, or some of its rounds. Create it again.',
+      meaning: 'The hub lost a started campaign, or some of its rounds. Recreate the campaign.',
     },
     ControllersStarting: {
       conditions: ['ControllersAvailable'],
-      meaning: 'Some edge controllers have not reached the hub yet.',
+      meaning: 'Some edge controllers have not connected to the hub yet.',
     },
     ControllersMissing: {
       conditions: ['ControllersAvailable'],
@@ -115,12 +113,12 @@ export const REASONS = {
     },
     PodsGivenUp: {
       conditions: ['Progressing'],
-      meaning: 'That time is over. The object goes; the named pods may still run.',
+      meaning: 'The wait for pods timed out. The object is deleted; the named pods may still be running.',
     },
     HubOutdated: {
       conditions: ['Progressing'],
       meaning:
-        'The EdgeModel has `rollout`, and the hub is of an older release that does not know it: it would send a new version to all nodes at once. Upgrade the hub; the campaign then publishes its version.',
+        'The EdgeModel has `rollout`, but the hub is too old to support it and would send a new version to all nodes at once. Upgrade the hub; the campaign then publishes its version.',
     },
     PodsRejected: {
       conditions: ['Progressing'],
@@ -130,7 +128,7 @@ export const REASONS = {
     Suspended: { conditions: ['Progressing'], meaning: '`spec.suspend` is true. Accepted updates are kept.' },
     Failed: {
       conditions: ['Progressing'],
-      meaning: 'The campaign has ended. The condition `Failed` says why.',
+      meaning: 'The campaign has failed. See the `Failed` condition.',
     },
     ModelReady: { conditions: ['ModelReady'] },
     EnoughNodes: { conditions: ['ParticipantsAvailable'] },
@@ -155,7 +153,7 @@ export const REASONS = {
 type Reasons = typeof REASONS
 export type Reason = { [Kind in keyof Reasons]: keyof Reasons[Kind] }[keyof Reasons]
 
-/** Whether the condition of a FederatedRound can have the reason. */
+/** Whether the reason is valid for this FederatedRound condition. */
 export function isReasonOf(condition: string, reason: Reason): boolean {
   const rows: Partial<Record<Reason, Row>> = REASONS.FederatedRound
   return rows[reason]?.conditions.includes(condition) ?? false

@@ -1,24 +1,24 @@
-// What a person decides when the hub cannot recover an EdgeModel by itself, and the part of the status that makes recovery possible.
+// spec.recovery (user decisions when the hub cannot recover an EdgeModel itself) and status.history (detects data
+// loss).
 import { z } from 'zod'
 import { matching, rule, validations } from './rules.ts'
 
-/** Of an EdgeModel that waits for a recovery, or for a person's decision about one. */
+/** Reasons of an EdgeModel that is waiting for recovery or for the user's decision. */
 export const RECOVERY_REASONS = ['HubDataLost', 'AdoptionRequired'] as const
 
-const uid = (): z.ZodString =>
-  matching(/^[A-Za-z0-9-]{1,64}$/, 64, 'the UID that the condition Stalled names')
+const uid = (): z.ZodString => matching(/^[A-Za-z0-9-]{1,64}$/, 64, 'the UID shown in the Stalled condition')
 
 export const Recovery = z
   .object({
     adopt: uid()
       .optional()
       .describe(
-        'UID of an earlier EdgeModel with this name. This one continues its versions, from the hub or from the nodes.',
+        'UID of an earlier EdgeModel with this name, whose versions are adopted from the hub or the nodes.',
       ),
     discard: uid()
       .optional()
       .describe(
-        'UID of an earlier EdgeModel with this name. Its versions are deleted, and this one starts from version 1.',
+        'UID of an earlier EdgeModel with this name, whose versions are deleted. Numbering restarts at 1.',
       ),
     skipVersions: z
       .array(z.int().min(1).max(2147483647))
@@ -26,7 +26,7 @@ export const Recovery = z
       .optional()
       .meta({ 'x-kubernetes-list-type': 'set' })
       .describe(
-        'Versions that the hub has lost and should stop waiting for. Nodes roll back to the newest version that is left.',
+        'Lost versions that the hub should stop waiting for. Nodes roll back to the newest remaining version.',
       ),
   })
   .meta(
@@ -41,7 +41,7 @@ export const Recovery = z
     ),
   )
   .describe(
-    'Answers to `HubDataLost` and `AdoptionRequired`. Each field names its target, so it can stay in Git afterwards.',
+    'Resolves `HubDataLost` and `AdoptionRequired`. Each field names its target, so it is safe to leave in Git.',
   )
 
 export const HistoryStatus = z
@@ -49,21 +49,18 @@ export const HistoryStatus = z
     uid: z
       .string()
       .max(64)
-      .describe(
-        'UID that the versions are signed for. After an adoption it is that of the earlier EdgeModel.',
-      ),
+      .describe('UID that the versions are signed for. After adoption, the UID of the earlier EdgeModel.'),
     revision: z
       .int()
       .min(0)
-      .describe('Grows with each new, stable or rejected version. A hub with a lower one has lost data.'),
-    highestVersion: z
-      .int()
-      .min(0)
-      .describe('Highest version that was ever published. No number is used twice.'),
+      .describe(
+        'Increases with each new, stable or rejected version. A hub with a lower revision has lost data.',
+      ),
+    highestVersion: z.int().min(0).describe('Highest version ever published. Numbers are never reused.'),
     lostVersions: z
       .array(z.int().min(1))
       .max(20)
       .optional()
-      .describe('Versions that the hub has lost and no node has uploaded, the newest 20.'),
+      .describe('The newest 20 versions that the hub has lost and no node has uploaded.'),
   })
   .describe('Lets the hub detect that its volume was emptied or restored from a backup.')

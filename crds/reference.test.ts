@@ -28,8 +28,8 @@ const pump: Kind = {
     .meta(validations(rule('true', 'mode Off has no share'), rule('self == oldSelf', 'cannot be changed'))),
 }
 
-describe('the tables of fields in docs/api.md', () => {
-  it('say type, limits, default and meaning, between text that stays', () => {
+describe('field tables in docs/api.md', () => {
+  it('list type, limits, default and description, and keep the surrounding text', () => {
     expect(withFields(PAGE, [pump]).split('\n')).toEqual([
       'Above.',
       '<!-- fields Pump.spec -->',
@@ -58,17 +58,17 @@ describe('the tables of fields in docs/api.md', () => {
     ])
   })
 
-  it('are what the kinds and the list of reasons say now', () => {
+  it('are up to date with the schemas and reasons', () => {
     const page = readFileSync(new URL('../docs/api.md', import.meta.url), 'utf8')
     expect(withReasons(withFields(page, KINDS), REASONS)).toBe(page)
   })
 
-  it('need a place in the page', () => {
+  it('require markers in the page', () => {
     expect(() => withFields('# No place', [pump])).toThrow('expected a line "<!-- fields Pump.spec -->"')
   })
 })
 
-it('the tables of reasons say to which conditions they belong, and which need no action', () => {
+it('reason tables list the conditions of each reason and the reasons that need no action', () => {
   const page = '<!-- reasons Pump -->\nold\n<!-- end -->\n'
   const reasons = {
     Pump: {
@@ -79,7 +79,7 @@ it('the tables of reasons say to which conditions they belong, and which need no
   expect(withReasons(page, reasons).split('\n')).toEqual([
     '<!-- reasons Pump -->',
     '',
-    '| reason | of | meaning, and what to do |',
+    '| reason | conditions | meaning and remedy |',
     '|---|---|---|',
     '| `Dry` | `Ready`, `Filled` | Fill it. |',
     '',

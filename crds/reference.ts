@@ -1,6 +1,5 @@
-// The tables in docs/api.md: each field of the CRDs with its type, its limits, its default and its description, and each reason of
-// a condition.
-// People write the text around the tables.
+// Generates the tables in docs/api.md: every CRD field (type, limits, default, description) and every condition reason.
+// The text around the tables is maintained separately.
 import { openApiSchema, type Kind } from './definition.ts'
 import type { Row } from './reasons.ts'
 import type { Rule } from './rules.ts'
@@ -22,12 +21,12 @@ interface Field {
   'x-kubernetes-validations'?: Rule[]
 }
 
-/** Kubernetes documents what is inside of these. */
+/** Kubernetes types, whose nested fields are documented upstream. */
 const OF_KUBERNETES = new Set(['nodeSelector', 'resources', 'tolerations', 'imagePullSecrets', 'conditions'])
 
 const END = '<!-- end -->'
 
-/** The page with new tables between its lines `<!-- reasons KIND -->` and `<!-- end -->`. */
+/** Replaces the tables between `<!-- reasons KIND -->` and `<!-- end -->` in the page. */
 export function withReasons(
   page: string,
   reasons: Readonly<Record<string, Readonly<Record<string, Row>>>>,
@@ -44,7 +43,7 @@ function explanation(rows: Readonly<Record<string, Row>>): string[] {
   )
   const good = Object.keys(rows).filter((reason) => rows[reason]?.meaning === undefined)
   return [
-    '| reason | of | meaning, and what to do |',
+    '| reason | conditions | meaning and remedy |',
     '|---|---|---|',
     ...table,
     '',
@@ -54,7 +53,7 @@ function explanation(rows: Readonly<Record<string, Row>>): string[] {
 
 const code = (names: readonly string[]): string => names.map((name) => `\`${name}\``).join(', ')
 
-/** The page with new tables between its lines `<!-- fields KIND.spec -->` (or `KIND.status`) and `<!-- end -->`. */
+/** Replaces the tables between `<!-- fields KIND.spec -->` (or `KIND.status`) and `<!-- end -->` in the page. */
 export function withFields(page: string, kinds: readonly Kind[]): string {
   return kinds.reduce((text, { kind, spec, status }) => {
     const withSpec = between(text, `fields ${kind}.spec`, specification(openApiSchema(spec)))
@@ -76,7 +75,7 @@ function specification(shape: Field): string[] {
     return `| \`${path}\` | ${typeOf(field)} | ${value} | ${meaningOf(field)} |`
   })
   const rules = (shape['x-kubernetes-validations'] ?? [])
-    // What cannot be changed says so in its description.
+    // Immutability is already stated in the field's description.
     .filter(({ rule }) => !rule.includes('oldSelf'))
     .map(({ message }) => `- ${message}`)
   const checks = rules.length === 0 ? [] : ['', 'The API server also checks:', '', ...rules]
@@ -136,7 +135,7 @@ function defaultOf({ default: value }: Field): string {
   return json === '{}' ? '' : `\`${json}\``
 }
 
-/** The default has a column of its own, and the reader has found this page. */
+/** Strips the default, which has its own column, and references to docs/api.md itself. */
 function meaningOf({ description = '', default: value }: Field): string {
   const text = description.replace(` Default: ${String(value)}.`, '').replace(/; docs\/api\.md [^.]*\./, '.')
   return escaped(text).replaceAll('*', '\\*')

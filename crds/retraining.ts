@@ -1,4 +1,4 @@
-// When an EdgeModel trains again by itself. An ended campaign stays ended, so the model starts copies of one.
+// spec.retraining of an EdgeModel. A finished campaign cannot restart, so retraining creates copies of one.
 import { z } from 'zod'
 import { CronSchedule } from './cron.ts'
 import { TimeZone } from './data-time.ts'
@@ -10,14 +10,12 @@ export const Retraining = z
     federatedRoundRef: z
       .object({ name: ObjectName.describe('Name of the FederatedRound.') })
       .describe(
-        'The campaign to copy, in the same namespace. It must train this EdgeModel. A copy takes its spec as it is then, and is never suspended.',
+        'The campaign to copy, in the same namespace. It must train this EdgeModel. Copies use its current spec and are never suspended.',
       ),
     schedule: CronSchedule.optional().describe(
-      'When a copy starts, as in a CronJob: five fields, or a descriptor such as @daily. None starts while a campaign of the model has not ended: that time is left out.',
+      'When to start a copy, in CronJob syntax: five fields, or a descriptor such as @daily. A run is skipped while another campaign of the model is unfinished.',
     ),
-    timeZone: TimeZone.default('UTC').describe(
-      'Of the schedule, as the IANA time zone database names it, such as Europe/Vienna.',
-    ),
+    timeZone: TimeZone.default('UTC').describe('IANA time zone of the schedule, such as Europe/Vienna.'),
     drift: z
       .object({
         nodesPercent: z
@@ -25,41 +23,41 @@ export const Retraining = z
           .min(1)
           .max(100)
           .describe(
-            'Percentage of the serving nodes that must answer unlike on the first day of the version. Each day counts that has 1,000 answers on a node.',
+            "Percentage of serving nodes whose predictions must differ from the version's first day. Only days with 1,000 predictions on a node count.",
           ),
       })
       .optional()
-      .describe('Starts a copy when the answers have changed, once a day at most.'),
+      .describe('Starts a copy when predictions drift, at most once a day.'),
   })
   .meta(
     validations(
-      rule('has(self.schedule) || has(self.drift)', 'retraining needs a schedule, or drift, or both'),
-      rule("has(self.schedule) || self.timeZone == 'UTC'", 'goes with schedule: leave it out', {
+      rule('has(self.schedule) || has(self.drift)', 'retraining requires schedule, drift or both'),
+      rule("has(self.schedule) || self.timeZone == 'UTC'", 'requires schedule: set it, or remove timeZone', {
         fieldPath: '.timeZone',
         value: 'self.timeZone',
       }),
     ),
   )
-  .describe('Trains the model again by itself. Absent: only the campaigns that people create train it.')
+  .describe('Retrains the model automatically. If unset, only user-created campaigns train it.')
 
 export const RetrainingStatus = z
   .object({
-    nextTime: z.iso.datetime().optional().describe('When the next copy is due by the schedule.'),
+    nextTime: z.iso.datetime().optional().describe('Time of the next scheduled copy.'),
     driftedNodes: z
       .int()
       .min(0)
       .optional()
       .describe(
-        'Nodes that answer unlike on the first day of the version. Absent without spec.retraining.drift.',
+        "Nodes whose predictions differ from the version's first day. Set only with spec.retraining.drift.",
       ),
     last: z
       .object({
-        time: z.iso.datetime().describe('When it was made, or would have been.'),
-        federatedRound: z.string().max(63).optional().describe('Its name; absent when none was made.'),
-        message: z.string().max(512).describe('Why it was made, or why not.'),
+        time: z.iso.datetime().describe('Time it was created or skipped.'),
+        federatedRound: z.string().max(63).optional().describe('Name of the copy; omitted if skipped.'),
+        message: z.string().max(512).describe('Why it was created or skipped.'),
       })
       .optional()
       .describe('The last copy.'),
   })
-  .describe('Copies of a campaign that train the model again. Absent without spec.retraining.')
+  .describe('State of automatic retraining. Set only with spec.retraining.')
 export type RetrainingStatus = z.output<typeof RetrainingStatus>

@@ -1,4 +1,4 @@
-// The fields of spec.rollout with which users intervene. Each names its version, so that it cannot hit a later rollout.
+// Manual interventions in spec.rollout. Each names its version, so it cannot affect a later rollout.
 import { z } from 'zod'
 import { rule } from './rules.ts'
 
@@ -12,7 +12,7 @@ const RequestId = z
 
 export const REQUESTS = {
   abort: z
-    .object({ version: VersionNumber.describe('A version that is not stable yet.') })
+    .object({ version: VersionNumber.describe('A version that is not yet stable.') })
     .optional()
     .describe(
       'Stops the rollout of a version and rolls its nodes back. It stays rejected until it is retried or pinned.',
@@ -23,36 +23,36 @@ export const REQUESTS = {
         .array(VersionNumber)
         .max(64)
         .meta({ 'x-kubernetes-list-type': 'set' })
-        .describe('Their numbers.'),
+        .describe('Version numbers.'),
     })
     .optional()
     .describe(
       'Versions that no node may serve. If one is stable, the fleet rolls back to the previous stable version.',
     ),
   retry: z
-    .object({ version: VersionNumber.describe('A version above the stable one.'), id: RequestId })
+    .object({ version: VersionNumber.describe('A version newer than the stable one.'), id: RequestId })
     .optional()
     .describe(
-      'Starts a rejected, aborted or skipped version at the first step, without its earlier failures and counts.',
+      'Restarts a rejected, aborted or skipped version at the first step, clearing its failures and counts.',
     ),
   promote: z
     .object({
-      version: VersionNumber.describe('The candidate.'),
+      version: VersionNumber.describe('The candidate version.'),
       step: z
         .int()
         .min(1)
         .max(8)
         .optional()
         .describe(
-          'The step to end, from 1. Absent, or the last step: the version becomes stable on all nodes.',
+          'The step to end, from 1. If unset or the last step, the version becomes stable on all nodes.',
         ),
       id: RequestId,
     })
     .optional()
-    .describe('Moves a version on without waiting for soak and gates.'),
+    .describe('Advances a version without waiting for soak time or gates.'),
 }
 
-/** A version cannot be both wanted and unwanted. */
+/** A version cannot be pinned or retried while it is also aborted or rejected. */
 export const CONTRADICTIONS = ['version', 'retry.version'].flatMap((path) => {
   const field = path.replace('.version', '')
   const options = { fieldPath: `.${path}` }

@@ -1,5 +1,5 @@
-// How a new version reaches the nodes that serve a model: in which steps, what it must show there, and when nodes may switch.
-// The hub reads what the operator sends by this same shape.
+// spec.rollout and status.rollout of an EdgeModel: steps, gates and maintenance windows for new versions. The hub
+// parses the operator's requests with the same schema.
 import { z } from 'zod'
 import { CronSchedule } from './cron.ts'
 import { TimeZone } from './data-time.ts'
@@ -9,10 +9,7 @@ import { rule, seconds, validations } from './rules.ts'
 
 const MAX_NODES = 100_000
 
-/**
- * A number of nodes or a share of them. Without a CEL rule: one that matches a pattern would cost too much inside a
- * list.
- */
+/** A node count or percentage. Has no CEL rule, because a pattern match inside a list would exceed the cost budget. */
 const countOrPercentage = (minimum: 0 | 1) => {
   const percentage = minimum === 0 ? /^([0-9]|[1-9][0-9]|100)%$/ : /^([1-9][0-9]?|100)%$/
   return z
@@ -22,25 +19,23 @@ const countOrPercentage = (minimum: 0 | 1) => {
 
 const Step = z.object({
   nodes: countOrPercentage(1).describe(
-    'How many nodes have the version in this step, those of earlier steps included: a number, or a percentage, rounded up, of the serving nodes or, with nodeSelector, of those that it matches.',
+    'Nodes that serve the version in this step, including earlier steps: a number, or a percentage (rounded up) of the serving nodes, or of those matching nodeSelector.',
   ),
-  nodeSelector: LabelSelector.optional().describe(
-    'Which of the serving nodes the step takes. Absent: any of them.',
-  ),
+  nodeSelector: LabelSelector.optional().describe('Serving nodes eligible for this step. If unset, all.'),
   minReadySeconds: seconds(0, 2592000)
     .default(300)
-    .describe('Seconds that the nodes of the step must have answered with the version before it ends.'),
+    .describe('Seconds that the nodes must serve the version before the step ends.'),
   shadowPercent: z
     .int()
     .min(0)
     .max(100)
     .default(0)
     .describe(
-      'Percentage of the requests that a node gives to the new version as well before it switches. Nobody sees those answers: they are compared with the ones given.',
+      'Percentage of requests that a node mirrors to the new version before switching. Shadow predictions are only compared with the served ones, never returned.',
     ),
 })
 
-/** What a gate may say, by metric. */
+/** The limit fields that each metric allows. */
 const LIMITS = {
   errorRate: ['atMost', 'worseByAtMost'],
   latencyP95Seconds: ['atMost'],
@@ -57,7 +52,7 @@ const takesItsLimit = (metric: Metric) => {
   )
   return rule(
     `self.metric != '${metric}' || ${given.join(' + ')} == 1`,
-    `a gate of ${metric} needs ${limits.join(' or ')}, and no other limit`,
+    `a gate on ${metric} requires ${limits.join(' or ')}, and no other limit`,
     { fieldPath: '.metric', value: 'self.metric' },
   )
 }
@@ -69,27 +64,25 @@ const Gate = z
     metric: z
       .enum(METRICS)
       .describe(
-        'errorRate: share of requests that the model fails to answer. latencyP95Seconds: time within which it answers 95 % of them. agreement: share of requests that it answers as the version before does. accuracy: share of right answers, from labels that come later.',
+        'errorRate: share of failed requests. latencyP95Seconds: 95th percentile latency. agreement: share of predictions that match the previous version. accuracy: share of correct predictions, based on delayed labels.',
       ),
     atMost: z
       .number()
       .gt(0)
       .max(3600)
       .optional()
-      .describe('Limit of errorRate, as a share such as 0.01, or of latencyP95Seconds.'),
-    atLeast: share.optional().describe('Limit of agreement or accuracy, as a share such as 0.95.'),
+      .describe('Upper limit of errorRate (a share such as 0.01) or latencyP95Seconds.'),
+    atLeast: share.optional().describe('Lower limit of agreement or accuracy, as a share such as 0.95.'),
     worseByAtMost: share
       .optional()
-      .describe(
-        'Limit of errorRate or accuracy: by how much it may be worse than with the version before, as a share.',
-      ),
+      .describe('Allowed regression of errorRate or accuracy from the previous version, as a share.'),
   })
   .meta(
     validations(
       ...METRICS.map(takesItsLimit),
       rule(
         "self.metric != 'errorRate' || !has(self.atMost) || self.atMost < 1.0",
-        'with errorRate a share below 1, such as 0.01 for 1 %',
+        'for errorRate, must be a share below 1, such as 0.01 for 1 %',
         { fieldPath: '.atMost' },
       ),
     ),
@@ -98,12 +91,10 @@ export type Gate = z.output<typeof Gate>
 
 const Window = z.object({
   schedule: CronSchedule.describe(
-    'When the window opens, as in a CronJob: five fields, or a descriptor such as @daily.',
+    'When the window opens, in CronJob syntax: five fields, or a descriptor such as @daily.',
   ),
   durationSeconds: seconds(60, 604800).describe('How long it stays open.'),
-  timeZone: TimeZone.default('UTC').describe(
-    'Of the schedule, as the IANA time zone database names it, such as Europe/Vienna.',
-  ),
+  timeZone: TimeZone.default('UTC').describe('IANA time zone of the schedule, such as Europe/Vienna.'),
 })
 
 const AT_ONCE = { nodes: '100%', minReadySeconds: 0, shadowPercent: 0 }
@@ -113,13 +104,13 @@ export const Rollout = z
     paused: z
       .boolean()
       .default(false)
-      .describe('True: no further node switches to a new version. Nodes still go back from one that failed.'),
+      .describe('If true, no more nodes switch to a new version. Failed versions are still rolled back.'),
     version: z
       .int()
       .min(1)
       .optional()
       .describe(
-        'Number of a version that all serving nodes get, without steps and gates, until it is taken out. Absent: the newest version passes the steps.',
+        'Pins all serving nodes to this version, bypassing steps and gates. If unset, the newest version goes through the steps.',
       ),
     ...REQUESTS,
     steps: z
@@ -128,42 +119,42 @@ export const Rollout = z
       .max(8)
       .default([AT_ONCE])
       .describe(
-        'The way of a new version through the fleet. After a last step that does not take all nodes, the others wait until `promote` or `version` names it. The first version goes to all nodes at once.',
+        'Rollout steps. If the last step does not cover all nodes, the rest wait until `promote` or `version` names the version. The first version goes to all nodes at once.',
       ),
     gates: z
       .array(Gate)
       .max(METRICS.length)
       .optional()
       .meta({ 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['metric'] })
-      .describe('What the version must show in each step. One that fails goes back from all nodes.'),
+      .describe('Checks that the version must pass in each step. A failure rolls back all nodes.'),
     maxFailedNodes: countOrPercentage(0)
       .default(0)
       .describe(
-        'With more failed nodes in a step the version goes back from all: a number, or a percentage, rounded down, of the nodes that should have it. A failed node tried the version and could not load or serve it, or answers worse than the gates allow. A step also tolerates this many nodes that vanish.',
+        'Failed nodes tolerated in a step before all nodes roll back: a number, or a percentage (rounded down) of the target nodes. A node fails if it cannot load or serve the version, or performs worse than the gates allow. A step also tolerates this many nodes that disappear.',
       ),
     concurrency: countOrPercentage(1)
       .default('100%')
       .describe(
-        'How many nodes may fetch the version at one time: a number, or a percentage, rounded up, of the nodes that should have it.',
+        'Maximum nodes downloading the version at once: a number, or a percentage (rounded up) of the target nodes.',
       ),
     progressDeadlineSeconds: seconds(1, 31536000)
       .default(86400)
       .describe(
-        'Seconds after which a step that has not ended is reported. It goes on if answers still come.',
+        'Seconds until an unfinished step is reported as stalled. It continues if results still arrive.',
       ),
     windows: z
       .array(Window)
       .max(8)
       .optional()
       .meta({ 'x-kubernetes-list-type': 'atomic' })
-      .describe('When nodes may switch to a new version. They may fetch it before. Absent: always.'),
+      .describe('When nodes may switch versions; downloads may happen earlier. If unset, at any time.'),
     requireConfirmation: z
       .boolean()
       .default(false)
-      .describe('True: a node switches once somebody has confirmed it there.'),
+      .describe('If true, each node switches only after local confirmation.'),
   })
   .meta(validations(...CONTRADICTIONS))
-  .describe('How a new version reaches the serving nodes. Absent: all get it at once.')
+  .describe('Rollout strategy for new versions. If unset, all serving nodes update at once.')
 export type Rollout = z.output<typeof Rollout>
 
 const GateStatus = z.object({
@@ -173,17 +164,15 @@ const GateStatus = z.object({
     .number()
     .min(0)
     .max(1)
-    .describe(
-      'Least share of bad answers that what was counted allows: failed, too slow, others or wrong ones.',
-    ),
-  high: z.number().min(0).max(1).describe('Greatest such share.'),
+    .describe('Lower confidence bound on the share of bad responses: failed, slow, disagreeing or wrong.'),
+  high: z.number().min(0).max(1).describe('Upper confidence bound.'),
   value: z
     .number()
     .optional()
     .describe(
       'The measured error rate, agreement or accuracy. For latencyP95Seconds, the share of requests within the limit.',
     ),
-  limit: z.string().max(128).optional().describe('What the gate requires of the value.'),
+  limit: z.string().max(128).optional().describe('The limit that the value must meet.'),
   count: z.int().min(0).optional().describe('Requests or samples counted, rounded down to three digits.'),
 })
 
@@ -195,19 +184,15 @@ const StepNode = z.object({
 export const RolloutStatus = z
   .object({
     stableVersion: z.int().min(1).optional().describe('Version of the nodes that no step has reached.'),
-    candidateVersion: z.int().min(1).optional().describe('Version on its way through the fleet.'),
-    step: z.string().max(16).optional().describe('Column STEP: step of steps.'),
+    candidateVersion: z.int().min(1).optional().describe('Version being rolled out.'),
+    step: z.string().max(16).optional().describe('STEP column: current and total steps.'),
     stepStartedAt: z.iso.datetime().optional().describe('When the step began.'),
-    stepNodeCount: z
-      .int()
-      .min(0)
-      .optional()
-      .describe('Nodes of the current step, those of earlier steps included.'),
+    stepNodeCount: z.int().min(0).optional().describe('Nodes in the current step, including earlier steps.'),
     stepNodes: z
       .array(StepNode)
       .max(50)
       .optional()
-      .describe('Up to 50 of them, those that need attention first.'),
+      .describe('Up to 50 nodes of the step, those that need attention first.'),
     previousVersion: z
       .int()
       .min(1)
@@ -217,7 +202,7 @@ export const RolloutStatus = z
       .array(z.int().min(1))
       .max(20)
       .optional()
-      .describe('Versions that wait behind a pin, a pause or another rollout. Only the newest will start.'),
+      .describe('Versions queued behind a pin, a pause or another rollout. Only the newest will start.'),
     warnings: z
       .array(z.string().max(512))
       .max(20)
@@ -231,17 +216,13 @@ export const RolloutStatus = z
       .array(z.int().min(1))
       .max(20)
       .optional()
-      .describe('Rejected and aborted versions, the newest 20.'),
+      .describe('The newest 20 rejected and aborted versions.'),
     lastRejection: z
       .string()
       .max(1024)
       .optional()
-      .describe('Why a version was last rejected or aborted. It stays while later versions roll out.'),
-    gates: z
-      .array(GateStatus)
-      .max(METRICS.length)
-      .optional()
-      .describe('What the gates say of the candidate.'),
-    heldNodes: z.int().min(0).describe('Serving nodes that keep their version, as somebody holds them.'),
+      .describe('Reason for the last rejection or abort. Kept while later versions roll out.'),
+    gates: z.array(GateStatus).max(METRICS.length).optional().describe('Gate results for the candidate.'),
+    heldNodes: z.int().min(0).describe('Serving nodes that are held at their current version.'),
   })
-  .describe('How far a new version has come. Absent without spec.rollout.')
+  .describe('Progress of the rollout. Set only with spec.rollout.')

@@ -1,5 +1,4 @@
-// CEL rules as CRD metadata, worded so that a person who gets one knows the value that was given and what is right,
-// and the shapes that carry one.
+// Helpers for CEL validation rules and the schemas that carry them. Messages show the given value and what is expected.
 import { z } from 'zod'
 
 export interface Rule {
@@ -10,9 +9,9 @@ export interface Rule {
 }
 
 export interface RuleOptions {
-  /** The field that the message is about, relative to the object that the rule is on, for example `.sgd`. */
+  /** The field to report, relative to the object that has the rule, such as `.sgd`. */
   fieldPath?: string
-  /** CEL expression of the value that was given, shown before the message. */
+  /** CEL expression for the given value, shown before the message. */
   value?: string
 }
 
@@ -32,7 +31,7 @@ export const validations = (...rules: Rule[]): { 'x-kubernetes-validations': Rul
   'x-kubernetes-validations': rules,
 })
 
-/** A field of the spec that stays as it was when the object was made. */
+/** A rule that makes a spec field immutable. */
 export function immutable(kind: string, field: string, presence: 'Always' | 'Optional' = 'Always'): Rule {
   const same = `self.${field} == oldSelf.${field}`
   return rule(
@@ -44,10 +43,10 @@ export function immutable(kind: string, field: string, presence: 'Always' | 'Opt
   )
 }
 
-/** A list of texts in CEL. */
+/** Formats strings as a CEL list literal. */
 export const listOf = (texts: readonly string[]): string => `[${texts.map((text) => `'${text}'`).join(', ')}]`
 
-/** A string of a pattern; the API server says what is right instead of quoting the pattern. */
+/** A string that must match a pattern. The error describes the expected format instead of quoting the pattern. */
 export function matching(pattern: RegExp, maxLength: number, what: string): z.ZodString {
   return z
     .string()

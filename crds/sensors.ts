@@ -1,4 +1,4 @@
-// spec.sensors of a DeviceProfile: whose messages the nodes collect, and what a row is made of.
+// spec.sensors of a DeviceProfile: the messages that nodes collect, and how they become rows.
 import { z } from 'zod'
 import { oneConnection } from './connections.ts'
 import { TimeZone } from './data-time.ts'
@@ -6,15 +6,15 @@ import { MqttSource } from './mqtt.ts'
 import { OpcUaSource } from './opcua.ts'
 import { matching, rule, seconds, validations } from './rules.ts'
 
-/** Of sensors and actuators: files, volumes and metrics are named after them. */
+/** Name of a sensor or actuator; also used in file, volume and metric names. */
 export const ShortName = matching(
   /^[a-z0-9]([-a-z0-9]*[a-z0-9])?$/,
   63,
   'a name of at most 63 lower-case letters, digits and -',
 )
 
-/** Without \p{Cc}: `tributary run` judges manifests with expressions that do not know it. */
-// eslint-disable-next-line no-control-regex -- they are what it refuses
+/** Avoids \p{Cc}, which the regular expressions of the offline validator (`tributary run`) do not support. */
+// eslint-disable-next-line no-control-regex -- the pattern exists to reject control characters
 const WITHOUT_QUOTES = /^[^"\x00-\x1f\x7f]+$/
 
 const FieldPath = z.string().min(1).max(256)
@@ -27,23 +27,18 @@ const TextValue = z.object({
     .min(1)
     .max(128)
     .describe('The string, with exact case. Quote ON, OFF, yes and no in YAML.'),
-  value: Value.describe('Its number.'),
+  value: Value.describe('The number it maps to.'),
 })
 
 const Property = z
   .object({
-    name: matching(WITHOUT_QUOTES, 63, 'a name without quotes and control characters').describe(
-      'Name of the column that an EdgeModel uses.',
+    name: matching(WITHOUT_QUOTES, 63, 'a name without quotes or control characters').describe(
+      'Column name that EdgeModels refer to.',
     ),
     field: FieldPath.optional().describe(
-      'Field of the message, inner ones by path such as payload.speed; in a list values.0 or readings[name=speed].value. SenML, Sparkplug B: name of the record or metric. OPC UA: id of the node there. Default: the name.',
+      'Path of the message field, such as payload.speed, values.0 or readings[name=speed].value. SenML, Sparkplug B: record or metric name. OPC UA: node ID. Defaults to name.',
     ),
-    index: z
-      .int()
-      .min(0)
-      .max(1_000_000)
-      .optional()
-      .describe('OPC UA: the element of an array, counted from 0.'),
+    index: z.int().min(0).max(1_000_000).optional().describe('OPC UA only: array index, from 0.'),
     values: z
       .array(TextValue)
       .min(1)
@@ -51,44 +46,42 @@ const Property = z
       .optional()
       .meta({ 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['text'] })
       .describe(
-        'Numbers for strings such as heat and cool, applied before scale. on, off, true, false, yes and no need no entry.',
+        'Maps strings such as heat and cool to numbers, before scale. on, off, true, false, yes and no need no entry.',
       ),
-    scale: Value.default(1).describe('What the value is multiplied by.'),
-    offset: Value.default(0).describe('What is added then.'),
-    minimum: Value.optional().describe('Smaller values become this one.'),
-    maximum: Value.optional().describe('Larger values become this one.'),
+    scale: Value.default(1).describe('Factor applied to the value.'),
+    offset: Value.default(0).describe('Added after scaling.'),
+    minimum: Value.optional().describe('Lower values are clamped to this.'),
+    maximum: Value.optional().describe('Higher values are clamped to this.'),
     default: Value.optional().describe(
-      'Stands for a value that no message of the row has. Absent: the value is missing in the row.',
+      'Used when no message of the row has the value. If unset, the value is missing.',
     ),
     carryForwardSeconds: seconds(1, 31_536_000)
       .optional()
       .describe(
-        "For values that are sent only on change: a row without this value gets the device's last one, if that is at most this old. Takes precedence over default.",
+        "For values sent only on change: a row without the value reuses the device's last one, up to this age. Takes precedence over default.",
       ),
     median: z
       .int()
       .min(3)
       .max(15)
       .optional()
-      .describe(
-        'The median of so many last values stands for each, which removes single wrong ones. An odd number.',
-      ),
+      .describe('Window size of a median filter that removes single outliers. Must be odd.'),
     aggregate: z
       .enum(['Mean', 'Minimum', 'Maximum', 'Sum', 'Last'])
       .default('Mean')
-      .describe('What becomes of several values in one step of stepSeconds.'),
+      .describe('How values within one stepSeconds interval are combined.'),
   })
   .meta(
     validations(
       rule('!has(self.median) || self.median % 2 == 1', 'must be an odd number', { fieldPath: '.median' }),
       rule(
         '!has(self.minimum) || !has(self.maximum) || self.minimum <= self.maximum',
-        'must not be above maximum',
+        'must not be greater than maximum',
         { fieldPath: '.minimum' },
       ),
       rule(
         "!(self.name.lowerAscii() in ['time', 'device', 'rowid'])",
-        'is a column of its own already: choose another name, and give that of the message in field',
+        'is a reserved column name: choose another name, and put the message field in field',
         { fieldPath: '.name', value: 'self.name' },
       ),
     ),
@@ -96,20 +89,20 @@ const Property = z
 
 const Sensor = z
   .object({
-    name: ShortName.describe('Name that data sets use.'),
+    name: ShortName.describe('Name that data sets refer to.'),
     mqtt: MqttSource.optional(),
     opcua: OpcUaSource.optional(),
     device: FieldPath.optional().describe(
-      'Field of the message that names the device; OPC UA: its name itself. Absent: {device} of the topic, or else the node is the device.',
+      'Message field with the device name; for OPC UA, the name itself. Defaults to {device} in the topic, or else the node.',
     ),
     timestamp: FieldPath.optional().describe(
-      'Field of the message that holds its time: RFC 3339, or Unix time in seconds, milliseconds, microseconds or nanoseconds. Absent: the time that SenML, Influx or Sparkplug B carries, or else when it arrives.',
+      'Message field with the time: RFC 3339, or Unix time in seconds, milliseconds, microseconds or nanoseconds. Defaults to the SenML, Influx or Sparkplug B time, or else the arrival time.',
     ),
-    timeZone: TimeZone.optional().describe('Zone of timestamps that have no offset. Absent: UTC.'),
+    timeZone: TimeZone.optional().describe('Time zone of timestamps without an offset. Defaults to UTC.'),
     format: z
       .enum(['JSON', 'SenML', 'Influx', 'SparkplugB'])
       .optional()
-      .describe('Format of the payloads; JSON includes single values. Absent: detected for each message.'),
+      .describe('Payload format; JSON includes single values. If unset, detected per message.'),
     batch: FieldPath.optional().describe(
       "Field of a JSON message that holds a list of readings. A top-level list and Telegraf's metrics need no setting.",
     ),
@@ -117,56 +110,58 @@ const Sensor = z
       .boolean()
       .optional()
       .describe(
-        'Sparkplug B: whether to send Node Control/Rebirth to an edge node whose birth was missed. Absent: true.',
+        'Sparkplug B: whether to send Node Control/Rebirth to an edge node whose birth was missed. Defaults to true.',
       ),
     stepSeconds: seconds(1, 86_400)
       .optional()
-      .describe('A device gives one row in each such time, at fixed times. Absent: one for each message.'),
+      .describe(
+        'Aggregates readings into one row per device and fixed interval. If unset, one row per message.',
+      ),
     properties: z
       .array(Property)
       .min(1)
       .max(256)
       .meta({ 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['name'] })
-      .describe('What a row has: numbers, or strings that hold numbers; true and ON are 1.'),
+      .describe('Columns of a row: numbers or numeric strings; true and ON are 1.'),
     retentionSeconds: seconds(60, 315_360_000)
       .default(2_592_000)
       .describe('Older rows are deleted. Default: 30 days.'),
     maximumSize: matching(/^[1-9][0-9]{0,5}(Mi|Gi|Ti)$/, 8, 'a size such as 500Mi or 1Gi')
       .default('1Gi')
-      .describe('What the rows may take of the disk of a node. The oldest are deleted first.'),
+      .describe('Disk space limit for the rows on each node. The oldest are deleted first.'),
   })
   .meta(
     validations(
       oneConnection,
       rule(
         "!has(self.device) || !has(self.mqtt) || !self.mqtt.topic.contains('{device}')",
-        'the topic has {device} already: leave one of them out',
+        'the topic already has {device}: remove one of the two',
         { fieldPath: '.device' },
       ),
       rule(
         '!has(self.opcua) || !has(self.timestamp)',
-        'values of a server have the time at which they arrive: leave it out',
+        'OPC UA values are timestamped on arrival: remove it',
         { fieldPath: '.timestamp' },
       ),
-      rule('!has(self.timeZone) || has(self.timestamp)', 'applies to timestamp: set that, or leave it out', {
+      rule('!has(self.timeZone) || has(self.timestamp)', 'requires timestamp: set it, or remove timeZone', {
         fieldPath: '.timeZone',
       }),
-      rule('!has(self.format) || has(self.mqtt)', 'applies to mqtt only: leave it out', {
+      rule('!has(self.format) || has(self.mqtt)', 'applies to mqtt only: remove it', {
         fieldPath: '.format',
       }),
       rule(
         "!has(self.batch) || (has(self.mqtt) && (!has(self.format) || self.format == 'JSON'))",
-        'applies to JSON over mqtt only: leave it out',
+        'applies to JSON over mqtt only: remove it',
         { fieldPath: '.batch' },
       ),
       rule(
         "!has(self.timestamp) || !has(self.format) || self.format == 'JSON' || self.format == 'Influx'",
-        'SenML and Sparkplug B carry their own times: leave it out',
+        'SenML and Sparkplug B carry their own times: remove it',
         { fieldPath: '.timestamp' },
       ),
       rule(
         "!has(self.requestRebirth) || (has(self.mqtt) && (has(self.format) ? self.format == 'SparkplugB' : self.mqtt.topic.contains('spBv1.0/')))",
-        'applies to Sparkplug B only: leave it out',
+        'applies to Sparkplug B only: remove it',
         { fieldPath: '.requestRebirth' },
       ),
       rule(
@@ -182,5 +177,5 @@ export const Sensors = z
   .max(16)
   .optional()
   .meta({ 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['name'] })
-  .describe('Devices that the nodes listen to. Each node keeps the rows, and data sets are made of them.')
+  .describe('Sources of device readings. Each node stores its rows, which data sets can use.')
 export type Sensor = z.output<typeof Sensor>

@@ -1,12 +1,8 @@
-// spec.datasets[].sqlite of a DeviceProfile: what of a database is the data set.
+// spec.datasets[].sqlite of a DeviceProfile: which table of a database to read.
 import { z } from 'zod'
 
 export const SqliteSettings = z
   .object({
-    table: z
-      .string()
-      .min(1)
-      .max(256)
-      .describe('Table or view whose rows are read, in the order of the table.'),
+    table: z.string().min(1).max(256).describe('Table or view to read, in its stored order.'),
   })
-  .describe('What is read of SQLite databases that have several tables.')
+  .describe('Settings for SQLite databases with several tables.')

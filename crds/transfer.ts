@@ -1,4 +1,4 @@
-// How updates travel from the nodes to the hub, and parameters from the hub to the nodes. The codecs, their errors and their bytes are in federation/tensors.
+// spec.transfer of a FederatedRound: encoding of updates and parameters. The codecs are in federation/codecs.
 import { z } from 'zod'
 import { BIASED, CODECS, Download } from '#federation/tensors/configuration.ts'
 import { meaningsOf, memberRules, membersOf, typesOf } from './members.ts'
@@ -8,7 +8,7 @@ const Codec = z
   .object({ type: typesOf(CODECS).default('Float32').describe(meaningsOf(CODECS)), ...membersOf(CODECS) })
   .meta(validations(...memberRules(CODECS)))
   .prefault({})
-  .describe('How an update is encoded.')
+  .describe('Encoding of updates.')
 
 const Upload = z
   .object({
@@ -17,19 +17,19 @@ const Upload = z
       .boolean()
       .default(false)
       .describe(
-        `True: what an encoding left out is kept on the node and added to its next update. Needed by ${BIASED.join(' and ')}.`,
+        `If true, the node keeps the encoding error and adds it to its next update. Required by ${BIASED.join(' and ')}.`,
       ),
   })
   .meta(
     validations(
       rule(
         `!has(self.codec) || !(self.codec.type in ${listOf(BIASED)}) || self.errorFeedback`,
-        `${BIASED.join(' and ')} leave most values out: they need errorFeedback: true`,
+        `${BIASED.join(' and ')} drop most values and require errorFeedback: true`,
         { fieldPath: '.errorFeedback', value: 'self.codec.type' },
       ),
       rule(
         "!has(self.codec) || self.codec.type != 'Float32' || !self.errorFeedback",
-        'Float32 is exact: there is nothing to feed back',
+        'Float32 is exact: there is no error to feed back',
         { fieldPath: '.errorFeedback' },
       ),
     ),
@@ -48,8 +48,8 @@ export const Transfer = z
       .meta(validations(rule('self >= 0.001', 'must be from 0.001 to 1')))
       .optional()
       .describe(
-        "Share of a node's link (link.bandwidth of its DeviceProfile) that the campaign's uploads take together, and each download; at least 1 KiB/s. An edge controller keeps to the share of its node, or, where that does not train, to the least of its zone. Absent: all of it.",
+        "Share of a node's link.bandwidth (from its DeviceProfile) for all uploads of the campaign together, and for each download; at least 1 KiB/s. An edge controller uses its node's share or, if that node does not train, the lowest in its zone. Unlimited if unset.",
       ),
   })
   .prefault({})
-  .describe('How updates and parameters travel. Cannot be changed.')
+  .describe('Transfer of updates and parameters. Immutable.')

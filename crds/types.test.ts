@@ -1,4 +1,4 @@
-// The same zod shapes give TypeScript its types and the reader its defaults: what a minimal manifest becomes.
+// Tests the TypeScript types and the defaults that the zod schemas give a minimal manifest.
 import { readFileSync } from 'node:fs'
 import { describe, expect, expectTypeOf, it } from 'vitest'
 import { parse } from 'yaml'
@@ -21,7 +21,7 @@ const documented = (): Manifest[] => {
   return blocks.filter(({ kind }) => KINDS.some((known) => known.kind === kind))
 }
 
-describe('a FederatedRound that says only what it must', () => {
+describe('a minimal FederatedRound', () => {
   const spec = FederatedRoundSpec.parse(minimalRound().spec)
 
   it('gets every default', () => {
@@ -45,7 +45,7 @@ describe('a FederatedRound that says only what it must', () => {
     expect(spec.activeDeadlineSeconds).toBeUndefined()
   })
 
-  it('is typed by the shape', () => {
+  it('has the TypeScript types of the schema', () => {
     expectTypeOf(spec.training.optimizer.type).toEqualTypeOf<
       'SGD' | 'Adam' | 'AdamW' | 'Adagrad' | 'RMSProp' | 'Yogi'
     >()
@@ -55,19 +55,19 @@ describe('a FederatedRound that says only what it must', () => {
   })
 })
 
-describe('a data set', () => {
+describe('data set hostPath', () => {
   const read = (hostPath: string): boolean =>
     DeviceProfileSpec.safeParse({
       nodeSelector: {},
       datasets: [{ name: 'digits', hostPath, labelColumns: ['label'] }],
     }).success
 
-  it.each(['/srv/x.csv', '/srv/x.csv.gz', '/srv/data/north/x.v2.csv'])('may lie at %s', (hostPath) => {
+  it.each(['/srv/x.csv', '/srv/x.csv.gz', '/srv/data/north/x.v2.csv'])('accepts %s', (hostPath) => {
     expect(read(hostPath)).toBe(true)
   })
 
   it.each(['/', '//x.csv', '/srv/../x.csv', '/srv/.csv', 'srv/x.csv', '/srv/x.csv/'])(
-    'must not lie at %s: its folder is mounted, and a path is plain',
+    'rejects %s, which is not a plain absolute path',
     (hostPath) => {
       expect(read(hostPath)).toBe(false)
     },
@@ -81,7 +81,7 @@ describe('docs/api.md', () => {
     DeviceProfile: DeviceProfileSpec,
   }
 
-  it('shows one manifest a kind', () => {
+  it('has one example manifest per kind', () => {
     expect(
       documented()
         .map(({ kind }) => kind)
@@ -89,7 +89,7 @@ describe('docs/api.md', () => {
     ).toEqual(Object.keys(shapes).sort())
   })
 
-  it.each(documented())('$kind there is read without loss', ({ kind, spec }) => {
+  it.each(documented())('has a $kind example that parses without losing fields', ({ kind, spec }) => {
     const read = shapes[kind as keyof typeof shapes].safeParse(spec)
     const ellipsis = kind === 'EdgeModel' // its digest is shortened to sha256:…
     expect(read.error?.issues.map(({ path }) => path.join('.')) ?? []).toEqual(

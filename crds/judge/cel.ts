@@ -1,4 +1,4 @@
-// CEL with what Kubernetes adds to it and our rules use: quantities.
+// Evaluates CEL, with the Kubernetes quantity functions that our rules use.
 import { Environment, type ParseResult } from '@marcbachmann/cel-js'
 import { parseQuantity } from '../quantity.ts'
 
@@ -15,7 +15,7 @@ class Quantity {
     return new Quantity(value)
   }
 
-  /** 700m and 0.7 are the same, but may differ in the last bits of what was parsed. */
+  /** Tolerates rounding: 700m and 0.7 are equal but may parse to slightly different floats. */
   compareTo({ value }: Quantity): bigint {
     const rounding = 4 * Number.EPSILON * Math.max(Math.abs(this.value), Math.abs(value))
     return Math.abs(this.value - value) <= rounding ? 0n : BigInt(Math.sign(this.value - value))
@@ -34,7 +34,7 @@ const environment = new Environment({ unlistedVariablesAreDyn: true })
 
 const programs = new Map<string, ParseResult>()
 
-/** Throws for an expression that is wrong, or that does not fit the values. */
+/** Throws if the expression is invalid or does not fit the values. */
 export function evaluate(expression: string, values: { self: unknown; oldSelf?: unknown }): unknown {
   const program = programs.get(expression) ?? environment.parse(expression)
   programs.set(expression, program)

@@ -1,7 +1,7 @@
-// An object as the API server sees it: without null and unknown fields, with all defaults.
+// Prunes null and unknown fields and applies defaults, as the API server does.
 import { below, isFields, schemaOf, type Fields, type Schema } from './schema.ts'
 
-/** @param unknown takes the path of each field that the schema does not have */
+/** @param unknown receives the path of each field that is not in the schema */
 export function complete(schema: Schema, value: unknown, path: string, unknown: string[]): unknown {
   const { type, items = {} } = schema
   if (type === 'array' && Array.isArray(value)) {
@@ -19,7 +19,7 @@ export function complete(schema: Schema, value: unknown, path: string, unknown: 
   )
 }
 
-/** A field that is null counts as absent. */
+/** Null fields count as absent. */
 function givenFields(value: Fields): Fields {
   return Object.fromEntries(Object.entries(value).filter(([, part]) => part !== undefined && part !== null))
 }

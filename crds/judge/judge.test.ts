@@ -1,5 +1,5 @@
-// Our own judge gives the API server's verdicts on the manifests of definition.cluster.test.ts, and accepts every
-// example.
+// Checks that offline validation agrees with the API server on the manifests of definition.cluster.test.ts, and accepts
+// every example.
 import { globSync, readFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { describe, expect, it } from 'vitest'
@@ -29,9 +29,9 @@ const examples = globSync('examples/*/{manifests,sensors}/*.yaml', { cwd: ROOT }
 
 const judged = (manifest: Manifest, before?: Fields): Judgement => judge({ ...manifest }, before)
 
-describe('refuses', () => {
+describe('validate rejects', () => {
   it.each(WRONG_MANIFESTS)('$name', ({ manifest, says }) => {
-    // As JSON, which is how the API server gets it.
+    // Round-trip through JSON, as the API server receives it.
     const { refusals } = judge(JSON.parse(JSON.stringify(manifest)) as Fields)
     for (const words of says) expect(refusals.join('\n')).toContain(words)
   })
@@ -42,12 +42,12 @@ describe('refuses', () => {
       spec: { evaluation: { holdoutFraction: 0 } },
       says: 'spec.evaluation.holdoutFraction: Invalid value: 0: ',
     },
-  ])('$spec with the value in the line, once', ({ spec, says }) => {
+  ])('$spec, and shows the value once in the error', ({ spec, says }) => {
     const [line = ''] = judged(minimalRound(spec)).refusals
     expect(line.slice(0, says.length)).toBe(says)
   })
 
-  it('a field that every JavaScript object has', () => {
+  it('an unknown field that exists on Object.prototype', () => {
     const { refusals } = judged(minimalRound({ constructor: {} }))
     expect(refusals).toEqual(['unknown field "spec.constructor"'])
   })
@@ -55,7 +55,7 @@ describe('refuses', () => {
   it.each([
     { apiVersion: 'tributary.dev/v9', kind: 'FederatedRound' },
     { apiVersion: 'tributary.dev/v1alpha1', kind: 'FederatedRounds' },
-  ])('$kind of $apiVersion', ({ apiVersion, kind }) => {
+  ])('the unknown kind $kind in $apiVersion', ({ apiVersion, kind }) => {
     const { refusals } = judge({ ...minimalRound(), apiVersion, kind })
     expect(refusals).toEqual([`no matches for kind "${kind}" in version "${apiVersion}"`])
   })
@@ -78,7 +78,7 @@ describe('refuses', () => {
   })
 })
 
-describe('takes', () => {
+describe('validate accepts', () => {
   it.each(examples)('the example %s', (file) => {
     const manifests = readManifests(readFileSync(`${ROOT}${file}`)).filter(isOurs)
     expect(manifests.length).toBeGreaterThan(0)
@@ -93,7 +93,7 @@ describe('takes', () => {
     { manifest: minimalProfile(), spec: DeviceProfileSpec },
     { manifest: listeningProfile(), spec: DeviceProfileSpec },
   ])(
-    'the $manifest.kind $manifest.metadata.name, and fills it in as our own reader does',
+    '$manifest.kind $manifest.metadata.name, and applies the same defaults as the zod schema',
     ({ manifest, spec }) => {
       const { object, refusals } = judged(manifest)
       expect(refusals).toEqual([])
@@ -101,19 +101,19 @@ describe('takes', () => {
     },
   )
 
-  it.each(['digits-', 'a'.repeat(99)])('a name that the server makes of %s', (generateName) => {
+  it.each(['digits-', 'a'.repeat(99)])('the generateName %s', (generateName) => {
     expect(judge({ ...minimalRound(), metadata: { generateName } }).refusals).toEqual([])
   })
 
-  it('null as absent, and two spellings of one quantity', () => {
+  it('null as an absent field, and two spellings of the same quantity', () => {
     const resources = { requests: { cpu: '700m' }, limits: { cpu: '0.7' } }
     const { refusals } = judged(minimalRound({ until: null, template: { resources } }))
     expect(refusals).toEqual([])
   })
 })
 
-describe('of a stored object', () => {
-  /** What `kubectl patch --type=merge` makes of a value. */
+describe('validate on update', () => {
+  /** Applies a JSON merge patch, like `kubectl patch --type=merge`. */
   const merged = (value: unknown, change: unknown): unknown => {
     if (!isFields(change)) return change
     const fields = isFields(value) ? value : {}
@@ -125,15 +125,15 @@ describe('of a stored object', () => {
     return judge({ ...before, spec: merged(before['spec'], change) }, before).refusals
   }
 
-  it.each(WRONG_CHANGES)('refuses to change $name', (change) => {
+  it.each(WRONG_CHANGES)('rejects a change to $name', (change) => {
     expect(changed(change).join('\n')).toContain(change.says)
   })
 
-  it.each(RIGHT_CHANGES)('takes a change of $name', (change) => {
+  it.each(RIGHT_CHANGES)('accepts a change to $name', (change) => {
     expect(changed(change)).toEqual([])
   })
 
-  it('knows the items of a list by their key', () => {
+  it('matches old and new list items by key', () => {
     const rule = { rule: 'self.size == oldSelf.size', message: 'size cannot be changed' }
     const schema: Schema = {
       type: 'array',
@@ -161,7 +161,7 @@ describe('of a stored object', () => {
 })
 
 it.each(['self.a.missing()', 'self.b > 1', 'self.a ==='])(
-  'refuses what it cannot judge, and names the rule: %s',
+  'reports a rule that cannot be evaluated: %s',
   (rule) => {
     const schema: Schema = { type: 'object', 'x-kubernetes-validations': [{ rule, message: 'never said' }] }
     const [fault] = ruleFaults(schema, { a: 1 }, undefined, 'spec')
@@ -170,7 +170,7 @@ it.each(['self.a.missing()', 'self.b > 1', 'self.a ==='])(
   },
 )
 
-it('knows every keyword that the kinds use', () => {
+it('the validator supports every schema keyword that the CRDs use', () => {
   const known = [
     ...[
       'type',

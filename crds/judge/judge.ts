@@ -1,5 +1,5 @@
-// Judges a manifest as an API server does, in its words, without one. It uses the same CustomResourceDefinitions: their
-// schema, then their rules. It does not know webhooks, quotas and rights.
+// Validates a manifest offline with the same CRDs and error messages as an API server: first the schema, then the CEL
+// rules. Webhooks, quotas and RBAC are not checked.
 import { customResourceDefinition, KINDS, type Kind } from '../definition.ts'
 import { API_VERSION, GROUP } from '../names.ts'
 import { complete } from './complete.ts'
@@ -9,20 +9,20 @@ import { isFields, type Fault, type Fields, type Schema } from './schema.ts'
 import { structuralFaults } from './structure.ts'
 
 export interface Judgement {
-  /** The manifest with every default filled in. */
+  /** The manifest with all defaults applied. */
   readonly object: Fields
-  /** One line for each thing that is wrong; none when an API server would take the manifest. */
+  /** One line per error; empty if an API server would accept the manifest. */
   readonly refusals: readonly string[]
 }
 
-/** True for manifests of our group: others are somebody else's to judge. */
+/** True for manifests in the tributary.dev group, the only ones validated here. */
 export const isOurs = ({ apiVersion }: Fields): boolean =>
   typeof apiVersion === 'string' && apiVersion.split('/')[0] === GROUP
 
 const NOT_CHECKED =
   'some validation rules were not checked because the object was invalid; correct the existing errors to complete validation'
 
-/** @param before the object as it is stored, where the manifest would change one */
+/** @param before the stored object, if the manifest is an update */
 export function judge(manifest: Fields, before?: Fields): Judgement {
   const { apiVersion, kind, status: _ignoredByTheServer, ...content } = manifest
   const schema = apiVersion === API_VERSION ? schemaOfKind(kind) : undefined

@@ -1,4 +1,4 @@
-// What every API server asks of metadata, whatever the kind. Definitions do not contain it.
+// The metadata validation that the API server applies to every kind; it is not part of the CRDs.
 import { openApiSchema } from '../definition.ts'
 import { LabelSelector } from '../kubernetes.ts'
 import type { Fault, Fields, Schema } from './schema.ts'
@@ -20,7 +20,7 @@ const people = {
   ownerReferences: list,
 }
 
-/** `kubectl get --output=yaml` prints them, and what it prints may come back. */
+/** Server-set fields. `kubectl get --output=yaml` prints them, and that output may be applied again. */
 const server = {
   uid: text,
   resourceVersion: text,
@@ -34,7 +34,7 @@ const server = {
 
 export const METADATA: Schema = { type: 'object', properties: { ...people, ...server } }
 
-/** An API server makes a name of 63 characters at most out of generateName and five of its own. */
+/** Resolves generateName as the API server does: the prefix plus five characters, at most 63 in total. */
 export function named(metadata: Fields): Fields {
   const { name = '', generateName = '' } = metadata
   return name === '' && typeof generateName === 'string' && generateName !== ''

@@ -1,23 +1,23 @@
-// Reads objects from YAML or JSON as kubectl does: several documents in a file, lists of objects, and YAML 1.1, where
-// yes and on are truth values. The file may come from anybody, so its size, aliases and depth are limited.
+// Parses YAML or JSON as kubectl does: multiple documents, List objects, and YAML 1.1, where yes and on are booleans.
+// The input is untrusted, so its size, aliases and depth are limited.
 import { isScalar, parseAllDocuments, visit, type Document, type Pair, type Tags } from 'yaml'
 import { isFields, type Fields } from './schema.ts'
 
-/** An API server takes 3 MiB in one request, and a file may hold several. */
+/** An API server accepts 3 MiB per request, and a file may hold several objects. */
 export const MOST_MANIFEST_BYTES = 8 * 2 ** 20
 
 const MOST_ALIASES = 100
 
-/** Dates and times of day stay text. */
+/** Keeps dates and times of day as strings. */
 const withoutTimes = (tags: Tags): Tags =>
   tags.filter(
     (tag) => typeof tag === 'string' || (tag.format !== 'TIME' && tag.tag !== 'tag:yaml.org,2002:timestamp'),
   )
 
-/** Throws an error that says what is wrong, and where. */
+/** Throws an error that describes the problem and its location. */
 export function readManifests(bytes: Uint8Array): Fields[] {
   const text = textOf(bytes)
-  // To look for repeated keys itself, the parser takes quadratic time.
+  // The parser's own duplicate key check takes quadratic time.
   const documents = parseAllDocuments(text, { version: '1.1', customTags: withoutTimes, uniqueKeys: false })
   return [...documents].flatMap((document) => objectsOf(valueOf(document, text)))
 }
@@ -26,14 +26,14 @@ function textOf(bytes: Uint8Array): string {
   try {
     return new TextDecoder('utf-8', { fatal: true }).decode(bytes)
   } catch {
-    throw new Error('it is not text in UTF-8')
+    throw new Error('it is not valid UTF-8')
   }
 }
 
 function valueOf(document: Document, text: string): unknown {
   const [problem] = document.errors
-  if (problem?.code === 'RESOURCE_EXHAUSTION') throw new Error('its lists and objects are too deep')
-  // What follows the first line shows the place in the file.
+  if (problem?.code === 'RESOURCE_EXHAUSTION') throw new Error('its lists and objects are nested too deeply')
+  // Lines after the first are an excerpt of the file.
   if (problem) throw new Error(problem.message.split('\n')[0]?.replace(/:$/, ''))
   visit(document, { Map: (_key, { items }) => assertUniqueKeys(items, text) })
   return document.toJS({ maxAliasCount: MOST_ALIASES })
@@ -45,13 +45,13 @@ function assertUniqueKeys(items: readonly Pair[], text: string): void {
     if (!isScalar(key)) continue
     if (seen.has(key.value)) {
       const line = text.slice(0, key.range?.[0]).split('\n').length
-      throw new Error(`${JSON.stringify(key.value)} comes twice in one object, again at line ${line}`)
+      throw new Error(`duplicate key ${JSON.stringify(key.value)} at line ${line}`)
     }
     seen.add(key.value)
   }
 }
 
-/** A list holds the objects themselves; a document may be empty. */
+/** Flattens List objects and skips empty documents. */
 function objectsOf(value: unknown): Fields[] {
   if (value === null || value === undefined) return []
   if (!isFields(value)) throw new Error('a document is not an object with apiVersion and kind')

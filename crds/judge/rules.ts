@@ -1,11 +1,11 @@
-// Applies the rules of a CustomResourceDefinition (x-kubernetes-validations) to an object and everything in it. If a
-// rule cannot be evaluated, that is a fault, which names the rule.
+// Recursively applies a CRD's x-kubernetes-validations rules to an object. A rule that cannot be evaluated is reported
+// as an error that quotes the rule.
 import type { Rule } from '../rules.ts'
 import { evaluate } from './cel.ts'
 import { below, isFields, schemaOf, type Fault, type Fields, type Schema } from './schema.ts'
 import { keyOf } from './structure.ts'
 
-/** @param before the value that is stored, if there is one: rules on changes apply only then */
+/** @param before the stored value, if any; transition rules (oldSelf) apply only when it exists */
 export function* ruleFaults(schema: Schema, value: unknown, before: unknown, path = ''): Generator<Fault> {
   const values = {
     self: typed(schema, value),
@@ -24,11 +24,11 @@ export function* ruleFaults(schema: Schema, value: unknown, before: unknown, pat
   }
 }
 
-/** Rules put the key of a map into brackets. */
+/** Rule errors write map keys in brackets. */
 const placeOf = ({ properties }: Schema, name: string, path: string): string =>
   properties ? below(path, name) : `${path}[${name}]`
 
-/** Only the items of a list of type map can be recognised after a change. */
+/** Finds the old version of an item. Only items of map-type lists can be correlated across an update. */
 function sameItem(schema: Schema, before: unknown, item: unknown): unknown {
   if (schema['x-kubernetes-list-type'] !== 'map' || !Array.isArray(before)) return undefined
   const key = JSON.stringify(keyOf(schema, item))
@@ -57,7 +57,9 @@ function* faultOf(rule: Rule, values: Values, path: string): Generator<Fault> {
   yield { path: place, text: `Invalid value: ${messageOf(rule, values)}` }
 }
 
-/** An expression says the value itself. As on the API server, the plain message stands in for one that cannot be computed. */
+/**
+ * A messageExpression includes the value itself. If it fails, falls back to the plain message, as the API server does.
+ */
 function messageOf({ message, messageExpression }: Rule, values: Values): string {
   const plain = `${shownValue(values.self)}${message}`
   if (messageExpression === undefined) return plain
@@ -68,7 +70,7 @@ function messageOf({ message, messageExpression }: Rule, values: Values): string
   }
 }
 
-/** Objects and lists are left out. */
+/** Objects and lists are omitted. */
 function shownValue(value: unknown): string {
   switch (typeof value) {
     case 'string':
@@ -82,7 +84,7 @@ function shownValue(value: unknown): string {
   }
 }
 
-/** CEL tells 1 from 1.0, by the schema: its integers are JavaScript's bigint. */
+/** CEL distinguishes 1 from 1.0, so fields that the schema declares as integers become bigint. */
 function typed(schema: Schema, value: unknown): unknown {
   const isWhole = schema.type === 'integer' || schema['x-kubernetes-int-or-string']
   if (isWhole && typeof value === 'number') return BigInt(value)

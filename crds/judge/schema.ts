@@ -1,4 +1,4 @@
-// The part of a CustomResourceDefinition's schema that the judge reads, and the ways down from one schema to the next.
+// The subset of a CRD schema that the validator reads, and helpers to navigate it.
 import type { Rule } from '../rules.ts'
 
 export interface Schema {
@@ -27,18 +27,18 @@ export interface Schema {
 
 export type Fields = Record<string, unknown>
 
-/** What is wrong with a field. */
+/** A validation error on one field. */
 export interface Fault {
   readonly path: string
   readonly text: string
-  /** The API server evaluates no rules on an object with such a fault. */
+  /** The API server skips CEL rules on an object with such an error. */
   readonly blocksRules?: true
 }
 
 export const isFields = (value: unknown): value is Fields =>
   typeof value === 'object' && value !== null && !Array.isArray(value)
 
-/** Undefined for a field that the schema does not have. */
+/** Returns undefined for a field that is not in the schema. */
 export function schemaOf(
   { properties = {}, additionalProperties }: Schema,
   name: string,

@@ -1,5 +1,5 @@
-// What the API server's schema validation says of a value: type, enumeration, bounds, required fields, and lists
-// without repetitions. The words are those of k8s.io/kube-openapi and k8s.io/apimachinery.
+// Reimplements the API server's schema validation: types, enums, bounds, required fields and duplicate list items.
+// Messages match k8s.io/kube-openapi and k8s.io/apimachinery.
 import { below, isFields, schemaOf, type Fault, type Schema } from './schema.ts'
 
 export function* structuralFaults(schema: Schema, value: unknown, path: string): Generator<Fault> {
@@ -73,7 +73,7 @@ function* listFaults(schema: Schema, value: readonly unknown[], path: string): G
   yield* repetitions(schema, value, path)
 }
 
-/** Finds items that occur twice in a set, or in a list whose items have a key. */
+/** Finds duplicate items in a set, or duplicate keys in a map-type list. */
 function* repetitions(schema: Schema, value: readonly unknown[], path: string): Generator<Fault> {
   const type = schema['x-kubernetes-list-type'] ?? 'atomic'
   if (type === 'atomic') return
@@ -86,7 +86,7 @@ function* repetitions(schema: Schema, value: readonly unknown[], path: string): 
   }
 }
 
-/** What tells an item of a list of type map from the others. */
+/** The key fields that identify an item of a map-type list. */
 export function keyOf(schema: Schema, item: unknown): unknown {
   const names = schema['x-kubernetes-list-map-keys'] ?? []
   return isFields(item) ? Object.fromEntries(names.map((name) => [name, item[name]])) : item

@@ -1,4 +1,4 @@
-// Changes of a stored object, for both judges: those that must be refused, and those that must not.
+// Valid and invalid updates of a stored object, shared by the API server tests and the offline validator tests.
 import { minimalModel, minimalRound, type Manifest } from './manifests.ts'
 
 export interface Change {
@@ -29,8 +29,8 @@ export const WRONG_CHANGES: (Change & { says: string })[] = [
   ofRound('evaluation', { split: 'Random' }),
   ofRound('lateUpdates', 'Carry'),
   ofRound('personalization', { type: 'Ditto', ditto: { lambda: 1 } }),
-  ofTree('zones of a FederatedRound that become flat', { type: 'Flat', zones: null }),
-  ofTree('the label that makes the zones of a FederatedRound', { zones: { nodeLabel: 'site' } }),
+  ofTree('the hierarchy type of a FederatedRound', { type: 'Flat', zones: null }),
+  ofTree('the zone label of a FederatedRound', { zones: { nodeLabel: 'site' } }),
   {
     name: 'source of an EdgeModel',
     stored: minimalModel({}, 'immutable'),
@@ -70,12 +70,12 @@ const zones = { minUpdates: '20%', deadlineSeconds: 7, controller: { whenLost: '
 
 export const RIGHT_CHANGES: Change[] = [
   {
-    name: 'how zones close and where their controllers run',
+    name: 'zone quorum, deadline and controller settings',
     stored: minimalRound({ hierarchy: { type: 'Zones' } }, 'mutable-tree'),
     change: { hierarchy: { zones } },
   },
   {
-    name: 'rounds, suspend, deadlines and the target',
+    name: 'rounds, suspend and until',
     stored: minimalRound({}, 'mutable'),
     change: { rounds: 9, suspend: true, until: { metric: 'loss', atMost: 0.1 } },
   },

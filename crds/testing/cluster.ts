@@ -1,4 +1,4 @@
-// kubectl against the API server of a test, with the kinds installed.
+// Runs kubectl against a test API server and installs the CRDs.
 import { fileURLToPath } from 'node:url'
 import type { ApiServer } from '#e2e/cluster/api-server.ts'
 import { CommandFailed, run } from '#e2e/cluster/run.ts'
@@ -16,7 +16,7 @@ export function kubectlOf(server: ApiServer): Kubectl {
     })
 }
 
-/** What the API server said when it refused, or undefined when it accepted. */
+/** Returns the command's stderr if it failed, or undefined if it succeeded. */
 export async function refusalOf(attempt: Promise<string>): Promise<string | undefined> {
   try {
     await attempt
@@ -34,12 +34,12 @@ export async function installKinds(kubectl: Kubectl): Promise<void> {
     `--filename=${fileURLToPath(new URL('../yaml', import.meta.url))}`,
   ])
   const names = KINDS.map(({ plural }) => `customresourcedefinition/${plural}.${GROUP}`)
-  // kubectl gives up on a definition that has no conditions yet.
-  await waitFor({ what: 'the kinds established', timeoutMs: 60_000 }, () =>
+  // `kubectl wait` fails on a CRD that has no conditions yet.
+  await waitFor({ what: 'the CRDs to be established', timeoutMs: 60_000 }, () =>
     kubectl(['wait', '--for=condition=Established', '--timeout=60s', ...names]),
   )
-  // Established comes before the kinds are in discovery.
-  await waitFor({ what: 'the kinds in discovery', timeoutMs: 60_000 }, async () => {
+  // CRDs become Established before they appear in discovery.
+  await waitFor({ what: 'the CRDs to appear in discovery', timeoutMs: 60_000 }, async () => {
     const known = await kubectl(['api-resources', `--api-group=${GROUP}`, '--output=name', '--cached=false'])
     return KINDS.every(({ plural }) => known.includes(plural)) ? true : undefined
   })

@@ -1,4 +1,4 @@
-// The smallest manifests that are right, for tests to change one thing in.
+// Minimal valid manifests for tests to modify.
 import { API_VERSION } from '../names.ts'
 
 export interface Manifest {
@@ -28,7 +28,7 @@ export const minimalRound = (spec: Record<string, unknown> = {}, name = 'digits'
 export const minimalModel = (spec: Record<string, unknown> = {}, name = 'digits'): Manifest =>
   manifest('EdgeModel', name, { source: { storageUri: 'configmap://digits-model/model.onnx' }, ...spec })
 
-/** An EdgeModel with every field of `spec.rollout`, whose versions are copied to other servers. */
+/** An EdgeModel with a full `spec.rollout` and with `spec.publishTo`. */
 export const staged = (name = 'staged'): Manifest =>
   minimalModel(
     {
@@ -60,7 +60,7 @@ export const staged = (name = 'staged'): Manifest =>
     name,
   )
 
-/** An EdgeModel that trains again by itself. */
+/** An EdgeModel with automatic retraining. */
 export const retrained = (name = 'retrained'): Manifest =>
   minimalModel(
     {
@@ -79,7 +79,7 @@ export const minimalProfile = (spec: Record<string, unknown> = {}, name = 'gatew
 
 const broker = { address: 'mqtts://10.0.0.5:8883', secretRef: { name: 'broker' } }
 
-/** A DeviceProfile that hears a sensor and tells an actuator. */
+/** A DeviceProfile with one sensor and one actuator. */
 export const listeningProfile = (spec: Record<string, unknown> = {}, name = 'listening'): Manifest =>
   minimalProfile(
     {
@@ -109,7 +109,7 @@ export const listeningProfile = (spec: Record<string, unknown> = {}, name = 'lis
     name,
   )
 
-/** Wrong in one way, and what the API server and our own judge must say. */
+/** A manifest with one mistake, and the error fragments expected from the API server and the offline validator. */
 export interface WrongManifest {
   name: string
   manifest: Manifest

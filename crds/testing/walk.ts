@@ -1,4 +1,4 @@
-// Walks an OpenAPI schema: every node once, with its path as a person would write it (`.a.b[].c`, `.m{}` for map values).
+// Visits every node of an OpenAPI schema once, with a readable path (`.a.b[].c`, `.m{}` for map values).
 
 export type SchemaNode = Record<string, unknown>
 

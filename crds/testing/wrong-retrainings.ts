@@ -1,4 +1,4 @@
-// Wrong manifests of models that train again by themselves.
+// EdgeModels with an invalid spec.retraining.
 import { minimalModel, type Manifest, type WrongManifest } from './manifests.ts'
 
 const retraining = (fields: Record<string, unknown>): Manifest =>
@@ -6,40 +6,40 @@ const retraining = (fields: Record<string, unknown>): Manifest =>
 
 export const retrainings: WrongManifest[] = [
   {
-    name: 'a retraining that copies nothing',
+    name: 'retraining without federatedRoundRef',
     manifest: retraining({ federatedRoundRef: undefined }),
     says: ['spec.retraining.federatedRoundRef', 'Required value'],
   },
   {
-    name: 'a retraining that never comes',
+    name: 'retraining without schedule or drift',
     manifest: retraining({ schedule: undefined }),
-    says: ['spec.retraining', 'retraining needs a schedule, or drift, or both'],
+    says: ['spec.retraining', 'retraining requires schedule, drift or both'],
   },
   {
-    name: 'a retraining with a schedule of one word',
+    name: 'a retraining schedule that is not in cron syntax',
     manifest: retraining({ schedule: 'daily' }),
     says: ['spec.retraining.schedule', '"daily"', 'must be a schedule of five fields: minute,'],
   },
   {
-    name: 'a drift on no nodes',
+    name: 'a drift nodesPercent of 0',
     manifest: retraining({ drift: { nodesPercent: 0 } }),
     says: ['spec.retraining.drift.nodesPercent', 'Invalid value: 0', 'greater than or equal to 1'],
   },
   {
-    name: 'a drift that does not say on how many nodes',
+    name: 'drift without nodesPercent',
     manifest: retraining({ drift: {} }),
     says: ['spec.retraining.drift.nodesPercent', 'Required value'],
   },
   {
-    name: 'a retraining in a time zone that is an offset',
+    name: 'a UTC offset as retraining time zone',
     manifest: retraining({ timeZone: '+01:00' }),
     says: ['spec.retraining.timeZone', '"+01:00"', 'such as Europe/Berlin'],
   },
   {
-    name: 'a retraining with the time zone of no schedule',
+    name: 'a retraining time zone without a schedule',
     manifest: retraining({
       ...{ schedule: undefined, drift: { nodesPercent: 20 }, timeZone: 'Europe/Vienna' },
     }),
-    says: ['spec.retraining.timeZone', '"Europe/Vienna"', 'goes with schedule'],
+    says: ['spec.retraining.timeZone', '"Europe/Vienna"', 'requires schedule'],
   },
 ]

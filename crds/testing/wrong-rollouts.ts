@@ -1,4 +1,4 @@
-// Wrong manifests of models whose versions reach the nodes in steps.
+// EdgeModels with an invalid spec.rollout.
 import { minimalModel, type Manifest, type WrongManifest } from './manifests.ts'
 
 const rollout = (fields: Record<string, unknown>): Manifest => minimalModel({ rollout: fields })
@@ -7,22 +7,22 @@ const night = { schedule: '0 2 * * *', durationSeconds: 3600 }
 
 export const rollouts: WrongManifest[] = [
   {
-    name: 'a step of no nodes',
+    name: 'a step with 0 nodes',
     manifest: rollout({ steps: [{ nodes: 0 }] }),
     says: ['spec.rollout.steps[0].nodes', 'Invalid value: 0', 'greater than or equal to 1'],
   },
   {
-    name: 'a step of more than all nodes',
+    name: 'a step with more than 100% of the nodes',
     manifest: rollout({ steps: [{ nodes: '101%' }] }),
     says: ['spec.rollout.steps[0].nodes', '"101%"', 'should match'],
   },
   {
-    name: 'a step that does not say how many nodes it takes',
+    name: 'a step without nodes',
     manifest: rollout({ steps: [{ minReadySeconds: 5 }] }),
     says: ['spec.rollout.steps[0].nodes', 'Required value'],
   },
   {
-    name: 'a version before the first',
+    name: 'a pinned version of 0',
     manifest: rollout({ version: 0 }),
     says: ['spec.rollout.version', 'Invalid value: 0', 'greater than or equal to 1'],
   },
@@ -37,42 +37,42 @@ export const rollouts: WrongManifest[] = [
     says: [`spec.rollout.${field}`, `${other} names the same version`],
   })),
   {
-    name: 'a promotion that names no version',
+    name: 'promote without a version',
     manifest: rollout({ promote: { step: 1 } }),
     says: ['spec.rollout.promote.version', 'Required value'],
   },
   {
-    name: 'a metric that does not exist',
+    name: 'an unknown gate metric',
     manifest: rollout({ gates: [{ metric: 'errors', atMost: 0.1 }] }),
     says: ['spec.rollout.gates[0].metric', '"errors"', 'supported values: "errorRate", "latencyP95Seconds"'],
   },
   {
     name: 'a gate without a limit',
     manifest: rollout({ gates: [{ metric: 'errorRate' }] }),
-    says: ['spec.rollout.gates[0].metric', '"errorRate"', 'needs atMost or worseByAtMost'],
+    says: ['spec.rollout.gates[0].metric', '"errorRate"', 'requires atMost or worseByAtMost'],
   },
   {
     name: 'a gate with two limits',
     manifest: rollout({ gates: [{ metric: 'accuracy', atLeast: 0.9, worseByAtMost: 0.02 }] }),
-    says: ['spec.rollout.gates[0].metric', '"accuracy"', 'needs atLeast or worseByAtMost, and no other'],
+    says: ['spec.rollout.gates[0].metric', '"accuracy"', 'requires atLeast or worseByAtMost, and no other'],
   },
   {
-    name: 'a latency of at least',
+    name: 'a latency gate with atLeast',
     manifest: rollout({ gates: [{ metric: 'latencyP95Seconds', atLeast: 0.5 }] }),
-    says: ['spec.rollout.gates[0].metric', '"latencyP95Seconds"', 'needs atMost, and no other limit'],
+    says: ['spec.rollout.gates[0].metric', '"latencyP95Seconds"', 'requires atMost, and no other limit'],
   },
   {
-    name: 'an agreement that may be worse',
+    name: 'an agreement gate with worseByAtMost',
     manifest: rollout({ gates: [{ metric: 'agreement', worseByAtMost: 0.5 }] }),
-    says: ['spec.rollout.gates[0].metric', '"agreement"', 'needs atLeast, and no other limit'],
+    says: ['spec.rollout.gates[0].metric', '"agreement"', 'requires atLeast, and no other limit'],
   },
   {
-    name: 'a share of errors in per cent',
+    name: 'an error rate given in percent',
     manifest: rollout({ gates: [{ metric: 'errorRate', atMost: 5 }] }),
     says: ['spec.rollout.gates[0].atMost', 'a share below 1, such as 0.01 for 1 %'],
   },
   {
-    name: 'two gates of one metric',
+    name: 'two gates on the same metric',
     manifest: rollout({ gates: [0.1, 0.2].map((atMost) => ({ metric: 'errorRate', atMost })) }),
     says: ['spec.rollout.gates[1]', 'Duplicate value: {"metric":"errorRate"}'],
   },
@@ -82,12 +82,12 @@ export const rollouts: WrongManifest[] = [
     says: ['spec.rollout.windows[0].schedule', `"${schedule}"`, 'must be a schedule of five fields: minute,'],
   })),
   {
-    name: 'a window of less than a minute',
+    name: 'a window shorter than a minute',
     manifest: rollout({ windows: [{ ...night, durationSeconds: 59 }] }),
     says: ['spec.rollout.windows[0].durationSeconds', '59', 'greater than or equal to 60'],
   },
   {
-    name: 'a window in a time zone that is an offset',
+    name: 'a UTC offset as window time zone',
     manifest: rollout({ windows: [{ ...night, timeZone: '+01:00' }] }),
     says: ['spec.rollout.windows[0].timeZone', '"+01:00"', 'such as Europe/Berlin'],
   },

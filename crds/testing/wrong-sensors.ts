@@ -1,4 +1,4 @@
-// Wrong manifests of profiles with sensors and actuators, and of models whose labels come later.
+// Manifests with invalid sensors, actuators or delayed labels.
 import { minimalModel, minimalProfile, type Manifest, type WrongManifest } from './manifests.ts'
 
 const mqtt = { address: 'mqtts://10.0.0.5:8883', topic: 'press/{device}' }
@@ -17,70 +17,67 @@ const topic = (text: string): Manifest => withSensor({ mqtt: { ...mqtt, topic: t
 
 const sensors: WrongManifest[] = [
   {
-    name: 'a sensor that is nowhere',
+    name: 'a sensor without a connection',
     manifest: withSensor({ mqtt: undefined }),
-    says: ['spec.sensors[0]', 'needs exactly one of mqtt and opcua'],
+    says: ['spec.sensors[0]', 'must set exactly one of mqtt and opcua'],
   },
   {
-    name: 'a sensor in two places',
+    name: 'a sensor with both mqtt and opcua',
     manifest: withSensor({ opcua }),
-    says: ['spec.sensors[0]', 'needs exactly one of mqtt and opcua'],
+    says: ['spec.sensors[0]', 'must set exactly one of mqtt and opcua'],
   },
   {
-    name: 'a broker of another protocol',
+    name: 'a broker address with an unsupported scheme',
     manifest: withSensor({ mqtt: { ...mqtt, address: 'http://10.0.0.5' } }),
     says: ['spec.sensors[0].mqtt.address', '"http://10.0.0.5"', 'mqtts://HOST:PORT, or mqtt://HOST:PORT'],
   },
   {
-    name: 'a client id with an unknown placeholder',
+    name: 'a client ID with an unknown placeholder',
     manifest: withSensor({ mqtt: { ...mqtt, clientId: 'edge-{device}' } }),
     says: ['spec.sensors[0].mqtt.clientId', '"edge-{device}"', 'and {node}'],
   },
   {
-    name: 'a PLC of another protocol',
+    name: 'an OPC UA address without a scheme',
     manifest: withSensor({ mqtt: undefined, opcua: { address: '10.0.0.9:4840' } }),
     says: ['spec.sensors[0].opcua.address', '"10.0.0.9:4840"', 'must be opc.tcp://HOST:PORT/PATH'],
   },
   {
-    name: 'a device that is a part of a level',
+    name: '{device} as part of a topic level',
     manifest: topic('press/no-{device}'),
     says: ['spec.sensors[0].mqtt.topic', '"press/no-{device}"', '{device} must be one whole level'],
   },
   {
-    name: 'a property in two levels',
+    name: '{property} in two topic levels',
     manifest: topic('{property}/{property}'),
     says: ['spec.sensors[0].mqtt.topic', '{property} must be one whole level'],
   },
   {
-    name: 'any part of a level',
+    name: '+ as part of a topic level',
     manifest: topic('press/a+'),
-    says: ['spec.sensors[0].mqtt.topic', '"press/a+"', '+ stands for a whole level, such as plant/+/values'],
+    says: ['spec.sensors[0].mqtt.topic', '"press/a+"', '+ must be a whole level, such as plant/+/values'],
   },
   {
-    name: 'all levels before another',
+    name: '# before the last topic level',
     manifest: topic('press/#/rms'),
-    says: ['spec.sensors[0].mqtt.topic', '"press/#/rms"', '# stands for all further levels, at the end'],
+    says: ['spec.sensors[0].mqtt.topic', '"press/#/rms"', '# must be the whole last level'],
   },
   {
-    name: 'a device that topic and message name',
+    name: 'a device set by both topic and message field',
     manifest: withSensor({ device: 'id' }),
-    says: ['spec.sensors[0].device', 'the topic has {device} already: leave one of them out'],
+    says: ['spec.sensors[0].device', 'the topic already has {device}: remove one of the two'],
   },
   {
-    name: 'a time in the messages of a PLC',
+    name: 'a timestamp field with OPC UA',
     manifest: withSensor({ mqtt: undefined, opcua, timestamp: 'time' }),
-    says: [
-      'spec.sensors[0].timestamp',
-      'values of a server have the time at which they arrive: leave it out',
-    ],
+    says: ['spec.sensors[0].timestamp', 'OPC UA values are timestamped on arrival: remove it'],
   },
   {
     name: 'a time zone without a timestamp',
     manifest: withSensor({ timeZone: 'Europe/Berlin' }),
-    says: ['spec.sensors[0].timeZone', 'applies to timestamp'],
+    says: ['spec.sensors[0].timeZone', 'requires timestamp'],
   },
   {
-    name: 'a payload format for a PLC',
+    name: 'a payload format with OPC UA',
     manifest: withSensor({ mqtt: undefined, opcua, format: 'JSON' }),
     says: ['spec.sensors[0].format', 'applies to mqtt only'],
   },
@@ -110,61 +107,61 @@ const sensors: WrongManifest[] = [
     says: ['spec.sensors[0].properties[0].values[0].text', 'string'],
   },
   {
-    name: 'a median without a middle',
+    name: 'an even median window',
     manifest: property({ median: 4 }),
     says: ['spec.sensors[0].properties[0].median', 'must be an odd number'],
   },
   {
-    name: 'limits that nothing is between',
+    name: 'a minimum above the maximum',
     manifest: property({ minimum: 1, maximum: 0 }),
-    says: ['spec.sensors[0].properties[0].minimum', 'must not be above maximum'],
+    says: ['spec.sensors[0].properties[0].minimum', 'must not be greater than maximum'],
   },
   {
-    name: 'a property that is called like a column of its own',
+    name: 'a property with a reserved column name',
     manifest: property({ name: 'Time' }),
     says: [
       'spec.sensors[0].properties[0].name',
       '"Time"',
-      'choose another name, and give that of the message',
+      'choose another name, and put the message field in field',
     ],
   },
   {
     name: 'a property whose name has quotes',
     manifest: property({ name: 'r"m"s' }),
-    says: ['spec.sensors[0].properties[0].name', 'a name without quotes and control characters'],
+    says: ['spec.sensors[0].properties[0].name', 'a name without quotes or control characters'],
   },
   {
-    name: 'a size of another kind',
+    name: 'a maximumSize with an unsupported unit',
     manifest: withSensor({ maximumSize: '1GB' }),
     says: ['spec.sensors[0].maximumSize', '"1GB"', 'a size such as 500Mi or 1Gi'],
   },
   {
-    name: 'a sensor whose name is no part of a path',
+    name: 'a sensor name with invalid characters',
     manifest: withSensor({ name: 'Vibration_1' }),
     says: ['spec.sensors[0].name', '"Vibration_1"', 'at most 63 lower-case letters, digits and -'],
   },
   {
-    name: 'a profile whose name is too long for its folders',
+    name: 'a profile name too long for directory names',
     manifest: { ...withSensor({}), metadata: { name: 'a'.repeat(64), namespace: 'default' } },
-    says: ['metadata.name must have at most 63 characters where there are sensors'],
+    says: ['metadata.name must have at most 63 characters when sensors is set'],
   },
   {
-    name: 'a data set of a sensor that is not there',
+    name: 'a data set that refers to an unknown sensor',
     manifest: withSensor({}, { datasets: [{ name: 'bearing', sensor: 'inspections' }] }),
-    says: ['spec.datasets', 'sensor must name one of sensors'],
+    says: ['spec.datasets', 'sensor must name an entry of sensors'],
   },
   {
-    name: 'a data set that is nowhere',
+    name: 'a data set without hostPath or sensor',
     manifest: minimalProfile({ datasets: [{ name: 'bearing' }] }),
-    says: ['spec.datasets[0]', 'needs exactly one of hostPath and sensor'],
+    says: ['spec.datasets[0]', 'must set exactly one of hostPath and sensor'],
   },
   {
-    name: 'a data set of a sensor with the form of files',
+    name: 'a sensor data set with csv settings',
     manifest: withSensor(
       {},
       { datasets: [{ name: 'bearing', sensor: 'vibration', csv: { delimiter: ';' } }] },
     ),
-    says: ['spec.datasets[0].csv', 'goes with hostPath, not with sensor'],
+    says: ['spec.datasets[0].csv', 'requires hostPath and cannot be used with sensor'],
   },
 ]
 
@@ -193,39 +190,39 @@ const switches = {
 
 const actuators: WrongManifest[] = [
   {
-    name: 'an actuator that is nowhere',
+    name: 'an actuator without a connection',
     manifest: acting({ mqtt: undefined }),
-    says: ['spec.actuators[0]', 'needs exactly one of mqtt and opcua'],
+    says: ['spec.actuators[0]', 'must set exactly one of mqtt and opcua'],
   },
   {
-    name: 'a message to any topic',
+    name: 'an actuator topic with a wildcard',
     manifest: acting({ mqtt: { ...mqtt, topic: 'valve/+' } }),
     says: ['spec.actuators[0].mqtt.topic', 'must be a topic without + and #'],
   },
   {
-    name: 'a node of a PLC without its number or name',
+    name: 'a malformed OPC UA node ID',
     manifest: acting({ mqtt: undefined, opcua: { ...opcua, nodeId: 'Valve' } }),
-    says: ['spec.actuators[0].opcua.nodeId', '"Valve"', 'the id of a node, such as ns=2;s=Speed'],
+    says: ['spec.actuators[0].opcua.nodeId', '"Valve"', 'a node ID, such as ns=2;s=Speed'],
   },
   {
-    name: 'an actuator that is never switched off',
+    name: 'switchOn without switchOff',
     manifest: acting({ ...switches, switchOff: undefined }),
-    says: ['spec.actuators[0]', 'switchOn and switchOff go together'],
+    says: ['spec.actuators[0]', 'switchOn and switchOff must be set together'],
   },
   {
-    name: 'a switch without what holds when no answer comes',
+    name: 'a switch without a fail-safe',
     manifest: acting({ ...switches, failSafe: undefined }),
-    says: ['spec.actuators[0]', 'switchOn and switchOff need failSafe'],
+    says: ['spec.actuators[0]', 'switchOn and switchOff require failSafe'],
   },
   {
-    name: 'a switch that is on and off at once',
+    name: 'a switch with overlapping thresholds',
     manifest: acting({ ...switches, switchOff: { below: 2, payload: 'off' } }),
-    says: ['spec.actuators[0].switchOff', 'below must not be above switchOn.atLeast'],
+    says: ['spec.actuators[0].switchOff', 'below must not be greater than switchOn.atLeast'],
   },
   {
-    name: 'a pause between messages that are all sent',
+    name: 'holdSeconds without a switch',
     manifest: acting({ holdSeconds: 60 }),
-    says: ['spec.actuators[0].holdSeconds', 'goes with switchOn and switchOff'],
+    says: ['spec.actuators[0].holdSeconds', 'requires switchOn and switchOff'],
   },
   {
     name: 'a set point that is also a switch',
@@ -235,12 +232,12 @@ const actuators: WrongManifest[] = [
   {
     name: 'a set point without a fail-safe',
     manifest: acting({ setPoint: {} }),
-    says: ['spec.actuators[0].setPoint', 'needs failSafe'],
+    says: ['spec.actuators[0].setPoint', 'requires failSafe'],
   },
   {
     name: 'a set point with an empty range',
     manifest: acting({ setPoint: { minimum: 2, maximum: 1 }, failSafe: switches.failSafe }),
-    says: ['spec.actuators[0].setPoint.minimum', 'must not be above maximum'],
+    says: ['spec.actuators[0].setPoint.minimum', 'must not be greater than maximum'],
   },
   {
     name: 'one set point for several devices',
@@ -248,9 +245,9 @@ const actuators: WrongManifest[] = [
     says: ['spec.actuators', 'several devices would switch one target'],
   },
   {
-    name: 'a repeat without a state',
+    name: 'repeatSeconds without a fail-safe',
     manifest: acting({ repeatSeconds: 10 }),
-    says: ['spec.actuators[0].repeatSeconds', 'needs failSafe'],
+    says: ['spec.actuators[0].repeatSeconds', 'requires failSafe'],
   },
   {
     name: 'one switch for several devices',
@@ -258,14 +255,14 @@ const actuators: WrongManifest[] = [
     says: ['spec.actuators', 'several devices would switch one target'],
   },
   {
-    name: 'a message to the topic of a property',
+    name: 'an actuator topic with {property}',
     manifest: acting({ mqtt: { ...mqtt, topic: 'valve/{property}' } }),
     says: ['spec.actuators[0].mqtt.topic', '{property} is for sensors'],
   },
   {
-    name: 'an actuator that sees no sensor',
+    name: 'an actuator whose data set has no sensor',
     manifest: acting({ dataset: 'digits' }),
-    says: ['spec.actuators', 'dataset must name one of datasets that has a sensor'],
+    says: ['spec.actuators', 'dataset must name an entry of datasets that has a sensor'],
   },
 ]
 
@@ -273,14 +270,14 @@ const later = { dataset: 'inspections', withinSeconds: 3600 }
 
 const labels: WrongManifest[] = [
   {
-    name: 'a later label without its column',
+    name: 'a delayed label without column',
     manifest: minimalModel({ outputs: [{ later }] }),
-    says: ['spec.outputs[0].later', 'later needs column, the name in the other data set'],
+    says: ['spec.outputs[0].later', 'later requires column (its name in the other data set)'],
   },
   {
-    name: 'a later label that is ahead, too',
+    name: 'a delayed label together with ahead',
     manifest: minimalModel({ outputs: [{ column: 'fault', ahead: 3, later }] }),
-    says: ['spec.outputs[0].later', 'goes without ahead'],
+    says: ['spec.outputs[0].later', 'cannot be used with ahead'],
   },
 ]
 
