@@ -1,5 +1,5 @@
-// TLS and tokens on the agent's port: what the chart mounts where, and what the operator copies for collectors under the
-// chart's rights on a real API server.
+// Tests TLS and tokens on the agent's port: the chart's mounts, and the Secret that the operator copies for collectors
+// under the chart's RBAC rules on a real API server.
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { Registry } from 'prom-client'
@@ -20,8 +20,8 @@ const tokens = { secretName: 'our-tokens' }
 const ACCOUNT = `system:serviceaccount:${NAMESPACE}:tributary-operator`
 const COPY = 'tributary-agent-access'
 
-describe('the chart', () => {
-  it('has no trace of protection by default', async () => {
+describe('agent TLS and tokens in the chart', () => {
+  it('renders no TLS or token settings by default', async () => {
     const objects = (await rendered()).filter(({ kind }) => kind !== 'CustomResourceDefinition')
     expect(JSON.stringify(objects)).not.toMatch(/agent-(tls|tokens|access)|"HTTPS"/)
   })
@@ -58,7 +58,7 @@ describe('the chart', () => {
   )
 })
 
-describe('the operator', () => {
+describe('agent access Secret managed by the operator', () => {
   let server: ApiServer
   let kubectl: Kubectl
   let operator: RunningOperator | undefined
@@ -114,7 +114,7 @@ describe('the operator', () => {
     }
   }
 
-  it('copies certificates and tokens for collectors, but no key', async () => {
+  it('copies certificates and tokens for collectors, but not the private key', async () => {
     await apply('first')
     const files = { 'tls.crt': made.certificate, 'ca.crt': made.authority, inference: 'one' }
     await expect.poll(copy, patiently).toEqual({ owners: ['first'], files })
@@ -122,7 +122,7 @@ describe('the operator', () => {
     await expect.poll(pod, patiently).toContain(`"mountPath":"/secrets/${COPY}"`)
   })
 
-  it('updates the copy, which the profiles of a namespace share', async () => {
+  it('updates the copy shared by all profiles in a namespace', async () => {
     writeFileSync(join(folder, 'inference'), 'one\ntwo\n')
     await apply('second')
     await expect
@@ -137,7 +137,7 @@ describe('the operator', () => {
     await expect.poll(copy, patiently).toBeUndefined()
   })
 
-  it('may neither create another Secret there nor read those of the agents', async () => {
+  it("cannot create other Secrets in that namespace or read the agents' Secrets", async () => {
     const other = { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'other' } }
     const as = `--as=${ACCOUNT}`
     for (const refusal of [

@@ -1,4 +1,4 @@
-// TLS and bearer tokens on the agent's port: how their Secrets reach the agent and, in part, the operator.
+// TLS and bearer tokens on the agent's port: mounts their Secrets into the agent, and some keys into the operator.
 import { variable } from './common.ts'
 import { onlyIf, text } from './helm.ts'
 
@@ -25,7 +25,7 @@ const volumes = (options: (part: Part) => object): string[] =>
 
 const mounts = each((part) => ({ name: `agent-${part.name}`, mountPath: folder(part), readOnly: true }))
 
-/** Not optional: without its Secret an agent does not start, rather than serve unprotected. */
+/** The Secrets are required: an agent must fail to start rather than serve unprotected. */
 export const agentProtection = {
   '/spec/template/spec/volumes': volumes(() => ({})),
   '/spec/template/spec/containers/0/volumeMounts': mounts,

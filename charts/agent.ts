@@ -1,7 +1,7 @@
-// The agents: two pods on every edge node, which need no Service and no cluster DNS. One serves the models in a folder of
-// the node. It has no token volume, which only the API server can fill, so a platform that keeps its pods on the node starts it
-// without the cloud. The other one has the token, and fetches models from the hub into that folder.
-// Root without capabilities: a folder that the kubelet makes belongs to root.
+// The two agent DaemonSets; neither needs a Service or cluster DNS. The server serves models from a host directory. It
+// has no token volume (only the API server can populate one), so platforms that cache pods on the node can start it
+// offline. The fetcher has the token and downloads models from the hub into that directory.
+// Both run as root without capabilities, because directories created by the kubelet belong to root.
 import { k8s } from 'cdk8s-plus-27'
 import type { Construct } from 'constructs'
 import { agentProtection, HAS_TLS } from './agent-protection.ts'
@@ -24,13 +24,13 @@ import { TemplateChart } from './template-chart.ts'
 
 const STORE_FOLDER = '/var/lib/tributary'
 
-/** From the ConfigMap that the operator makes at its first start; the pod waits for it. */
+/** Reads a key of the ConfigMap that the operator creates on first start; the pod waits until it exists. */
 const trusted = (name: string, key: string): k8s.EnvVar => ({
   name,
   valueFrom: { configMapKeyRef: { name: MADE_BY_OPERATOR.trust, key } },
 })
 
-/** Of both pods. */
+/** Fields shared by both DaemonSets. */
 const perNode = {
   '/spec/template/spec/hostNetwork': onlyIf('.Values.agent.hostNetwork', true),
   '/spec/updateStrategy': blockFrom('tributary.agentUpdateStrategy'),
@@ -39,7 +39,7 @@ const perNode = {
 const common = {
   ...imageOf('edgeAgent'),
   securityContext: { ...restrictedContainer, runAsUser: 0 },
-  // The end of the log would go into the pod's status. The agent writes its last words itself.
+  // FallbackToLogsOnError would copy the log tail into the pod status. The agent writes its own termination message.
   terminationMessagePolicy: 'File',
 }
 
@@ -49,9 +49,9 @@ const serving: k8s.Container = {
   name: 'agent',
   ...common,
   args: ['serve', `--state-folder=${STORE_FOLDER}`, '--port', text('agent.port')],
-  // Only what is public: the Secrets of the hub hold private keys and stay with the hub.
+  // Public keys only: the hub's Secrets hold private keys and are never mounted here.
   env: [trusted('TRIBUTARY_SIGNING_PUBLIC_KEY', 'signing.pub'), fromPod('TRIBUTARY_POD_UID', 'metadata.uid')],
-  // hostPort is given by the API server when the pod is in the node's network.
+  // With hostNetwork, the API server defaults hostPort to containerPort.
   ports: [{ name: 'predict', containerPort: 8000 }],
   livenessProbe: probe('/v2/health/live', 'predict'),
   readinessProbe: probe('/v2/health/ready', 'predict'),

@@ -1,4 +1,4 @@
-// The chart as it is committed: current, every value used, every value documented, no verb too many.
+// Checks the committed chart: it is up to date, every value is used and documented, and RBAC grants are minimal.
 import { globSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -22,14 +22,14 @@ const committed = (): Record<string, string> =>
       .map((path) => [path.slice(FOLDER.length + 1), readFileSync(path, 'utf8')]),
   )
 
-/** Values that templates read, as paths: `hub.service.type`. */
+/** Paths of the values that templates read, such as `hub.service.type`. */
 const pathsInUse = (): string[] => {
   const paths = templates.flatMap(([, content]) => [...content.matchAll(/\.Values\.([A-Za-z0-9.]+)/g)])
   const images = ['repository', 'tag', 'digest'].filter((field) =>
     files['templates/_helpers.tpl']?.includes(`$image.${field}`),
   )
   const direct = [...new Set(paths.map(([, path = '']) => path))]
-  // The helper for image references is given the whole image.
+  // The image reference helper receives the whole image object.
   return direct.flatMap((path) =>
     /^image\.[A-Za-z]+$/.test(path) ? images.map((field) => `${path}.${field}`) : [path],
   )
@@ -38,21 +38,21 @@ const pathsInUse = (): string[] => {
 const isLeaf = (node: SchemaNode): boolean => node['properties'] === undefined
 const fields = [...walk(valuesSchema())].filter(({ isField }) => isField)
 
-/** Helm's own place, of which the schema says that nothing is read. */
+/** Excludes `global`, which is reserved by Helm and documented as unused. */
 const leaves = fields
   .filter(({ node, path }) => isLeaf(node) && !path.includes('[]') && path !== '.global')
   .map(({ path }) => path.slice(1))
 
 describe('the committed chart', () => {
-  it('is what the source says now, file by file', () => {
+  it('matches the generated files', () => {
     expect(committed()).toEqual(files)
   })
 
-  it('comes out the same every time', () => {
+  it('is generated deterministically', () => {
     expect(chartFiles()).toEqual(files)
   })
 
-  it('has no template action in the definitions but its own', () => {
+  it('has only the expected template actions in the CRDs', () => {
     const definitions = templates.filter(([path]) => path.startsWith('templates/crds/'))
     expect(definitions).toHaveLength(3)
     const actions = definitions.flatMap(([, content]) => content.match(/\{\{.*?\}\}/g) ?? [])
@@ -68,23 +68,23 @@ describe('the committed chart', () => {
   })
 })
 
-describe('the values', () => {
+describe('chart values', () => {
   it('are all read by a template', () => {
     const inUse = pathsInUse()
     const unread = leaves.filter((leaf) => !inUse.some((path) => `${leaf}.`.startsWith(`${path}.`)))
     expect(unread).toEqual([])
   })
 
-  it('are all declared that a template reads', () => {
+  it('include every path that a template reads', () => {
     const declared = fields.map(({ path }) => path.slice(1))
     expect(pathsInUse().filter((path) => !declared.includes(path))).toEqual([])
   })
 
-  it('are all described', () => {
+  it('all have a description', () => {
     expect(fields.filter(({ node }) => !node['description']).map(({ path }) => path)).toEqual([])
   })
 
-  it('refuse names that nobody reads, but where the API server is the judge', () => {
+  it('reject unknown keys, except where the API server validates them', () => {
     const judgedByTheServer = /^\.global$|\.(resources|tolerations)/
     const open = [...walk(valuesSchema())].filter(
       ({ node, path }) =>
@@ -95,12 +95,12 @@ describe('the values', () => {
     expect(open.map(({ path }) => path)).toEqual([])
   })
 
-  it('have the same defaults in values.yaml as in their shape', () => {
+  it('have the same defaults in values.yaml and in the zod schema', () => {
     expect(parse(files['values.yaml'] ?? '')).toEqual(Values.parse({}))
   })
 })
 
-describe('the roles', () => {
+describe('RBAC roles', () => {
   interface Rule {
     apiGroups?: string[]
     resources?: string[]
@@ -136,7 +136,7 @@ describe('the roles', () => {
     expect(everything).not.toContain('*')
   })
 
-  it('name every secret that may be read or changed', () => {
+  it('limit reading and modifying Secrets to named ones', () => {
     expect(granted.filter((grant) => grant.includes('secrets'))).toEqual([
       'ClusterRole tributary-operator secrets tributary-agent-access create patch delete',
       'Role tributary-operator secrets create',
@@ -144,14 +144,14 @@ describe('the roles', () => {
     ])
   })
 
-  it('let the hub read the public keys of tokens', () => {
+  it('let the hub read the public keys of service account tokens', () => {
     expect(granted.filter((grant) => grant.includes(' /'))).toEqual([
       'ClusterRole tributary-hub /.well-known/openid-configuration get',
       'ClusterRole tributary-hub /openid/v1/jwks get',
     ])
   })
 
-  it('let the operator write, of its own kinds, finalizers, status and copies of campaigns alone', () => {
+  it('let the operator write only finalizers, status and campaign copies of the custom resources', () => {
     const kinds = /federatedrounds|edgemodels|deviceprofiles/
     const ofOperator = granted.filter((grant) => grant.includes('tributary-operator'))
     expect(ofOperator.filter((grant) => kinds.test(grant)).sort()).toEqual([
@@ -165,7 +165,7 @@ describe('the roles', () => {
     ])
   })
 
-  it('give agents nothing', () => {
+  it('grant agents no permissions', () => {
     expect(granted.filter((grant) => grant.includes('Role tributary-agent'))).toEqual([])
   })
 })

@@ -1,4 +1,4 @@
-// The Helm chart as a map from path to content: the same source always gives the same bytes.
+// Builds the Helm chart as a map from path to content. The output is deterministic.
 import { readFileSync } from 'node:fs'
 import { App } from 'cdk8s'
 import { stringify } from 'yaml'
@@ -27,7 +27,7 @@ function chartFile(): string {
     type: 'application',
     version,
     appVersion: version,
-    // CEL rules in the CRDs, and volume claims that go with their StatefulSet.
+    // Required for CEL rules in CRDs and for the StatefulSet's PVC retention policy.
     kubeVersion: '>=1.30.0-0',
     keywords: ['federated-learning', 'edge', 'onnx', 'operator'],
   }
@@ -45,7 +45,7 @@ function workloadTemplates(): Record<string, string> {
   }
 }
 
-/** Every file of the chart, by its path inside the chart. */
+/** All chart files, keyed by relative path. */
 export function chartFiles(): Record<string, string> {
   const templates = Object.entries({ ...workloadTemplates(), ...definitionTemplates() })
   return {

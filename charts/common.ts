@@ -1,17 +1,17 @@
-// What the objects of all components share: names, labels and the security settings of a pod.
+// Names, labels and pod security settings shared by all components.
 import { k8s } from 'cdk8s-plus-27'
 import { EDGE_TOKEN_SECONDS, TOKEN_AUDIENCE } from '#federation/wire/names.ts'
 import { action, block, blockFrom, onlyIf, text } from './helm.ts'
 
 export type Component = 'operator' | 'hub' | 'agent'
 
-/** The second pod of an agent has its own name, and the values of the agent. */
+/** The fetcher has its own name but shares the agent's values. */
 type Workload = Component | 'agent-fetcher'
 
-/** Names are fixed: pods find the hub by the variables that Kubernetes derives from its Service's name. */
+/** Names are fixed because pods find the hub through the environment variables derived from its Service name. */
 export const nameOf = (component: Workload): string => `tributary-${component}`
 
-/** Objects that the operator makes at start-up, owned by its Deployment. */
+/** Objects that the operator creates at startup, owned by its Deployment. */
 export const MADE_BY_OPERATOR = {
   hubTls: 'tributary-hub-tls',
   signingKey: 'tributary-signing-key',
@@ -23,7 +23,7 @@ export const MADE_BY_OPERATOR = {
 export const HUB_PORT = 8443
 export const HEALTH_PORT = 8080
 
-/** The user of the operator's and the hub's containers; the images carry the same. */
+/** UID of the operator and hub containers; must match the images. */
 export const NON_ROOT_USER = 65532
 
 export const TOKEN_FOLDER = '/var/run/secrets/tributary'
@@ -55,7 +55,7 @@ export const metadata = (component: Workload): k8s.ObjectMeta => ({
 
 const TEMPLATE = '/spec/template'
 
-/** The values that every component's pod takes. */
+/** Pod template fields that every component takes from its values. */
 export const podValues = (component: Component): Record<string, unknown> => ({
   [`${TEMPLATE}/metadata/annotations`]: block(`${component}.podAnnotations`),
   [`${TEMPLATE}/spec/imagePullSecrets`]: block('imagePullSecrets'),
@@ -88,14 +88,14 @@ export const fromPod = (name: string, fieldPath: string): k8s.EnvVar => ({
 
 export const LOG_LEVEL: k8s.EnvVar = variable('TRIBUTARY_LOG_LEVEL', text('logLevel'))
 
-/** Fails after a minute without an answer. */
+/** Fails after one minute without a successful response. */
 export const probe = (path: string, port: string): k8s.Probe => ({
   httpGet: { path, port: k8s.IntOrString.fromString(port) },
   periodSeconds: 10,
   failureThreshold: 6,
 })
 
-/** Of the operator and the hub. */
+/** Probes of the operator and the hub. */
 export const healthProbes: Pick<k8s.Container, 'livenessProbe' | 'readinessProbe'> = {
   livenessProbe: probe('/healthz', 'health'),
   readinessProbe: {
@@ -104,7 +104,7 @@ export const healthProbes: Pick<k8s.Container, 'livenessProbe' | 'readinessProbe
   },
 }
 
-/** With restrictedPod, what the `restricted` Pod Security level asks of a container. */
+/** Together with restrictedPod, satisfies the `restricted` Pod Security level. */
 export const restrictedContainer: k8s.SecurityContext = {
   allowPrivilegeEscalation: false,
   readOnlyRootFilesystem: true,
@@ -116,7 +116,7 @@ export const restrictedPod: k8s.PodSecurityContext = {
   runAsUser: NON_ROOT_USER,
   runAsGroup: NON_ROOT_USER,
   fsGroup: NON_ROOT_USER,
-  // A volume of many blobs is not walked again at every start.
+  // Avoids a recursive chown of a large volume on every start.
   fsGroupChangePolicy: 'OnRootMismatch',
   seccompProfile: { type: 'RuntimeDefault' },
 }
@@ -128,9 +128,9 @@ const tokenGoodFor = (expirationSeconds: number): k8s.Volume => ({
   },
 })
 
-/** The token by which the hub knows a pod of an edge node; the kubelet renews it. */
+/** The token with which edge pods authenticate to the hub; the kubelet renews it. */
 export const tokenVolume = tokenGoodFor(EDGE_TOKEN_SECONDS)
-/** The operator's: it may plan everything, and its kubelet has the API server near. */
+/** Short-lived, because this token can submit any plan and the operator's kubelet can always renew it. */
 export const operatorTokenVolume = tokenGoodFor(3600)
 
 export const tokenMount: k8s.VolumeMount = { name: 'token', mountPath: TOKEN_FOLDER, readOnly: true }

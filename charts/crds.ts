@@ -1,4 +1,4 @@
-// The CustomResourceDefinitions as ordinary templates: Helm never upgrades what lies in a chart's crds/ folder.
+// Emits the CRDs as ordinary templates, because Helm never upgrades files in a chart's crds/ directory.
 import { customResourceDefinition, KINDS, type Kind } from '#crds/definition.ts'
 import { GROUP } from '#crds/names.ts'
 import { action, onlyIf, templateOf } from './helm.ts'
@@ -22,6 +22,6 @@ function templated(kind: Kind): string {
   return `{{- if .Values.crds.install }}\n${templateOf({ ...definition, metadata })}{{- end }}\n`
 }
 
-/** Files below templates/, by path. */
+/** The CRD templates, keyed by path relative to templates/. */
 export const definitionTemplates = (): Record<string, string> =>
   Object.fromEntries(KINDS.map((kind) => [`crds/${GROUP}_${kind.plural}.yaml`, templated(kind)]))

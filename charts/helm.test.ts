@@ -1,13 +1,13 @@
-// What a placeholder becomes in the printed template.
+// Tests how placeholders are printed in a template.
 import { describe, expect, it } from 'vitest'
 import { action, block, onlyIf, plain, templateOf, text } from './helm.ts'
 
 const lines = (...all: string[]): string => `${all.join('\n')}\n`
 
-describe('a manifest as a Helm template', () => {
+describe('renderTemplate', () => {
   it.each([
     {
-      name: 'prints plain values as YAML, quoted where YAML would read something else',
+      name: 'prints plain values as YAML and quotes ambiguous strings',
       manifest: {
         word: 'a',
         number: 1,
@@ -46,7 +46,7 @@ describe('a manifest as a Helm template', () => {
       want: lines('"a: b": 1', '"true": 2'),
     },
     {
-      name: 'leaves an action unquoted and lets a text value quote itself',
+      name: 'leaves actions unquoted and pipes string values through quote',
       manifest: { a: action('.Release.Name'), b: text('logLevel'), c: plain('operator.replicas') },
       want: lines(
         'a: {{ .Release.Name }}',
@@ -55,7 +55,7 @@ describe('a manifest as a Helm template', () => {
       ),
     },
     {
-      name: 'indents a block of values by where it stands and omits it when it is empty',
+      name: 'indents a block value to its position and omits it when empty',
       manifest: { spec: { pod: { tolerations: block('agent.tolerations') } } },
       want: lines(
         'spec:',
@@ -67,17 +67,17 @@ describe('a manifest as a Helm template', () => {
       ),
     },
     {
-      name: 'puts a condition around a field',
+      name: 'wraps a field in a condition',
       manifest: { a: { b: onlyIf('.Values.x', { c: 1 }) } },
       want: lines('a:', '  {{- if .Values.x }}', '  b:', '    c: 1', '  {{- end }}'),
     },
     {
-      name: 'puts a condition around a list item',
+      name: 'wraps a list item in a condition',
       manifest: { a: ['always', onlyIf('.Values.x', { c: action('.y') })] },
       want: lines('a:', '  - always', '  {{- if .Values.x }}', '  - c: {{ .y }}', '  {{- end }}'),
     },
     {
-      name: 'lets the dash stand alone before a condition',
+      name: 'puts the dash on its own line before a condition',
       manifest: { a: [{ b: onlyIf('.Values.x', 1), c: 2 }] },
       want: lines('a:', '  -', '    {{- if .Values.x }}', '    b: 1', '    {{- end }}', '    c: 2'),
     },

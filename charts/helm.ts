@@ -1,5 +1,5 @@
-// From cdk8s manifests to Helm templates. What only Helm can know at install time is written into a manifest as a
-// placeholder, a string that survives synthesis, and becomes a template action when the manifest is printed as YAML.
+// Converts cdk8s manifests to Helm templates. Install-time values are written into a manifest as placeholder strings,
+// which survive synthesis and become template actions when the manifest is printed as YAML.
 import { stringify } from 'yaml'
 import type { ValuePath } from './values.ts'
 
@@ -16,22 +16,22 @@ const decode = (value: unknown): Placeholder | undefined =>
 /** `{{ expression }}` in place of a scalar. */
 export const action = (expression: string): string => encode({ action: expression })
 
-/** A text value, quoted so that no value turns into a number or a truth by accident. */
+/** A string value, quoted so that YAML never parses it as a number or boolean. */
 export const text = (path: ValuePath): string => action(`.Values.${path} | quote`)
 
-/** A number or truth value. */
+/** A number or boolean value. */
 export const plain = (path: ValuePath): string => action(`.Values.${path}`)
 
-/** A map or list of values as it is; the field is absent when it is empty. */
+/** A map or list value, copied verbatim; the field is omitted when it is empty. */
 export const block = (path: ValuePath): string => encode({ blockOf: `.Values.${path}` })
 
-/** In place of a list item: all items of a list of values. */
+/** Splices all items of a list value into the enclosing list. */
 export const items = (path: ValuePath): string => encode({ itemsOf: `.Values.${path}` })
 
-/** The map that a helper of text/_helpers.tpl writes as YAML; the field is absent when it is empty. */
+/** The YAML map rendered by a helper in text/_helpers.tpl; the field is omitted when it is empty. */
 export const blockFrom = (helper: string): string => encode({ blockOf: `(include "${helper}" . | fromYaml)` })
 
-/** The field or list item, only when the condition holds. */
+/** Emits the field or list item only if the condition is true. */
 export const onlyIf = (condition: string, then: unknown): string => encode({ onlyIf: condition, then })
 
 const scalar = (value: unknown): string => stringify(value, { lineWidth: 0 }).trimEnd()
@@ -40,7 +40,7 @@ const isCollection = (value: unknown): value is object => typeof value === 'obje
 
 const isEmpty = (value: object): boolean => Object.keys(value).length === 0
 
-/** Lines of one field or list item; `lead` is what precedes the value: `key:` or `-`. */
+/** Prints one field or list item; `lead` is the text before the value: `key:` or `-`. */
 function printed(lead: string, value: unknown, indent: number): string[] {
   const margin = ' '.repeat(indent)
   const placeholder = decode(value)
@@ -48,7 +48,7 @@ function printed(lead: string, value: unknown, indent: number): string[] {
   if (!isCollection(value) || isEmpty(value)) return [`${margin}${lead} ${scalar(value)}`]
   if (lead !== '-') return [`${margin}${lead}`, ...lines(value, indent + 2)]
   const [first = '', ...rest] = lines(value, indent + 2)
-  // A template action cannot stand on the dash's line, so the dash then stands alone.
+  // A template action cannot share a line with the dash, so the dash gets its own line.
   return first.trimStart().startsWith('{{')
     ? [`${margin}-`, first, ...rest]
     : [`${margin}- ${first.trimStart()}`, ...rest]
@@ -79,5 +79,5 @@ function lines(value: object, indent: number): string[] {
     : Object.entries(value).flatMap(([key, item]) => printed(`${scalar(key)}:`, item, indent))
 }
 
-/** One manifest as a template, without the document separator. */
+/** Renders one manifest as a template, without the document separator. */
 export const templateOf = (manifest: object): string => `${lines(manifest, 0).join('\n')}\n`

@@ -1,5 +1,5 @@
-// The hub: one pod with a volume, and the Service by which edge and operator reach it. The pod waits for the Secrets
-// that the operator makes at its first start.
+// The hub's StatefulSet (one pod with a volume) and the Service that edge nodes and the operator connect to. The pod
+// waits for the Secrets that the operator creates on first start.
 import { k8s } from 'cdk8s-plus-27'
 import type { Construct } from 'constructs'
 import {
@@ -48,7 +48,7 @@ const container: k8s.Container = {
     // Without `int`, Helm prints a million from a values file as 1e+06.
     variable('TRIBUTARY_ORPHAN_GRACE_SECONDS', action('.Values.hub.orphanGraceSeconds | int | quote')),
     LOG_LEVEL,
-    // For models from and on other servers; the API server's client reads none of these.
+    // Used for model downloads and exports; the Kubernetes client ignores these variables.
     variable('HTTPS_PROXY', text('proxy.hub')),
     variable('NO_PROXY', action('join "," .Values.proxy.exceptions | quote')),
     variable(
@@ -110,7 +110,7 @@ const authorities = {
   }),
 }
 
-/** The hub starts without them, too: only what is to be published waits. @param at which no other volume has */
+/** Optional: without the Secret the hub starts and only exports wait. @param at unique index in the volume list */
 const credentials = (name: string, path: ValuePath, at: number): Record<string, unknown> => ({
   [`/spec/template/spec/volumes/${at}`]: onlyIf(`.Values.${path}`, {
     name,

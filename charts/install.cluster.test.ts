@@ -1,5 +1,5 @@
-// The chart on a real API server: everything is accepted, Pod Security and RBAC are what we say they are, the kinds
-// are upgraded with the chart, and nothing is left when it goes.
+// Installs the chart on a real API server: all objects are accepted, Pod Security and RBAC match the docs, CRDs are
+// upgraded with the chart, and uninstalling leaves nothing behind.
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
@@ -42,10 +42,10 @@ const install = (chart = CHART, values: object = VALUES): Promise<string> =>
 
 const uninstall = (): Promise<string> => helm(['uninstall', 'tributary', ...onCluster()])
 
-describe('the objects of the chart', () => {
+describe('chart objects', () => {
   it.each([
-    { name: 'as they are by default', values: {} },
-    { name: 'with a folder of the node', values: { persistence: { type: 'HostPath' } } },
+    { name: 'with default values', values: {} },
+    { name: 'with a hostPath volume', values: { persistence: { type: 'HostPath' } } },
     {
       name: 'behind a load balancer',
       values: { service: { type: 'LoadBalancer' }, persistence: { type: 'EmptyDir' } },
@@ -60,7 +60,7 @@ describe('the objects of the chart', () => {
     }
   })
 
-  it('include NetworkPolicies that are accepted', async () => {
+  it('include valid NetworkPolicies', async () => {
     const objects = await rendered({ ...VALUES, networkPolicy: { enabled: true } })
     const items = objects.filter(({ kind }) => kind === 'NetworkPolicy')
     const apply = ['apply', '--dry-run=server', '--validate=strict', '--output=name', '--filename=-']
@@ -83,13 +83,13 @@ describe('the objects of the chart', () => {
   }
 
   it.each(['operator', 'hub'] as const)(
-    'make a pod of the restricted level for the %s',
+    'give the %s a pod that meets the restricted Pod Security level',
     async (component) => {
       expect(await createPod(component, 'strict')).toBeUndefined()
     },
   )
 
-  it('make a pod for the agent that only lacks what NOTES says', async () => {
+  it('give the agent a pod whose only Pod Security violations are those in NOTES', async () => {
     for (const workload of ['agent', 'agent-fetcher'] as const)
       expect(await createPod(workload, NAMESPACE)).toBeUndefined()
     const refusal = (await createPod('agent', 'strict')) ?? ''
@@ -105,22 +105,22 @@ describe('the objects of the chart', () => {
   })
 })
 
-describe('the notes after an installation', () => {
+describe('installation notes', () => {
   const notes = async (values: object): Promise<string> => {
     const said = await helm(['install', 'tributary', CHART, '--dry-run=client', ...onCluster()], values)
     return said.slice(said.indexOf('NOTES:'))
   }
 
-  it('say where the hub is reached, what Pod Security must allow, and how to uninstall', async () => {
+  it('give the hub address, the required Pod Security level and the uninstall commands', async () => {
     const said = await notes(VALUES)
     expect(said).toContain(`Edge nodes reach the hub at ${ADDRESS} (outbound only).`)
-    expect(said).toContain('It must lead to port 30843 of any node')
+    expect(said).toContain('It must forward to port 30843 of any node')
     expect(said).toContain('pod-security.kubernetes.io/enforce=privileged')
     expect(said).toContain('delete persistentvolumeclaim data-tributary-hub-0')
     expect(said).not.toContain('WARNING')
   })
 
-  it('leave out what the values leave out, and warn of data that go with a pod', async () => {
+  it('omit disabled features and warn about an EmptyDir volume', async () => {
     const values = {
       agent: { enabled: false },
       crds: { keep: false },
@@ -160,7 +160,7 @@ describe('an installed chart', () => {
     ['operator', 'create events.events.k8s.io'],
     ['hub', 'create tokenreviews.authentication.k8s.io'],
     ['hub', 'get configmaps'],
-  ])('lets the %s %s everywhere', async (component, question) => {
+  ])('allows the %s to %s in any namespace', async (component, question) => {
     expect(await may(component, question, 'default')).toBe(true)
   })
 
@@ -170,7 +170,7 @@ describe('an installed chart', () => {
     ['operator', 'patch configmaps/tributary-trust'],
     ['operator', 'update leases.coordination.k8s.io/tributary-operator'],
     ['operator', 'get deployments.apps/tributary-operator'],
-  ])('lets the %s %s at home, and nowhere else', async (component, question) => {
+  ])('allows the %s to %s only in the release namespace', async (component, question) => {
     expect(await may(component, question)).toBe(true)
     expect(await may(component, question, 'default')).toBe(false)
   })
@@ -191,11 +191,11 @@ describe('an installed chart', () => {
     ['hub', 'list federatedrounds.tributary.dev'],
     ['agent', 'get configmaps'],
     ['agent', 'get pods'],
-  ])('does not let the %s %s', async (component, question) => {
+  ])('does not allow the %s to %s', async (component, question) => {
     expect(await may(component, question)).toBe(false)
   })
 
-  it('is installed again without a change', async () => {
+  it('changes no object when it is installed again', async () => {
     const objects = ['deployment', 'statefulset', 'daemonset', 'service', 'clusterrole/tributary-operator']
     const generations = () =>
       kubectl([
@@ -209,7 +209,7 @@ describe('an installed chart', () => {
     expect(await generations()).toBe(before)
   })
 
-  it('refuses a second one in the cluster', async () => {
+  it('rejects a second release in the cluster', async () => {
     const second = helm(
       ['install', 'second', CHART, '--namespace=default', `--kubeconfig=${server.kubeconfig}`],
       VALUES,
@@ -217,7 +217,7 @@ describe('an installed chart', () => {
     expect(await refusalOf(second)).toMatch(/exists and cannot be imported into the current release/)
   })
 
-  it('gets a larger volume for the hub by the two commands of the README', async () => {
+  it("expands the hub's volume with the two commands in the README", async () => {
     const larger = { hub: { address: ADDRESS, persistence: { size: '20Gi' } } }
     expect(await refusalOf(install(CHART, larger))).toContain('updates to statefulset spec')
     await boundClaim()
@@ -228,7 +228,7 @@ describe('an installed chart', () => {
     await kubectl(['patch', 'persistentvolumeclaim', claim, `--namespace=${NAMESPACE}`, `--patch=${patch}`])
     const ref = [statefulSet, `--namespace=${NAMESPACE}`]
     await kubectl(['delete', 'statefulset', ...ref, '--cascade=orphan', '--wait=false'])
-    // No garbage collector runs here, which would let the pods go and then the object.
+    // No garbage collector runs here to orphan the pods and remove the finalizer.
     await kubectl([
       'patch',
       'statefulset',
@@ -246,7 +246,7 @@ describe('an installed chart', () => {
   })
 })
 
-/** The hub's claim as a provisioner would have left it, of a class that lets volumes grow. */
+/** Creates the hub's PVC as a provisioner would have bound it, with a storage class that allows expansion. */
 async function boundClaim(): Promise<void> {
   const storageClassName = 'growing'
   await kubectl(['apply', '--filename=-'], {
@@ -264,7 +264,7 @@ async function boundClaim(): Promise<void> {
   await kubectl(['patch', 'persistentvolumeclaim', name, `--namespace=${NAMESPACE}`, ...patch])
 }
 
-describe('the kinds', () => {
+describe('CRDs', () => {
   const phaseColumn = async (): Promise<string> =>
     kubectl([
       'get',
@@ -273,12 +273,12 @@ describe('the kinds', () => {
       '--output=jsonpath={..additionalPrinterColumns[0].description}',
     ])
 
-  /** The chart as another version of it might have been. */
+  /** Writes a copy of the chart with one changed description, to stand in for an older version. */
   const otherVersion = (): string => {
     const folder = mkdtempSync(join(server.folder, 'chart-'))
     for (const [path, content] of Object.entries(chartFiles())) {
       mkdirSync(dirname(join(folder, path)), { recursive: true })
-      writeFileSync(join(folder, path), content.replace('What the campaign is doing.', 'As it was.'))
+      writeFileSync(join(folder, path), content.replace('Current phase of the campaign.', 'As it was.'))
     }
     return folder
   }
@@ -292,7 +292,7 @@ describe('the kinds', () => {
       (await refusalOf(kubectl(['apply', '--filename=-'], minimalRound()))) === undefined ? true : undefined,
     )
     await install()
-    expect(await phaseColumn()).toBe('What the campaign is doing.')
+    expect(await phaseColumn()).toBe('Current phase of the campaign.')
     expect(await kubectl(['get', 'fr', '--output=name'])).toContain('/digits')
   })
 })
@@ -300,7 +300,7 @@ describe('the kinds', () => {
 describe('uninstalling', () => {
   const LABEL = '--selector=app.kubernetes.io/name=tributary'
 
-  /** Every object of any listable kind that carries our label or name. */
+  /** Lists all objects, of any listable kind, that have the chart's label or name. */
   const left = async (): Promise<string[]> => {
     const resources = (await kubectl(['api-resources', '--verbs=list', '--output=name'])).trim().split('\n')
     const asked = resources.filter((resource) => !resource.startsWith('events')).join(',')
@@ -319,7 +319,7 @@ describe('uninstalling', () => {
       '--output=name',
       '--ignore-not-found',
     ])
-    // The API server's own registration of the group goes some time after the definitions.
+    // The group's APIService is removed some time after the CRDs.
     const served = (name: string): boolean => name.startsWith('apiservice')
     const ours = [...labelled.split('\n'), ...named.split('\n').filter((name) => name.includes('tributary'))]
     return [
@@ -327,7 +327,7 @@ describe('uninstalling', () => {
     ].sort()
   }
 
-  it('leaves the definitions, and the manifests with them, when they are to be kept', async () => {
+  it('keeps the CRDs and custom resources when crds.keep is true', async () => {
     await install()
     await uninstall()
     expect(await left()).toEqual([
@@ -338,7 +338,7 @@ describe('uninstalling', () => {
     expect(await kubectl(['get', 'fr', '--output=name'])).toContain('/digits')
   })
 
-  it('lets a release of another name have the definitions that were kept, when told so', async () => {
+  it('lets a release with another name adopt kept CRDs with --take-ownership', async () => {
     const release = (name: string, ...flags: string[]): Promise<string> =>
       helm(['install', name, CHART, ...flags, ...onCluster()], VALUES)
     expect(await refusalOf(release('other'))).toContain('cannot be imported into the current release')
@@ -349,10 +349,10 @@ describe('uninstalling', () => {
     expect(await kubectl(['get', 'fr', '--output=name'])).toContain('/digits')
   })
 
-  it('takes over definitions that were kept, and leaves nothing when they are not to be', async () => {
+  it('adopts kept CRDs, and leaves nothing behind when crds.keep is false', async () => {
     await install(CHART, { ...VALUES, crds: { keep: false } })
     await uninstall()
-    await waitFor({ what: 'nothing to be left', timeoutMs: 60_000 }, async () =>
+    await waitFor({ what: 'all objects to be deleted', timeoutMs: 60_000 }, async () =>
       (await left()).length === 0 ? true : undefined,
     )
   })

@@ -1,5 +1,6 @@
-// Defaults of every value added after the first release, as a template. `helm upgrade --reuse-values` replaces
-// values.yaml with the installed chart's, so the templates must apply these themselves. New values are included automatically.
+// A template with the defaults of all values added after the first release. `helm upgrade --reuse-values` replaces
+// values.yaml with the installed chart's, so templates must apply these themselves. New values are included
+// automatically.
 import { stringify } from 'yaml'
 import { Values } from './values.ts'
 

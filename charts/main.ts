@@ -1,5 +1,4 @@
-// Writes the Helm chart to charts/tributary, or to the folder named by the first argument. Files that the chart no
-// longer has are removed.
+// Writes the Helm chart to charts/tributary, or to the directory given as the first argument. Stale files are removed.
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'

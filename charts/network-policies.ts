@@ -1,4 +1,4 @@
-// Optional NetworkPolicies for the operator and the hub. Agents and collectors use the node's network, where policies do not apply.
+// Optional NetworkPolicies for the operator and the hub. Policies do not apply to agents and collectors (host network).
 import { k8s } from 'cdk8s-plus-27'
 import type { Construct } from 'constructs'
 import { HEALTH_PORT, HUB_PORT, metadata, selectorLabels } from './common.ts'
@@ -16,7 +16,7 @@ const metrics = onlyIf('.Values.networkPolicy.metricsFrom', {
   ports: [tcp(HEALTH_PORT)],
 })
 
-/** By port alone: no selector matches the API server or a node-local DNS cache on every network plugin. */
+/** Allowed by port only: no selector matches the API server or a node-local DNS cache on every network plugin. */
 const clusterServices = [
   blockFrom('tributary.apiServerRule'),
   { ports: [{ protocol: 'UDP', port: 53 }, tcp(53)] },

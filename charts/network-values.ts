@@ -1,4 +1,4 @@
-// The chart's values for what lies outside: the proxies that lead there, the authorities that sign there, and who the hub is there.
+// Chart values for external connections: proxies, CAs, allowed model sources, export credentials, NetworkPolicies.
 import { z } from 'zod'
 import { ALL_SOURCES, SOURCE_PATTERN } from '#operator/hub/source-policy.ts'
 
@@ -7,19 +7,17 @@ const httpProxy = (what: string) =>
     .string()
     .regex(/^$|^http:\/\/\S+$/)
     .default('')
-    .describe(`HTTP proxy, http://host:port, ${what}. Empty: none.`)
+    .describe(`HTTP proxy (http://host:port) ${what}. Empty: none.`)
 
 export const Proxy = z
   .strictObject({
-    edge: httpProxy(
-      'that edge nodes take to the hub; TLS goes through it untouched. Connections within a zone never take it',
-    ),
-    hub: httpProxy('that the hub takes to https servers that hold models or take copies of them'),
+    edge: httpProxy('from edge nodes to the hub. TLS is tunneled unchanged. Never used within a zone'),
+    hub: httpProxy('from the hub to HTTPS servers for model downloads and exports'),
     exceptions: z
       .array(z.string().regex(/^[^\s,]+$/))
       .default([])
       .describe(
-        'What the hub reaches without its proxy: names with all below them, addresses, and ranges such as 10.0.0.0/8.',
+        'Hosts that the hub reaches without the proxy: domains (with subdomains), addresses and ranges such as 10.0.0.0/8.',
       ),
   })
   .prefault({})
@@ -31,12 +29,12 @@ export const Authorities = z
       .string()
       .max(253)
       .default('')
-      .describe('ConfigMap in the namespace of installation that holds certificates in PEM. Empty: none.'),
-    key: z.string().min(1).max(253).default('ca.crt').describe('Key of the ConfigMap.'),
+      .describe('ConfigMap in the release namespace that holds PEM certificates. Empty: none.'),
+    key: z.string().min(1).max(253).default('ca.crt').describe('Key in the ConfigMap.'),
   })
   .prefault({})
   .describe(
-    'Certificate authorities that the hub trusts beside the public ones, for https servers that hold models or take copies of them. Edge nodes need none: they trust the hub by its own.',
+    'Additional certificate authorities that the hub trusts for model downloads and exports. Edge nodes need none: they trust the CA of the hub.',
   )
 
 export const AllowedSources = z
@@ -44,7 +42,7 @@ export const AllowedSources = z
   .max(256)
   .default([ALL_SOURCES])
   .describe(
-    'The https sources that an EdgeModel may name: `https://host[:port][/path]` allows that path and all below it, `https://*.example.com` all subdomains, `*` everything. Empty: only ConfigMaps. Link-local addresses are always denied.',
+    'HTTPS sources that an EdgeModel may use: `https://host[:port][/path]` allows that path and everything below it, `https://*.example.com` all subdomains, `*` everything. Empty: ConfigMaps only. Link-local addresses are always denied.',
   )
 
 const secret = (what: string) => z.string().max(253).default('').describe(`${what} Empty: none.`)
@@ -52,18 +50,18 @@ const secret = (what: string) => z.string().max(253).default('').describe(`${wha
 export const Publish = z
   .strictObject({
     registrySecret: secret(
-      'Secret of type kubernetes.io/dockerconfigjson, with an entry for each registry that a storageUri with oci:// may name. An entry without a user is for a registry that asks for none; an address with http:// in front is spoken to without TLS.',
+      'Secret of type kubernetes.io/dockerconfigjson with an entry for each registry that an oci:// storageUri may use. An entry without a user means anonymous access; an http:// prefix disables TLS.',
     ),
     s3Secret: secret(
-      'Secret for every storageUri with s3://, with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, and if needed AWS_SESSION_TOKEN, AWS_REGION (us-east-1) and AWS_ENDPOINT_URL, the address of a server that is not of AWS.',
+      'Secret for all s3:// storageUris, with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and optionally AWS_SESSION_TOKEN, AWS_REGION (us-east-1) and AWS_ENDPOINT_URL (for S3-compatible servers).',
     ),
   })
   .prefault({})
   .describe(
-    'Credentials for spec.publishTo of EdgeModels: Secrets in the namespace of installation. The hub speaks to no other servers there. Changed Secrets count within minutes, without a restart.',
+    'Credentials for spec.publishTo of EdgeModels, as Secrets in the release namespace. The hub exports only to servers listed in them. Changes apply within minutes, without a restart.',
   )
 
-/** Kubernetes' own structures, which the API server validates. */
+/** A list of Kubernetes structures, which the API server validates. */
 const KubernetesList = z.array(z.record(z.string(), z.unknown()))
 
 export const NetworkPolicy = z
@@ -72,7 +70,7 @@ export const NetworkPolicy = z
       .boolean()
       .default(false)
       .describe(
-        'True: the operator and the hub accept and open only the connections that these values allow, and DNS.',
+        'If true, the operator and the hub are limited to DNS and the connections that these values allow.',
       ),
     apiServerPorts: z
       .array(z.int().min(1).max(65535))
@@ -82,7 +80,7 @@ export const NetworkPolicy = z
         'TCP ports that the operator and the hub may connect to, at any address. Must include the port in `kubectl get endpointslice kubernetes`, such as 16443 on MicroK8s.',
       ),
     metricsFrom: KubernetesList.default([{ namespaceSelector: {} }]).describe(
-      'Peers, as in a NetworkPolicy, that may read metrics on port 8080. By default every pod. Empty: none.',
+      'NetworkPolicy peers that may read metrics on port 8080. Defaults to all pods. Empty: none.',
     ),
     hubFrom: KubernetesList.default([]).describe(
       "Peers that may connect to the hub's port 8443 besides the operator. A NodePort or load balancer may replace the edge node's address with its own. Empty: all.",
@@ -96,7 +94,7 @@ export const NetworkPolicy = z
         ],
       },
     ]).describe(
-      'More egress rules of the hub, for model sources, registries, buckets and its proxy. By default everything but link-local addresses. Empty: none. It cannot close apiServerPorts, which include 443: restrict model sources with hub.allowedSources.',
+      'Additional egress rules of the hub, for model sources, registries, buckets and its proxy. Defaults to everything except link-local addresses. Empty: none. apiServerPorts, including 443, stay open: restrict model sources with hub.allowedSources.',
     ),
   })
   .prefault({})

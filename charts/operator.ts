@@ -1,4 +1,4 @@
-// The operator: one leader and, with more replicas, others that wait for its Lease.
+// The operator's Deployment. One replica is the leader; the others wait for its Lease.
 import { k8s } from 'cdk8s-plus-27'
 import type { Construct } from 'constructs'
 import { operatorProtection } from './agent-protection.ts'
@@ -26,7 +26,7 @@ import { TemplateChart } from './template-chart.ts'
 const environment: k8s.EnvVar[] = [
   fromPod('POD_NAME', 'metadata.name'),
   fromPod('POD_NAMESPACE', 'metadata.namespace'),
-  // Given on to training pods: the one address that the edge knows.
+  // Passed on to training pods; the only address that edge nodes are given.
   variable('TRIBUTARY_HUB_ADDRESS', action('include "tributary.hubAddress" . | quote')),
   variable('TRIBUTARY_EDGE_PROXY', text('proxy.edge')),
   variable('TRIBUTARY_EDGE_AGENT_IMAGE', action(imageReference('edgeAgent'))),
@@ -34,7 +34,7 @@ const environment: k8s.EnvVar[] = [
   variable('TRIBUTARY_CAMPAIGNS_FOLDER', action('.Values.training.storePath | quote')),
   variable('TRIBUTARY_AGENT_PORT', text('agent.port')),
   variable('TRIBUTARY_COLLECTOR', action('.Values.collector | toJson | quote')),
-  // Owner of what the operator makes in its namespace, so that uninstalling leaves nothing.
+  // Owner of the objects that the operator creates in its namespace, so that uninstalling removes them.
   variable('TRIBUTARY_DEPLOYMENT_NAME', nameOf('operator')),
   TOKEN_FILE,
   LOG_LEVEL,

@@ -1,4 +1,4 @@
-// The values that every component's pod has, and their defaults in the cloud and at the edge.
+// Pod values common to all components, with their cloud and edge defaults.
 import { z } from 'zod'
 import { ResourceRequirements, Toleration } from '#crds/kubernetes.ts'
 import { PriorityClassName } from '#operator/collector-settings.ts'
@@ -6,7 +6,7 @@ import { PriorityClassName } from '#operator/collector-settings.ts'
 export const Annotations = z.record(z.string(), z.string())
 export const NodeLabels = z.record(z.string(), z.string())
 
-/** Every process except the agent needs the API server or the edge's way in, which edge nodes do not offer. */
+/** The operator and the hub need the API server and inbound connections, which edge nodes do not offer. */
 const NOT_ON_EDGE_NODES = {
   nodeAffinity: {
     requiredDuringSchedulingIgnoredDuringExecution: {
@@ -36,12 +36,12 @@ export const edge: Omit<PodDefaults, 'resources'> = {
   affinity: {},
 }
 
-/** What every component's pod can be given. */
+/** The values that every component's pod accepts. */
 // eslint-disable-next-line @typescript-eslint/explicit-module-boundary-types -- the schema is the one source of its type
 export const pod = (defaults: PodDefaults) => ({
-  resources: ResourceRequirements.default(defaults.resources).describe('Resources of the container.'),
-  nodeSelector: NodeLabels.default(defaults.nodeSelector).describe('Labels of the nodes it may run on.'),
-  tolerations: z.array(Toleration).default(defaults.tolerations).describe('Taints that it tolerates.'),
+  resources: ResourceRequirements.default(defaults.resources).describe('Compute resources of the container.'),
+  nodeSelector: NodeLabels.default(defaults.nodeSelector).describe('Node selector of the pod.'),
+  tolerations: z.array(Toleration).default(defaults.tolerations).describe('Tolerations of the pod.'),
   affinity: z
     .record(z.string(), z.unknown())
     .default(defaults.affinity)
@@ -51,5 +51,5 @@ export const pod = (defaults: PodDefaults) => ({
   serviceAccount: z
     .strictObject({ annotations: Annotations.default({}).describe('Annotations of the service account.') })
     .prefault({})
-    .describe('The service account that the chart makes.'),
+    .describe('The service account that the chart creates.'),
 })

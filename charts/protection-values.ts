@@ -9,15 +9,15 @@ const secret = (what: string, description: string) =>
         .max(253)
         .regex(/^$|^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$/)
         .default('')
-        .describe(`Secret in the namespace of installation. ${description}`),
+        .describe(`Secret in the release namespace. ${description}`),
     })
     .prefault({})
-    .describe(`${what} on the agents' port. Collectors get what they need of it from the operator.`)
+    .describe(`${what} on the agents' port. The operator copies the keys that collectors need.`)
 
 export const protectionValues = {
-  tls: secret('TLS', 'It has tls.crt and tls.key, and should have ca.crt. Empty: plain HTTP.'),
+  tls: secret('TLS', 'Must contain tls.crt and tls.key, and should contain ca.crt. Empty: plain HTTP.'),
   tokens: secret(
     'Bearer tokens',
-    'It has the keys inference, feedback or both, with one token per line. Without feedback, /feedback takes an inference token. Empty: no authentication.',
+    'Must contain the key inference, feedback or both, with one token per line. Without feedback, /feedback accepts an inference token. Empty: no authentication.',
   ),
 }

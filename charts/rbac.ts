@@ -1,5 +1,5 @@
-// Who may do what: one service account a process, and roles of exactly the verbs that it uses. Training pods have none;
-// they run under their namespace's default account with a token that only the hub accepts.
+// RBAC: one service account per component, with exactly the verbs that it uses. Training pods have no role; they run
+// under their namespace's default account with a token that only the hub accepts.
 import { k8s } from 'cdk8s-plus-27'
 import type { Construct } from 'constructs'
 import { GROUP } from '#crds/names.ts'
@@ -21,21 +21,21 @@ type Rule = k8s.PolicyRule
 
 const operatorClusterRules: Rule[] = [
   { apiGroups: [''], resources: ['nodes'], verbs: ['list', 'watch'] },
-  // Training pods and edge controllers, in the namespaces of their FederatedRounds; made once and never changed.
+  // Training pods and edge controllers, in the namespaces of their FederatedRounds; never updated after creation.
   { apiGroups: [''], resources: ['pods'], verbs: ['list', 'watch', 'create', 'delete'] },
   // Collectors, in the namespaces of DeviceProfiles with sensors.
   { apiGroups: ['apps'], resources: ['daemonsets'], verbs: ['list', 'watch', 'create', 'patch', 'delete'] },
-  // get and patch set and remove finalizers; nothing else outside status is changed. Profiles have no finalizer.
+  // get and patch manage finalizers; nothing else outside status is changed. DeviceProfiles have no finalizer.
   { apiGroups: [GROUP], resources: withFinalizers, verbs: ['get', 'list', 'watch', 'patch'] },
   // Copies of campaigns, for spec.retraining of an EdgeModel.
   { apiGroups: [GROUP], resources: [CAMPAIGNS], verbs: ['create', 'delete'] },
   { apiGroups: [GROUP], resources: [PROFILES], verbs: ['list', 'watch'] },
   { apiGroups: [GROUP], resources: plurals.map((plural) => `${plural}/status`), verbs: ['patch'] },
-  // get and patch count up an Event that is said again.
+  // get and patch increment the count of a repeated Event.
   { apiGroups: ['events.k8s.io'], resources: ['events'], verbs: ['create', 'get', 'patch'] },
 ]
 
-/** The copy for collectors. Server-side apply creates by name, so here `create` can be limited to one. */
+/** The Secret copied for collectors. Server-side apply creates by name, so `create` can be limited to that name. */
 const agentAccessRule: Rule = {
   apiGroups: [''],
   resources: ['secrets'],
@@ -46,7 +46,7 @@ const agentAccessRule: Rule = {
 const { hubTls, signingKey, trust, deletedCampaigns, lease } = MADE_BY_OPERATOR
 
 const operatorRules: Rule[] = [
-  // create cannot be limited to a name.
+  // RBAC cannot limit a plain create to a name.
   { apiGroups: [''], resources: ['secrets', 'configmaps'], verbs: ['create'] },
   { apiGroups: [''], resources: ['secrets'], resourceNames: [hubTls, signingKey], verbs: ['get'] },
   {
@@ -67,16 +67,16 @@ const operatorRules: Rule[] = [
 
 const hubClusterRules: Rule[] = [
   { apiGroups: ['authentication.k8s.io'], resources: ['tokenreviews'], verbs: ['create'] },
-  // First versions of models: spec.source.storageUri configmap://NAME/KEY, in any EdgeModel's namespace.
+  // Initial model versions: spec.source.storageUri configmap://NAME/KEY, in any EdgeModel's namespace.
   { apiGroups: [''], resources: ['configmaps'], verbs: ['get'] },
-  // The public keys of service-account tokens, which the hub hands to edge controllers: they check tokens by themselves.
+  // Public keys of service account tokens. The hub forwards them to edge controllers, which verify tokens locally.
   { nonResourceUrLs: ['/.well-known/openid-configuration', '/openid/v1/jwks'], verbs: ['get'] },
 ]
 
 const READ = ['get', 'list', 'watch']
 const WRITE = ['create', 'update', 'patch', 'delete', 'deletecollection']
 
-/** Roles for people. None writes a status: the operator and the hub act on it. */
+/** User-facing roles. None can write a status, because the operator and the hub act on it. */
 const userRoles = [
   { name: 'view', aggregateTo: ['view', 'edit', 'admin'], resources: plurals, verbs: READ },
   {
@@ -85,7 +85,7 @@ const userRoles = [
     resources: [CAMPAIGNS, MODELS],
     verbs: [...READ, ...WRITE],
   },
-  // Not aggregated: a DeviceProfile can read any folder of the nodes and any Secret of its namespace.
+  // Not aggregated: a DeviceProfile can read any directory on the nodes and any Secret in its namespace.
   { name: 'deviceprofile-edit', aggregateTo: [], resources: [PROFILES], verbs: [...READ, ...WRITE] },
 ]
 
@@ -116,7 +116,7 @@ export class RbacChart extends TemplateChart {
   private addServiceAccount(component: Component): void {
     const account = new k8s.KubeServiceAccount(this, `${component}-account`, {
       metadata: metadata(component),
-      // Pods that call the API server mount a token by their own setting.
+      // Pods that call the API server enable the token mount in their own spec.
       automountServiceAccountToken: false,
     })
     this.fill(account, { '/metadata/annotations': block(`${component}.serviceAccount.annotations`) })

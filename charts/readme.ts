@@ -1,4 +1,4 @@
-// The chart's README: the text in text/README.md and a row for every value.
+// Generates the chart's README: text/README.md followed by a table row for each value.
 import { readFileSync } from 'node:fs'
 import { valuesSchema, type JsonSchema } from './values-files.ts'
 import { Values } from './values.ts'
@@ -9,7 +9,7 @@ interface Row {
   description: string
 }
 
-/** Fields with fields of their own are followed down, unless they are Kubernetes' own and taken whole. */
+/** Recurses into nested values, except Kubernetes structures, which get a single row. */
 function rows(schema: JsonSchema, values: unknown, path = ''): Row[] {
   return Object.entries(schema.properties ?? {}).flatMap(([name, field]) => {
     const value = (values as Record<string, unknown>)[name]
@@ -20,7 +20,7 @@ function rows(schema: JsonSchema, values: unknown, path = ''): Row[] {
   })
 }
 
-/** The affinity that keeps pods off edge nodes is too long for a table. */
+/** Longer defaults, such as the affinity that keeps pods off edge nodes, do not fit in the table. */
 const MAXIMUM_LENGTH = 100
 
 function shown(value: unknown): string {

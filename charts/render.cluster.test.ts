@@ -1,5 +1,4 @@
-// What Helm makes of the chart for the values that people set, and what it says about those that they get wrong. It
-// needs no API server, only helm.
+// Tests what Helm renders for valid values and which errors it prints for invalid ones. Needs helm but no API server.
 import { describe, expect, it } from 'vitest'
 import { operatorEnvironment, hubEnvironment } from '#operator/settings.ts'
 import { HubSettings, ServingSettings } from '#edge-agent/environment.ts'
@@ -26,10 +25,10 @@ describe('helm lint', () => {
     { name: 'no values', values: {} },
     { name: 'an address', values: withAddress() },
     {
-      name: 'no agents, no definitions',
+      name: 'agents and CRDs disabled',
       values: withAddress({ agent: { enabled: false }, crds: { install: false } }),
     },
-  ])('finds nothing with $name', async ({ values }) => {
+  ])('passes with $name', async ({ values }) => {
     expect(await helm(['lint', '--strict', CHART], values)).toContain('0 chart(s) failed')
   })
 })
@@ -41,7 +40,7 @@ describe('helm template', () => {
       ({ name }) => name === 'data',
     )
 
-  it('renders every object into the namespace of installation, under our labels', async () => {
+  it('renders every object with the chart labels, in the release namespace', async () => {
     const objects = await rendered()
     for (const { kind, metadata } of objects) {
       expect(metadata.labels).toMatchObject({
@@ -54,7 +53,7 @@ describe('helm template', () => {
     expect(objects).toHaveLength(20)
   })
 
-  it('opens a NodePort unless told otherwise', async () => {
+  it('exposes the hub as a NodePort by default, or as a LoadBalancer', async () => {
     expect((await service(withAddress())).spec).toMatchObject({
       type: 'NodePort',
       ports: [{ port: 8443, nodePort: 30843 }],
@@ -66,7 +65,7 @@ describe('helm template', () => {
     expect(loadBalancer.metadata.annotations).toEqual({ a: 'b' })
   })
 
-  it('keeps the data of the hub where the values say', async () => {
+  it("uses the configured volume type for the hub's data", async () => {
     const claimed = find(await rendered(), 'StatefulSet', 'tributary-hub').spec
     expect(claimed).toMatchObject({
       volumeClaimTemplates: [
@@ -84,7 +83,7 @@ describe('helm template', () => {
     ])
   })
 
-  it('claims a volume of a class, to go with the chart, when told so', async () => {
+  it('sets the storage class, and deletes the claim on uninstall when keep is false', async () => {
     const persistence = { storageClassName: 'fast', keep: false }
     const { spec } = find(
       await rendered(withAddress({ hub: { persistence } })),
@@ -97,7 +96,7 @@ describe('helm template', () => {
     })
   })
 
-  it('takes images by tag, by digest, or at the version of the chart', async () => {
+  it("references images by tag, by digest, or by the chart's appVersion", async () => {
     const digest = `sha256:${'a'.repeat(64)}`
     const image = {
       operator: { repository: 'registry.example.com/operator', tag: 'dev', pullPolicy: 'Never' },
@@ -117,7 +116,7 @@ describe('helm template', () => {
     expect(podOf(await rendered(), 'hub').containers[0]?.image).toBe('tributary/operator:0.2.0')
   })
 
-  it('gives each component what its values say', async () => {
+  it("applies each component's pod values", async () => {
     const own = {
       resources: { limits: { cpu: 2 } },
       nodeSelector: { disk: 'fast' },
@@ -158,7 +157,7 @@ describe('helm template', () => {
     expect(classes(await rendered())).toEqual(workloads.map(() => undefined))
   })
 
-  it('serves from a pod that the API server has nothing to give, and fetches in another', async () => {
+  it('mounts a token into the fetcher but not into the serving pod', async () => {
     const objects = await rendered()
     const volumesOf = (workload: Workload) => podOf(objects, workload).volumes.map(({ name }) => name)
     expect([volumesOf('agent'), volumesOf('agent-fetcher')]).toEqual([['store'], ['token', 'store']])
@@ -166,7 +165,7 @@ describe('helm template', () => {
       expect(podOf(objects, workload)['automountServiceAccountToken']).toBe(false)
   })
 
-  it('gives the second pod of an agent its place and folder, and resources of its own', async () => {
+  it("gives the fetcher the agent's placement and store, but its own resources and annotations", async () => {
     const fetcher = { resources: { limits: { memory: '99Mi' } }, podAnnotations: { a: 'b' } }
     const place = { nodeSelector: { disk: 'fast' }, hostNetwork: false, storePath: '/srv/models' }
     const objects = await rendered(
@@ -186,7 +185,7 @@ describe('helm template', () => {
     expect(podOf(objects, 'agent-fetcher').containers[0]).not.toHaveProperty('resources')
   })
 
-  it('runs agents on the network of the node, or not', async () => {
+  it('runs agents on the host network unless hostNetwork is false', async () => {
     expect(podOf(await rendered(), 'agent')['hostNetwork']).toBe(true)
     const apart = podOf(await rendered(withAddress({ agent: { hostNetwork: false, port: 9000 } })), 'agent')
     expect(apart['hostNetwork']).toBeUndefined()
@@ -194,7 +193,7 @@ describe('helm template', () => {
     expect(apart.containers[0]?.args.slice(-2)).toEqual(['--port', '9000'])
   })
 
-  it('updates agents by number or by percentage', async () => {
+  it('accepts maxUnavailable as a number or a percentage', async () => {
     const allowed = async (maxUnavailable: string | number): Promise<unknown> =>
       find(await rendered(withAddress({ agent: { maxUnavailable } })), 'DaemonSet', 'tributary-agent').spec?.[
         'updateStrategy'
@@ -203,7 +202,7 @@ describe('helm template', () => {
     expect(await allowed('20%')).toEqual({ type: 'RollingUpdate', rollingUpdate: { maxUnavailable: '20%' } })
   })
 
-  it('leaves the update of agents to whoever deletes their pods, when told so', async () => {
+  it('supports the OnDelete update strategy for agents', async () => {
     const objects = await rendered(withAddress({ agent: { updateStrategy: 'OnDelete' } }))
     expect(find(objects, 'DaemonSet', 'tributary-agent').spec?.['updateStrategy']).toEqual({
       type: 'OnDelete',
@@ -218,32 +217,32 @@ describe('helm template', () => {
 
   it.each([
     {
-      name: 'every node with the role of the edge, whatever its value',
+      name: 'every node with the edge role label, whatever its value',
       agent: {},
       want: { nodeSelector: undefined, affinity: terms([{ matchExpressions: [hasRole] }]) },
     },
     {
-      name: 'every node, when the labels are taken away',
+      name: 'every node when the selector is removed',
       agent: { nodeSelector: null, affinity: null },
       want: { nodeSelector: undefined, affinity: undefined },
     },
     {
-      name: 'those of them that have a further label',
+      name: 'edge nodes that also have an additional label',
       agent: { nodeSelector: { disk: 'fast' } },
       want: { nodeSelector: { disk: 'fast' }, affinity: terms([{ matchExpressions: [hasRole] }]) },
     },
     {
-      name: 'nodes with another label instead',
+      name: 'nodes with a custom label instead of the edge role',
       agent: { nodeSelector: { [role]: null, 'example.com/edge': '' } },
       want: { nodeSelector: { 'example.com/edge': '' }, affinity: undefined },
     },
     {
-      name: 'nodes with one value of the role',
+      name: 'nodes with a specific value of the role label',
       agent: { nodeSelector: { [role]: 'true' } },
       want: { nodeSelector: { [role]: 'true' }, affinity: undefined },
     },
     {
-      name: 'those that an affinity allows besides',
+      name: 'edge nodes that also match a custom affinity',
       agent: {
         affinity: {
           ...terms([
@@ -264,12 +263,12 @@ describe('helm template', () => {
         },
       },
     },
-  ])('gives an agent to $name', async ({ agent, want }) => {
+  ])('schedules agents on $name', async ({ agent, want }) => {
     const { nodeSelector, affinity } = podOf(await rendered(withAddress({ agent })), 'agent')
     expect({ nodeSelector, affinity }).toEqual(want)
   })
 
-  it('marks the definitions to be kept, or leaves them out', async () => {
+  it('annotates the CRDs according to crds.keep, and omits them when crds.install is false', async () => {
     const definitions = async (crds: object) =>
       (await rendered(withAddress({ crds }))).filter(({ kind }) => kind === 'CustomResourceDefinition')
     const kept = await definitions({})
@@ -284,7 +283,7 @@ describe('helm template', () => {
     expect(await definitions({ install: false })).toEqual([])
   })
 
-  it('works as a dependency of another chart, which shares its globals', async () => {
+  it('accepts global values from a parent chart', async () => {
     expect(await rendered(withAddress({ global: { registry: 'example.com' } }))).toHaveLength(20)
   })
 })
@@ -317,7 +316,7 @@ describe('NetworkPolicies', () => {
     expect(hub?.['egress']).toHaveLength(3)
   })
 
-  it('can be narrowed, and an empty list of peers for metrics allows none', async () => {
+  it('can be narrowed, and an empty metricsFrom allows no peer', async () => {
     const hubFrom = [{ ipBlock: { cidr: '192.0.2.0/24' } }]
     const { operator, hub } = await policies({
       hubFrom,
@@ -331,10 +330,10 @@ describe('NetworkPolicies', () => {
   })
 })
 
-describe('the programs', () => {
+describe('rendered containers', () => {
   const provided = { POD_NAME: 'tributary-operator-0', POD_NAMESPACE: 'tributary-system' }
 
-  it('find the settings that they read', async () => {
+  it('get the environment variables that their programs read', async () => {
     const objects = await rendered({ ...withAddress(), logLevel: 'debug', agent: { gpu: true } })
     const operator = environmentOf(podOf(objects, 'operator'), provided)
     const { TRIBUTARY_COLLECTOR: collector, ...settings } = operatorEnvironment(operator)
@@ -346,7 +345,7 @@ describe('the programs', () => {
       podOf(objects, 'hub'),
       provided,
     )
-    // An empty one is none.
+    // An empty value means unset.
     expect([HTTPS_PROXY, NO_PROXY, NODE_EXTRA_CA_CERTS]).toEqual(['', '', ''])
     expect(hubEnvironment(hub)).toMatchObject({
       ...hub,
@@ -360,7 +359,7 @@ describe('the programs', () => {
     expect(Object.keys(fetching)).toEqual([...Object.keys(HubSettings.shape), 'HTTPS_PROXY'])
   })
 
-  it.each([0, 5, 2_000_000])('are given a grace period of %d s for orphaned models', async (seconds) => {
+  it.each([0, 5, 2_000_000])('get a grace period of %d s for orphaned models', async (seconds) => {
     const objects = await rendered(withAddress({ hub: { orphanGraceSeconds: seconds } }))
     const environment = environmentOf(podOf(objects, 'hub'), provided)
     expect(environment['TRIBUTARY_ORPHAN_GRACE_SECONDS']).toBe(String(seconds))
@@ -370,19 +369,19 @@ describe('the programs', () => {
   it.each([
     { allowedSources: [] },
     { allowedSources: ['https://*.example.com', 'https://a.example:8443/b,c'] },
-  ])('are given the allowed sources $allowedSources', async (hub) => {
+  ])('get the allowed sources $allowedSources', async (hub) => {
     const environment = environmentOf(podOf(await rendered(withAddress({ hub })), 'hub'), provided)
     expect(hubEnvironment(environment).TRIBUTARY_ALLOWED_SOURCES).toEqual(hub.allowedSources)
   })
 
-  it('serve on a GPU only when told to, and fetch without its runtime', async () => {
+  it('do not enable the GPU by default, and use the RuntimeClass only for serving', async () => {
     const objects = await rendered({ ...withAddress(), agent: { runtimeClassName: 'nvidia' } })
     expect(podOf(objects, 'agent')).toMatchObject({ runtimeClassName: 'nvidia' })
     expect(podOf(objects, 'agent-fetcher')).not.toHaveProperty('runtimeClassName')
     expect(environmentOf(podOf(objects, 'agent'), provided)).not.toHaveProperty('TRIBUTARY_GPU')
   })
 
-  it('are given the proxies and authorities of a company', async () => {
+  it('get the configured proxies and certificate authorities', async () => {
     const proxy = {
       edge: 'http://site:3128',
       hub: 'http://cloud:3128',
@@ -404,7 +403,7 @@ describe('the programs', () => {
     expect(containers[0]).toMatchObject({ volumeMounts: expect.arrayContaining([mount]) as unknown })
   })
 
-  it('are given the credentials of other servers, and start without them', async () => {
+  it('mount export credentials as optional Secrets', async () => {
     const publish = { registrySecret: 'our-registry', s3Secret: 'our-bucket' }
     const { volumes, containers } = podOf(await rendered(withAddress({ hub: { publish } })), 'hub')
     const folder = environmentOf({ containers, volumes }, provided)['TRIBUTARY_PUBLISHING_FOLDER'] ?? ''
@@ -417,10 +416,10 @@ describe('the programs', () => {
   })
 })
 
-describe('helm refuses', () => {
+describe('helm template rejects', () => {
   it.each([
     {
-      name: 'an installation without the address',
+      name: 'a missing hub.address',
       values: {},
       says: ['hub.address is required: host:port at which edge nodes reach the Service tributary-hub'],
     },
@@ -435,64 +434,64 @@ describe('helm refuses', () => {
       says: ['hub.address is "https://203.0.113.10:30843": it must be the host:port'],
     },
     {
-      name: 'a name that nobody reads',
+      name: 'an unknown value name',
       values: withAddress({ operator: { replica: 2 } }),
       says: ['/operator', "'replica' not allowed"],
     },
     {
-      name: 'a kind of Service that does not exist',
+      name: 'an unknown Service type',
       values: withAddress({ hub: { service: { type: 'nodeport' } } }),
       says: ['/hub/service/type', "'NodePort', 'LoadBalancer', 'ClusterIP'"],
     },
     {
-      name: 'no operator at all',
+      name: 'zero operator replicas',
       values: withAddress({ operator: { replicas: 0 } }),
       says: ['/operator/replicas', 'want 1'],
     },
     {
-      name: 'a lease that ends before the leader gives up',
+      name: 'a renew deadline longer than the lease duration',
       values: withAddress({ operator: { leaderElection: { renewDeadlineSeconds: 50 } } }),
       says: [
         'operator.leaderElection.renewDeadlineSeconds is 50: it must be less than leaseDurationSeconds, which is 45',
       ],
     },
     {
-      name: 'attempts at the lease that are too far apart',
+      name: 'a lease retry period as long as the renew deadline',
       values: withAddress({ operator: { leaderElection: { retryPeriodSeconds: 30 } } }),
       says: ['retryPeriodSeconds is 30: it must be less than renewDeadlineSeconds, which is 30'],
     },
     {
-      name: 'a proxy that is not spoken to in HTTP',
+      name: 'a non-HTTP proxy',
       values: withAddress({ proxy: { edge: 'socks5://site:1080' } }),
       says: ['/proxy/edge', 'http:'],
     },
     {
-      name: 'an allowed source without its scheme',
+      name: 'an allowed source without a scheme',
       values: withAddress({ hub: { allowedSources: ['models.example'] } }),
       says: ['/hub/allowedSources/0', 'models.example'],
     },
     {
-      name: 'a volume that is none',
+      name: 'an unknown persistence type',
       values: withAddress({ hub: { persistence: { type: 'Disk' } } }),
       says: ['/hub/persistence/type', "'PersistentVolumeClaim', 'HostPath', 'EmptyDir'"],
     },
     {
-      name: 'a path that climbs',
+      name: 'a path that contains ..',
       values: withAddress({ agent: { storePath: '/var/lib/../../etc' } }),
       says: ['/agent/storePath', '/var/lib/../../etc'],
     },
     {
-      name: 'a quantity with a unit that does not exist',
+      name: 'a quantity with an unknown unit',
       values: withAddress({ hub: { resources: { limits: { memory: '1GB' } } } }),
       says: ['/hub/resources/limits/memory', '1GB'],
     },
     {
-      name: 'a truth that is a word',
+      name: 'a string in place of a boolean',
       values: withAddress({ agent: { enabled: 'yes' } }),
       says: ['/agent/enabled', 'want null or boolean'],
     },
     {
-      name: 'a digest without its algorithm',
+      name: 'a digest without the algorithm prefix',
       values: { ...withAddress(), image: { operator: { digest: 'abc' } } },
       says: ['/image/operator/digest', "'abc'"],
     },

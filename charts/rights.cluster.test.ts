@@ -1,5 +1,5 @@
-// The operator's program under the rights that the chart gives it, on a real API server: what it makes and owns at its
-// first start, and that the API server never answers it with "forbidden".
+// Runs the operator with the chart's RBAC rules on a real API server. Checks the objects that it creates on first
+// start, and that no request is forbidden.
 import { createPrivateKey, createPublicKey, X509Certificate } from 'node:crypto'
 import { Registry } from 'prom-client'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
@@ -26,7 +26,7 @@ interface AuditEntry {
   responseStatus?: { code: number }
 }
 
-describe('the operator under the rights of the chart', () => {
+describe("operator with the chart's RBAC rules", () => {
   let server: ApiServer
   let kubectl: Kubectl
   let operator: RunningOperator | undefined
@@ -63,7 +63,7 @@ describe('the operator under the rights of the chart', () => {
       '--output=jsonpath={.status.conditions[?(@.type=="Ready")].reason}',
     ])
 
-  it('makes what the hub and the agents wait for, owned by its Deployment', async () => {
+  it('creates the Secrets, ConfigMap and Lease, owned by its Deployment', async () => {
     await waitFor({ what: 'the lease', timeoutMs: 60_000 }, async () =>
       (await refusalOf(read('lease tributary-operator').then(() => ''))) === undefined ? true : undefined,
     )
@@ -82,7 +82,7 @@ describe('the operator under the rights of the chart', () => {
     }
   })
 
-  it('shows agents the public halves and nothing else', async () => {
+  it('exposes only the CA certificate and the public key to agents', async () => {
     const trust = (await read('configmap tributary-trust')).data
     const secret = (await read('secret tributary-signing-key')).data
     const signingKey = createPrivateKey(Buffer.from(secret['signing.key'] ?? '', 'base64').toString())
@@ -95,7 +95,7 @@ describe('the operator under the rights of the chart', () => {
     expect(JSON.stringify(trust)).not.toContain('PRIVATE')
   })
 
-  it('reconciles all three kinds, and is never told that it may not', async () => {
+  it('reconciles all three kinds without a forbidden request', async () => {
     const mqtt = { address: 'mqtt://127.0.0.1', topic: 'press/{device}' }
     const sensors = [{ name: 'vibration', mqtt, properties: [{ name: 'rms' }] }]
     const apply = (manifest: Manifest) => kubectl(['apply', '--filename=-'], manifest)
@@ -110,7 +110,7 @@ describe('the operator under the rights of the chart', () => {
     const are = (there: boolean) => async () => ((await collectors()) !== '') === there || undefined
     await waitFor({ what: 'collectors', timeoutMs: 60_000 }, are(true))
     await apply(minimalProfile())
-    await waitFor({ what: 'the end of collectors', timeoutMs: 60_000 }, are(false))
+    await waitFor({ what: 'the collectors to be deleted', timeoutMs: 60_000 }, are(false))
     const requests = (await server.readAuditLog())
       .split('\n')
       .filter((line) => line.includes(ACCOUNT))
@@ -120,7 +120,7 @@ describe('the operator under the rights of the chart', () => {
     expect(forbidden.map(({ verb, requestURI }) => `${verb} ${requestURI}`)).toEqual([])
   })
 
-  it('gives its lease back when it is told to stop', async () => {
+  it('releases its lease on shutdown', async () => {
     await operator?.stop()
     const holder = [
       'get',

@@ -1,5 +1,5 @@
-// A cdk8s chart whose manifests may hold placeholders where cdk8s' types want a number, a map or a list: such fields
-// are filled in after synthesis, which would otherwise take the placeholder apart.
+// A cdk8s chart that allows placeholders where cdk8s expects a number, map or list. Such fields are patched in after
+// synthesis, which would otherwise mangle the placeholder.
 import { Chart, JsonPatch, type ApiObject } from 'cdk8s'
 import type { Construct } from 'constructs'
 import { templateOf } from './helm.ts'

@@ -1,5 +1,5 @@
-// `helm upgrade --reuse-values` from every released chart, on a real API server. Helm then ignores this chart's
-// values.yaml, and the result must still be what a new installation with the same values gets.
+// Runs `helm upgrade --reuse-values` from every released chart on a real API server. Helm then ignores this chart's
+// values.yaml, but the result must equal a fresh installation with the same values.
 import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
@@ -12,10 +12,10 @@ import { ADDRESS, CHART, helm, NAMESPACE, rendered, type Rendered } from './test
 
 const RELEASES = ['9a42cf6', '4c8f96b']
 
-/** Sets the one default that has changed: --reuse-values keeps the installed one, as it should. */
+/** Pins the only default that has changed, because --reuse-values correctly keeps the installed one. */
 const hub = { address: ADDRESS, resources: { limits: { memory: '2Gi' } } }
 
-/** Only the first test installs the definitions, which take most of the time. */
+/** Only the first test installs the CRDs, which take most of the time. */
 const crds = { install: false }
 
 let server: ApiServer
@@ -59,7 +59,7 @@ describe.skipIf(!hasReleases).each(RELEASES)('helm upgrade --reuse-values from %
     expect(await upgrade()).toEqual(await rendered(values))
   })
 
-  it('accepts a part of a newer group of values, and keeps it in the next upgrade', async () => {
+  it('accepts a partially set group of newer values, and keeps it in the next upgrade', async () => {
     const added = {
       operator: { leaderElection: { leaseDurationSeconds: 90 } },
       agent: { tls: { secretName: 'agent-tls' }, fetcher: { resources: { limits: { memory: '99Mi' } } } },

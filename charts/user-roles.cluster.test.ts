@@ -1,4 +1,4 @@
-// What people may do with the three kinds through Kubernetes' default roles, as a real API server authorizes it.
+// Checks on a real API server which permissions the default Kubernetes roles grant on the three kinds.
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { startApiServer, type ApiServer } from '#e2e/cluster/api-server.ts'
 import { kubectlOf, type Kubectl } from '#crds/testing/cluster.ts'
@@ -18,7 +18,7 @@ afterAll(async () => {
   await server.stop()
 })
 
-/** No controller aggregates roles here, so this follows the role's own selector. */
+/** No controller aggregates roles here, so this resolves the role's aggregation selector itself. */
 async function partsOf(role: string): Promise<string[]> {
   const path = '{.aggregationRule.clusterRoleSelectors[0].matchLabels}'
   const labels = await kubectl(['get', 'clusterrole', role, `--output=jsonpath=${path}`])
@@ -56,7 +56,7 @@ it.each([
   { role: 'edit', want: { federatedrounds: write, edgemodels: write, deviceprofiles: read } },
   { role: 'admin', want: { federatedrounds: write, edgemodels: write, deviceprofiles: read } },
   { role: 'tributary-deviceprofile-edit', want: { deviceprofiles: write } },
-])('$role grants exactly its rights, and none on a status', async ({ role, want }) => {
+])('$role grants exactly the expected verbs, and none on a status', async ({ role, want }) => {
   for (const [index, part] of (await partsOf(role)).entries())
     await kubectl(['create', 'rolebinding', `${role}-${index}`, `--clusterrole=${part}`, `--user=${role}`])
   await expect.poll(() => rightsOf(role), { timeout: 30_000 }).toEqual(want)

@@ -1,4 +1,4 @@
-// values.yaml and values.schema.json, both from the shape in values.ts.
+// Generates values.yaml and values.schema.json from the schema in values.ts.
 import { Document, isMap, isScalar, type YAMLMap } from 'yaml'
 import { z } from 'zod'
 import { Values } from './values.ts'
@@ -9,17 +9,17 @@ export interface JsonSchema {
   [keyword: string]: unknown
 }
 
-/** JSON schema of the values, as Helm checks them: draft 7, unknown names refused. */
+/** The JSON Schema that Helm validates values against: draft 7, unknown keys rejected. */
 export function valuesSchema(): JsonSchema {
   const schema = z.toJSONSchema(Values, {
     target: 'draft-7',
     io: 'input',
     reused: 'inline',
   }) as JsonSchema
-  return { ...(withoutKubernetes(schema) as JsonSchema), title: 'Values of the chart tributary' }
+  return { ...(withoutKubernetes(schema) as JsonSchema), title: 'Values of the tributary chart' }
 }
 
-/** The kinds' CEL rules and list types mean nothing to Helm. */
+/** Strips the x-kubernetes-* keywords (CEL rules, list types), which Helm does not understand. */
 function withoutKubernetes(node: unknown): unknown {
   if (Array.isArray(node)) return node.map(withoutKubernetes)
   if (typeof node !== 'object' || node === null) return node
@@ -28,8 +28,8 @@ function withoutKubernetes(node: unknown): unknown {
 }
 
 /**
- * Users remove a default with `null`, and Helm normally drops both before it validates. With --reuse-values the default
- * is already gone, so the schema meets the `null`.
+ * Makes a field nullable. Users remove a default with `null`, and Helm normally drops both before validation. With
+ * --reuse-values the default is already gone, so the `null` reaches the schema.
  */
 function removable(schema: JsonSchema, defaults: unknown): JsonSchema {
   const { type, anyOf, enum: choices } = schema as { type?: string; anyOf?: object[]; enum?: unknown[] }
@@ -58,10 +58,9 @@ function withRemovableFields(schema: JsonSchema, defaults: unknown): JsonSchema 
 export const valuesSchemaFile = (): string =>
   `${JSON.stringify(withRemovableFields(valuesSchema(), Values.parse({})), null, 2)}\n`
 
-const HEADER = ` Values of the chart tributary. Generated from charts/values.ts by \`make generate\`; values.schema.json says
- what each may be, and unknown names are refused.`
+const HEADER = ` Values of the tributary chart. Generated from charts/values.ts by \`make generate\`. values.schema.json\n defines the allowed values; unknown keys are rejected.`
 
-/** Every value with its default, each under its description. */
+/** Renders every value with its default, below a comment with its description. */
 export function valuesFile(): string {
   const document = new Document(Values.parse({}), { aliasDuplicateObjects: false })
   document.commentBefore = HEADER

@@ -1,5 +1,5 @@
-// The chart's values: one shape for values.yaml (defaults and comments), values.schema.json and the paths that
-// templates may read. Unknown values are refused, so nothing is accepted and ignored.
+// The schema of the chart's values: the single source of values.yaml, values.schema.json and the paths that templates
+// may read. Unknown values are rejected rather than silently ignored.
 import { z } from 'zod'
 import { HOST_PATH, ResourceRequirements } from '#crds/kubernetes.ts'
 import { CollectorSettings } from '#operator/collector-settings.ts'
@@ -11,17 +11,17 @@ import { Annotations, cloud, edge, NodeLabels, pod } from './pod-values.ts'
 const image = (repository: string, what: string) =>
   z
     .strictObject({
-      repository: z.string().min(1).default(repository).describe('Repository, with the registry in front.'),
-      tag: z.string().max(128).default('').describe("Tag. Empty: the chart's appVersion."),
+      repository: z.string().min(1).default(repository).describe('Image repository, including the registry.'),
+      tag: z.string().max(128).default('').describe("Image tag. Empty: the chart's appVersion."),
       digest: z
         .string()
         .regex(/^$|^sha256:[0-9a-f]{64}$/)
         .default('')
-        .describe('Digest, sha256:HEX. When given it decides, not the tag.'),
+        .describe('Image digest, sha256:HEX. Overrides the tag.'),
       pullPolicy: z
         .enum(['Always', 'IfNotPresent', 'Never'])
         .default('IfNotPresent')
-        .describe('When nodes pull the image.'),
+        .describe('Image pull policy.'),
     })
     .prefault({})
     .describe(what)
@@ -31,18 +31,18 @@ const seconds = (value: number) => z.int().min(1).max(3600).default(value)
 const LeaderElection = z
   .strictObject({
     leaseDurationSeconds: seconds(45).describe(
-      'How long the others wait for a leader that they do not hear, also after a crash.',
+      'How long standby replicas wait before taking a lease that is not renewed, such as after a crash.',
     ),
     renewDeadlineSeconds: seconds(30).describe(
-      'How long the leader tries to renew its lease before it gives up and starts anew. Less than leaseDurationSeconds.',
+      'How long the leader retries renewing its lease before it restarts. Must be less than leaseDurationSeconds.',
     ),
     retryPeriodSeconds: seconds(2).describe(
-      'Time between two attempts to get or renew the lease. Less than renewDeadlineSeconds.',
+      'Interval between attempts to acquire or renew the lease. Must be less than renewDeadlineSeconds.',
     ),
   })
   .prefault({})
   .describe(
-    "The operator's lease. The defaults are those of K3s' own controllers; raise them where an API server is away for longer.",
+    'Leader election of the operator. The defaults match the K3s controllers; raise them if API server outages last longer.',
   )
 
 const Operator = z
@@ -52,29 +52,29 @@ const Operator = z
       .min(1)
       .max(5)
       .default(1)
-      .describe('Operators; one is the leader, the others wait to take over.'),
+      .describe('Number of replicas. One is the leader; the others are on standby.'),
     leaderElection: LeaderElection,
-    requestTimeoutSeconds: seconds(60).describe('How long the API server may take for one answer.'),
+    requestTimeoutSeconds: seconds(60).describe('Timeout of each API server request.'),
     ...pod({
       ...cloud,
       resources: { requests: { cpu: '50m', memory: '128Mi' }, limits: { memory: '512Mi' } },
     }),
   })
   .prefault({})
-  .describe('The operator: turns manifests into training pods, round plans and statuses.')
+  .describe('The operator, which turns manifests into training pods, round plans and statuses.')
 
 const HubService = z
   .strictObject({
     type: z
       .enum(['NodePort', 'LoadBalancer', 'ClusterIP'])
       .default('NodePort')
-      .describe('How the hub is reached from the edge. ClusterIP: by means of your own.'),
+      .describe('Service type. With ClusterIP, you must expose the hub to edge nodes yourself.'),
     nodePort: z
       .int()
       .min(1)
       .max(65535)
       .default(30843)
-      .describe("Port on every node, for type NodePort; within the cluster's NodePort range."),
+      .describe("Node port for type NodePort. Must be within the cluster's NodePort range."),
     annotations: Annotations.default({}).describe(
       'Annotations of the Service, for example for a load balancer.',
     ),
@@ -88,13 +88,13 @@ const Persistence = z
       .enum(['PersistentVolumeClaim', 'HostPath', 'EmptyDir'])
       .default('PersistentVolumeClaim')
       .describe(
-        'Where accepted updates, merged models and published versions are kept. EmptyDir: lost when the pod is deleted or moves, for trials only. HostPath: pin the hub to one node with hub.nodeSelector.',
+        'Storage for accepted updates, merged models and published versions. EmptyDir is lost with the pod; use it only for trials. With HostPath, pin the hub to one node with hub.nodeSelector.',
       ),
     size: z
       .string()
       .regex(/^[1-9][0-9]*(Mi|Gi|Ti)$/)
       .default('10Gi')
-      .describe('Size of the PersistentVolumeClaim, and limit of the EmptyDir.'),
+      .describe('Size of the PersistentVolumeClaim, or size limit of the EmptyDir.'),
     storageClassName: z
       .string()
       .default('')
@@ -103,11 +103,11 @@ const Persistence = z
       .string()
       .regex(HOST_PATH)
       .default('/var/lib/tributary-hub')
-      .describe('Folder of type HostPath: must exist on the node and belong to user 65532.'),
+      .describe('Directory for type HostPath. Must exist on the node and belong to user 65532.'),
     keep: z
       .boolean()
       .default(true)
-      .describe('True: the PersistentVolumeClaim is left in place when the chart is uninstalled.'),
+      .describe('If true, the PersistentVolumeClaim is kept when the chart is uninstalled.'),
   })
   .prefault({})
   .describe("The hub's volume.")
@@ -119,7 +119,7 @@ const Hub = z
       .max(300)
       .default('')
       .describe(
-        'Required. host:port at which edge nodes reach the Service tributary-hub, for example 203.0.113.10:30843. The only address outside its zone that an edge node is given.',
+        'Required. The host:port at which edge nodes reach the Service tributary-hub, such as 203.0.113.10:30843. Edge nodes are given no other address outside their zone.',
       ),
     service: HubService,
     persistence: Persistence,
@@ -131,7 +131,7 @@ const Hub = z
       .max(LONGEST_ORPHAN_GRACE_SECONDS)
       .default(DEFAULT_ORPHAN_GRACE_SECONDS)
       .describe(
-        'How long nodes keep serving a model whose EdgeModel no longer exists although the hub saw no deletion, as after a restore. Its versions stay on the hub.',
+        'How long nodes keep serving a model whose EdgeModel disappeared without the hub seeing a deletion, such as after a restore. Its versions stay on the hub.',
       ),
     ...pod({
       ...cloud,
@@ -139,75 +139,75 @@ const Hub = z
     }),
   })
   .prefault({})
-  .describe('The hub: takes updates, merges them, keeps and hands out model versions.')
+  .describe('The hub, which receives and merges updates, and stores and distributes model versions.')
 
 const Agent = z
   .strictObject({
     enabled: z
       .boolean()
       .default(true)
-      .describe('False: no agents, so models are trained and published but served nowhere.'),
+      .describe('If false, no agents are deployed: models are trained and published but not served.'),
     hostNetwork: z
       .boolean()
       .default(true)
-      .describe("True: agents serve on the node's own addresses. False: on the pod's address only."),
+      .describe("If true, agents serve on the node's addresses; otherwise only on the pod's address."),
     port: z
       .int()
       .min(1)
       .max(65535)
       .default(8000)
-      .describe('Port of the Open Inference Protocol on the node.'),
+      .describe('Port on which agents serve the Open Inference Protocol.'),
     ...protectionValues,
     gpu: z
       .boolean()
       .default(false)
       .describe(
-        "True: models answer on the node's GPU where the pod has one that gives the CPU's answers. The log says where each answers.",
+        "If true, models run on the pod's GPU, provided its predictions match the CPU's. The log shows which one each model uses.",
       ),
     runtimeClassName: z
       .string()
       .max(253)
       .default('')
       .describe(
-        "RuntimeClass of the serving pods, such as one that gives them the node's GPU driver. Empty: the node's default.",
+        "RuntimeClass of the serving pods, for example to expose the GPU driver. Empty: the node's default.",
       ),
     storePath: z
       .string()
       .regex(HOST_PATH)
       .default('/var/lib/tributary')
-      .describe('Folder on the node for the model store; made when absent, kept on uninstall.'),
+      .describe('Host directory of the model store. Created if missing; kept on uninstall.'),
     updateStrategy: z
       .enum(['RollingUpdate', 'OnDelete'])
       .default('RollingUpdate')
       .describe(
-        'How an upgrade reaches the agents. RollingUpdate: by itself, node after node. OnDelete: each when somebody deletes its pod; `helm upgrade --wait` then does not wait for them.',
+        'Update strategy of the agents. RollingUpdate: automatically, node by node. OnDelete: when you delete a pod; `helm upgrade --wait` then does not wait for agents.',
       ),
     maxUnavailable: z
       .union([z.int().min(1), z.string().regex(/^[1-9][0-9]*%$/)])
       .default('50%')
-      .describe('Agents that may be away at once during a RollingUpdate, unreachable nodes included.'),
+      .describe('Maximum unavailable agents during a RollingUpdate, including unreachable nodes.'),
     ...pod({
       ...edge,
       resources: { requests: { cpu: '50m', memory: '128Mi' }, limits: { memory: '512Mi' } },
     }),
     nodeSelector: NodeLabels.default(edge.nodeSelector).describe(
-      'Labels of the nodes that get an agent. Of a label `node-role.kubernetes.io/…` that is given without a value only the name counts.',
+      'Node selector of the agents. A `node-role.kubernetes.io/…` label with an empty value matches any value.',
     ),
     fetcher: z
       .strictObject({
         resources: ResourceRequirements.default({
           requests: { cpu: '10m', memory: '64Mi' },
           limits: { memory: '256Mi' },
-        }).describe('Resources of the container.'),
+        }).describe('Compute resources of the container.'),
         podAnnotations: Annotations.default({}).describe('Annotations of the pod.'),
       })
       .prefault({})
       .describe(
-        "The agent's second pod, which fetches published versions for the one that serves. What is not here is as for the agent.",
+        "The agent's second pod, which downloads published versions for the serving pod. All other settings are inherited from the agent.",
       ),
   })
   .prefault({})
-  .describe('The agents: one on every edge node, loads published versions and answers predictions.')
+  .describe('The agents, one per edge node, which load published versions and serve predictions.')
 
 const Training = z
   .strictObject({
@@ -216,16 +216,16 @@ const Training = z
       .regex(HOST_PATH)
       .default('/var/lib/tributary-campaigns')
       .describe(
-        'Folder on edge nodes that holds a folder for each campaign: finished updates, what a strategy keeps on the node, and what an edge controller there has accepted. Made when absent, kept on uninstall. Must not lie within agent.storePath.',
+        'Host directory with one subdirectory per campaign, for finished updates, strategy state and updates accepted by an edge controller. Created if missing; kept on uninstall. Must not be inside agent.storePath.',
       ),
   })
   .prefault({})
-  .describe('The training pods, which the operator makes in the namespaces of FederatedRounds.')
+  .describe('The training pods, which the operator creates in the namespaces of FederatedRounds.')
 
 export const Values = z.strictObject({
   image: z
     .strictObject({
-      operator: image('tributary/operator', 'Image of operator and hub.'),
+      operator: image('tributary/operator', 'Image of the operator and the hub.'),
       edgeAgent: image('tributary/edge-agent', 'Image of all pods on edge nodes.'),
     })
     .prefault({})
@@ -234,12 +234,12 @@ export const Values = z.strictObject({
     .array(z.strictObject({ name: z.string().min(1).describe('Name of the Secret.') }))
     .default([])
     .describe(
-      'Secrets in the namespace of installation to pull the images with. Training pods and edge controllers take theirs from the FederatedRound (spec.template.imagePullSecrets), collectors from collector.imagePullSecrets.',
+      'Image pull Secrets in the release namespace. Training pods and edge controllers use spec.template.imagePullSecrets of the FederatedRound; collectors use collector.imagePullSecrets.',
     ),
   logLevel: z
     .enum(['trace', 'debug', 'info', 'warn', 'error'])
     .default('info')
-    .describe('Log level of operator and hub.'),
+    .describe('Log level of the operator and the hub.'),
   operator: Operator,
   hub: Hub,
   agent: Agent,
@@ -250,20 +250,18 @@ export const Values = z.strictObject({
   networkPolicy: NetworkPolicy,
   crds: z
     .strictObject({
-      install: z.boolean().default(true).describe('True: the chart installs and upgrades the CRDs.'),
+      install: z.boolean().default(true).describe('If true, the chart installs and upgrades the CRDs.'),
       keep: z
         .boolean()
         .default(true)
-        .describe('True: `helm uninstall` leaves the CRDs, and with them every manifest, in place.'),
+        .describe('If true, `helm uninstall` keeps the CRDs and all custom resources.'),
     })
     .prefault({})
     .describe('The CustomResourceDefinitions.'),
   global: z
     .looseObject({})
     .default({})
-    .describe(
-      "Helm's own place for values shared between charts, when this one is a dependency; nothing here is read.",
-    ),
+    .describe('Values that Helm shares between a parent chart and its dependencies. Not used by this chart.'),
 })
 export type Values = z.output<typeof Values>
 
@@ -274,5 +272,5 @@ type PathOf<T> = {
     : K | (string extends keyof T[K] ? never : `${K}.${PathOf<T[K]>}`)
 }[keyof T & string]
 
-/** Path of a value as templates write it, for example `hub.service.type`. */
+/** Path of a value as written in templates, such as `hub.service.type`. */
 export type ValuePath = PathOf<Values>

@@ -1,4 +1,4 @@
-// Helm on the committed chart, and its output as objects.
+// Runs Helm on the committed chart and parses its output.
 import { fileURLToPath } from 'node:url'
 import { parseAllDocuments } from 'yaml'
 import { run } from '#e2e/cluster/run.ts'
@@ -7,7 +7,7 @@ import { toolPath } from '#e2e/cluster/tools.ts'
 export const CHART = fileURLToPath(new URL('../tributary', import.meta.url))
 export const NAMESPACE = 'tributary-system'
 
-/** The one value without a default. */
+/** For hub.address, the only required value. */
 export const ADDRESS = '203.0.113.10:30843'
 
 export interface PodSpec {
@@ -62,7 +62,7 @@ export function podOf(objects: Rendered[], component: Workload): PodSpec {
   return spec.template.spec
 }
 
-/** What the container finds in its environment, with Kubernetes' own parts filled in. */
+/** The container's environment; `provided` supplies the variables that Kubernetes would resolve. */
 export function environmentOf(pod: PodSpec, provided: Record<string, string>): Record<string, string> {
   const variables = pod.containers[0]?.env ?? []
   return Object.fromEntries(variables.map(({ name, value }) => [name, value ?? provided[name] ?? '']))

@@ -1,4 +1,4 @@
-{{/* Image reference. Arguments: the image's values, the tag when they give none. */}}
+{{/* Image reference. Arguments: the image's values, and the default tag. */}}
 {{- define "tributary.image" -}}
 {{- $image := index . 0 -}}
 {{- if $image.digest -}}
@@ -8,8 +8,8 @@
 {{- end -}}
 {{- end -}}
 
-{{/* The one address that the edge is given; without it nothing there could work. Checked here and not by the schema,
-which would quote a pattern and not say what is right. */}}
+{{/* The hub address for edge nodes. Validated here rather than in the schema, whose error would only quote the
+pattern. */}}
 {{- define "tributary.hubAddress" -}}
 {{- $right := "host:port at which edge nodes reach the Service tributary-hub, for example --set hub.address=203.0.113.10:30843" -}}
 {{- $address := required (printf "hub.address is required: %s" $right) .Values.hub.address -}}
@@ -19,7 +19,7 @@ which would quote a pattern and not say what is right. */}}
 {{- $address -}}
 {{- end -}}
 
-{{/* With --reuse-values, Helm takes the defaults of the installed chart, which lacks newer values. This adds them to
+{{/* With --reuse-values, Helm uses the defaults of the installed chart, which lacks newer values. This adds them to
 .Values. Every template includes it first, so the order of rendering does not matter. */}}
 {{- define "tributary.applyDefaults" -}}
 {{- $fromFirstRelease := not (and .Values.proxy .Values.authorities .Values.hub.publish .Values.operator.leaderElection) -}}
@@ -59,7 +59,7 @@ so a missing one was removed with null. */}}
 {{- end -}}
 {{- end -}}
 
-{{/* The schema cannot compare two values. */}}
+{{/* Validates the lease timings here, because the schema cannot compare two values. */}}
 {{- define "tributary.renewDeadline" -}}
 {{- $lease := .Values.operator.leaderElection -}}
 {{- $deadline := int $lease.renewDeadlineSeconds -}}
@@ -72,7 +72,7 @@ so a missing one was removed with null. */}}
 {{- $deadline -}}
 {{- end -}}
 
-{{/* How agents get their next version. */}}
+{{/* Update strategy of the agent DaemonSets. */}}
 {{- define "tributary.agentUpdateStrategy" -}}
 type: {{ .Values.agent.updateStrategy }}
 {{- if eq .Values.agent.updateStrategy "RollingUpdate" }}
@@ -82,8 +82,8 @@ rollingUpdate:
 {{- end }}
 {{- end -}}
 
-{{/* Of a role label only the name counts: some platforms give it the value "", others "true". A nodeSelector compares
-values, so roles that agent.nodeSelector gives without a value move to the affinity, which can ask for the name alone. */}}
+{{/* Role labels must match by key: some platforms set the value "", others "true". A nodeSelector compares values, so
+role labels with an empty value in agent.nodeSelector become Exists requirements in the affinity. */}}
 {{- define "tributary.agentRoles" -}}
 {{- range $label, $value := .Values.agent.nodeSelector }}
 {{- if and (hasPrefix "node-role.kubernetes.io/" $label) (eq $value "") }}
@@ -100,7 +100,7 @@ values, so roles that agent.nodeSelector gives without a value move to the affin
 {{- toYaml $selector -}}
 {{- end -}}
 
-{{/* Terms are alternatives, so each of them asks for the roles. */}}
+{{/* nodeSelectorTerms are ORed, so the role requirements are added to each term. */}}
 {{- define "tributary.agentAffinity" -}}
 {{- $roles := include "tributary.agentRoles" . | fromYamlArray -}}
 {{- $affinity := deepCopy (.Values.agent.affinity | default dict) -}}

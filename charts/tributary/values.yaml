@@ -1,65 +1,64 @@
-# Values of the chart tributary. Generated from charts/values.ts by `make generate`; values.schema.json says
-# what each may be, and unknown names are refused.
+# Values of the tributary chart. Generated from charts/values.ts by `make generate`. values.schema.json
+# defines the allowed values; unknown keys are rejected.
 
 # Container images.
 image:
-  # Image of operator and hub.
+  # Image of the operator and the hub.
   operator:
-    # Repository, with the registry in front.
+    # Image repository, including the registry.
     repository: tributary/operator
-    # Tag. Empty: the chart's appVersion.
+    # Image tag. Empty: the chart's appVersion.
     tag: ""
-    # Digest, sha256:HEX. When given it decides, not the tag.
+    # Image digest, sha256:HEX. Overrides the tag.
     digest: ""
-    # When nodes pull the image.
+    # Image pull policy.
     pullPolicy: IfNotPresent
   # Image of all pods on edge nodes.
   edgeAgent:
-    # Repository, with the registry in front.
+    # Image repository, including the registry.
     repository: tributary/edge-agent
-    # Tag. Empty: the chart's appVersion.
+    # Image tag. Empty: the chart's appVersion.
     tag: ""
-    # Digest, sha256:HEX. When given it decides, not the tag.
+    # Image digest, sha256:HEX. Overrides the tag.
     digest: ""
-    # When nodes pull the image.
+    # Image pull policy.
     pullPolicy: IfNotPresent
 
-# Secrets in the namespace of installation to pull the images with. Training pods and edge controllers take
-# theirs from the FederatedRound (spec.template.imagePullSecrets), collectors from
-# collector.imagePullSecrets.
+# Image pull Secrets in the release namespace. Training pods and edge controllers use
+# spec.template.imagePullSecrets of the FederatedRound; collectors use collector.imagePullSecrets.
 imagePullSecrets: []
 
-# Log level of operator and hub.
+# Log level of the operator and the hub.
 logLevel: info
 
-# The operator: turns manifests into training pods, round plans and statuses.
+# The operator, which turns manifests into training pods, round plans and statuses.
 operator:
-  # Operators; one is the leader, the others wait to take over.
+  # Number of replicas. One is the leader; the others are on standby.
   replicas: 1
-  # The operator's lease. The defaults are those of K3s' own controllers; raise them where an API server is
-  # away for longer.
+  # Leader election of the operator. The defaults match the K3s controllers; raise them if API server outages
+  # last longer.
   leaderElection:
-    # How long the others wait for a leader that they do not hear, also after a crash.
+    # How long standby replicas wait before taking a lease that is not renewed, such as after a crash.
     leaseDurationSeconds: 45
-    # How long the leader tries to renew its lease before it gives up and starts anew. Less than
+    # How long the leader retries renewing its lease before it restarts. Must be less than
     # leaseDurationSeconds.
     renewDeadlineSeconds: 30
-    # Time between two attempts to get or renew the lease. Less than renewDeadlineSeconds.
+    # Interval between attempts to acquire or renew the lease. Must be less than renewDeadlineSeconds.
     retryPeriodSeconds: 2
-  # How long the API server may take for one answer.
+  # Timeout of each API server request.
   requestTimeoutSeconds: 60
-  # Resources of the container.
+  # Compute resources of the container.
   resources:
-    # What the pod is guaranteed, for example cpu: 500m, memory: 256Mi.
+    # Guaranteed resources, such as cpu: 500m, memory: 256Mi.
     requests:
       cpu: 50m
       memory: 128Mi
-    # What the pod may use at most.
+    # Maximum resources allowed.
     limits:
       memory: 512Mi
-  # Labels of the nodes it may run on.
+  # Node selector of the pod.
   nodeSelector: {}
-  # Taints that it tolerates.
+  # Tolerations of the pod.
   tolerations: []
   # Affinity of the pod, as in a pod manifest.
   affinity:
@@ -73,68 +72,67 @@ operator:
   priorityClassName: ""
   # Annotations of the pod.
   podAnnotations: {}
-  # The service account that the chart makes.
+  # The service account that the chart creates.
   serviceAccount:
     # Annotations of the service account.
     annotations: {}
 
-# The hub: takes updates, merges them, keeps and hands out model versions.
+# The hub, which receives and merges updates, and stores and distributes model versions.
 hub:
-  # Required. host:port at which edge nodes reach the Service tributary-hub, for example 203.0.113.10:30843.
-  # The only address outside its zone that an edge node is given.
+  # Required. The host:port at which edge nodes reach the Service tributary-hub, such as 203.0.113.10:30843.
+  # Edge nodes are given no other address outside their zone.
   address: ""
   # The Service tributary-hub, port 8443.
   service:
-    # How the hub is reached from the edge. ClusterIP: by means of your own.
+    # Service type. With ClusterIP, you must expose the hub to edge nodes yourself.
     type: NodePort
-    # Port on every node, for type NodePort; within the cluster's NodePort range.
+    # Node port for type NodePort. Must be within the cluster's NodePort range.
     nodePort: 30843
     # Annotations of the Service, for example for a load balancer.
     annotations: {}
   # The hub's volume.
   persistence:
-    # Where accepted updates, merged models and published versions are kept. EmptyDir: lost when the pod is
-    # deleted or moves, for trials only. HostPath: pin the hub to one node with hub.nodeSelector.
+    # Storage for accepted updates, merged models and published versions. EmptyDir is lost with the pod; use
+    # it only for trials. With HostPath, pin the hub to one node with hub.nodeSelector.
     type: PersistentVolumeClaim
-    # Size of the PersistentVolumeClaim, and limit of the EmptyDir.
+    # Size of the PersistentVolumeClaim, or size limit of the EmptyDir.
     size: 10Gi
     # Storage class of the PersistentVolumeClaim. Empty: the cluster's default.
     storageClassName: ""
-    # Folder of type HostPath: must exist on the node and belong to user 65532.
+    # Directory for type HostPath. Must exist on the node and belong to user 65532.
     hostPath: /var/lib/tributary-hub
-    # True: the PersistentVolumeClaim is left in place when the chart is uninstalled.
+    # If true, the PersistentVolumeClaim is kept when the chart is uninstalled.
     keep: true
-  # The https sources that an EdgeModel may name: `https://host[:port][/path]` allows that path and all below
-  # it, `https://*.example.com` all subdomains, `*` everything. Empty: only ConfigMaps. Link-local addresses
-  # are always denied.
+  # HTTPS sources that an EdgeModel may use: `https://host[:port][/path]` allows that path and everything
+  # below it, `https://*.example.com` all subdomains, `*` everything. Empty: ConfigMaps only. Link-local
+  # addresses are always denied.
   allowedSources:
     - "*"
-  # Credentials for spec.publishTo of EdgeModels: Secrets in the namespace of installation. The hub speaks to
-  # no other servers there. Changed Secrets count within minutes, without a restart.
+  # Credentials for spec.publishTo of EdgeModels, as Secrets in the release namespace. The hub exports only
+  # to servers listed in them. Changes apply within minutes, without a restart.
   publish:
-    # Secret of type kubernetes.io/dockerconfigjson, with an entry for each registry that a storageUri with
-    # oci:// may name. An entry without a user is for a registry that asks for none; an address with http://
-    # in front is spoken to without TLS. Empty: none.
+    # Secret of type kubernetes.io/dockerconfigjson with an entry for each registry that an oci:// storageUri
+    # may use. An entry without a user means anonymous access; an http:// prefix disables TLS. Empty: none.
     registrySecret: ""
-    # Secret for every storageUri with s3://, with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, and if needed
-    # AWS_SESSION_TOKEN, AWS_REGION (us-east-1) and AWS_ENDPOINT_URL, the address of a server that is not of
-    # AWS. Empty: none.
+    # Secret for all s3:// storageUris, with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and optionally
+    # AWS_SESSION_TOKEN, AWS_REGION (us-east-1) and AWS_ENDPOINT_URL (for S3-compatible servers). Empty:
+    # none.
     s3Secret: ""
-  # How long nodes keep serving a model whose EdgeModel no longer exists although the hub saw no deletion, as
-  # after a restore. Its versions stay on the hub.
+  # How long nodes keep serving a model whose EdgeModel disappeared without the hub seeing a deletion, such
+  # as after a restore. Its versions stay on the hub.
   orphanGraceSeconds: 3600
-  # Resources of the container.
+  # Compute resources of the container.
   resources:
-    # What the pod is guaranteed, for example cpu: 500m, memory: 256Mi.
+    # Guaranteed resources, such as cpu: 500m, memory: 256Mi.
     requests:
       cpu: 100m
       memory: 256Mi
-    # What the pod may use at most.
+    # Maximum resources allowed.
     limits:
       memory: 3Gi
-  # Labels of the nodes it may run on.
+  # Node selector of the pod.
   nodeSelector: {}
-  # Taints that it tolerates.
+  # Tolerations of the pod.
   tolerations: []
   # Affinity of the pod, as in a pod manifest.
   affinity:
@@ -148,56 +146,54 @@ hub:
   priorityClassName: ""
   # Annotations of the pod.
   podAnnotations: {}
-  # The service account that the chart makes.
+  # The service account that the chart creates.
   serviceAccount:
     # Annotations of the service account.
     annotations: {}
 
-# The agents: one on every edge node, loads published versions and answers predictions.
+# The agents, one per edge node, which load published versions and serve predictions.
 agent:
-  # False: no agents, so models are trained and published but served nowhere.
+  # If false, no agents are deployed: models are trained and published but not served.
   enabled: true
-  # True: agents serve on the node's own addresses. False: on the pod's address only.
+  # If true, agents serve on the node's addresses; otherwise only on the pod's address.
   hostNetwork: true
-  # Port of the Open Inference Protocol on the node.
+  # Port on which agents serve the Open Inference Protocol.
   port: 8000
-  # TLS on the agents' port. Collectors get what they need of it from the operator.
+  # TLS on the agents' port. The operator copies the keys that collectors need.
   tls:
-    # Secret in the namespace of installation. It has tls.crt and tls.key, and should have ca.crt. Empty:
+    # Secret in the release namespace. Must contain tls.crt and tls.key, and should contain ca.crt. Empty:
     # plain HTTP.
     secretName: ""
-  # Bearer tokens on the agents' port. Collectors get what they need of it from the operator.
+  # Bearer tokens on the agents' port. The operator copies the keys that collectors need.
   tokens:
-    # Secret in the namespace of installation. It has the keys inference, feedback or both, with one token
-    # per line. Without feedback, /feedback takes an inference token. Empty: no authentication.
+    # Secret in the release namespace. Must contain the key inference, feedback or both, with one token per
+    # line. Without feedback, /feedback accepts an inference token. Empty: no authentication.
     secretName: ""
-  # True: models answer on the node's GPU where the pod has one that gives the CPU's answers. The log says
-  # where each answers.
+  # If true, models run on the pod's GPU, provided its predictions match the CPU's. The log shows which one
+  # each model uses.
   gpu: false
-  # RuntimeClass of the serving pods, such as one that gives them the node's GPU driver. Empty: the node's
-  # default.
+  # RuntimeClass of the serving pods, for example to expose the GPU driver. Empty: the node's default.
   runtimeClassName: ""
-  # Folder on the node for the model store; made when absent, kept on uninstall.
+  # Host directory of the model store. Created if missing; kept on uninstall.
   storePath: /var/lib/tributary
-  # How an upgrade reaches the agents. RollingUpdate: by itself, node after node. OnDelete: each when
-  # somebody deletes its pod; `helm upgrade --wait` then does not wait for them.
+  # Update strategy of the agents. RollingUpdate: automatically, node by node. OnDelete: when you delete a
+  # pod; `helm upgrade --wait` then does not wait for agents.
   updateStrategy: RollingUpdate
-  # Agents that may be away at once during a RollingUpdate, unreachable nodes included.
+  # Maximum unavailable agents during a RollingUpdate, including unreachable nodes.
   maxUnavailable: 50%
-  # Resources of the container.
+  # Compute resources of the container.
   resources:
-    # What the pod is guaranteed, for example cpu: 500m, memory: 256Mi.
+    # Guaranteed resources, such as cpu: 500m, memory: 256Mi.
     requests:
       cpu: 50m
       memory: 128Mi
-    # What the pod may use at most.
+    # Maximum resources allowed.
     limits:
       memory: 512Mi
-  # Labels of the nodes that get an agent. Of a label `node-role.kubernetes.io/…` that is given without a
-  # value only the name counts.
+  # Node selector of the agents. A `node-role.kubernetes.io/…` label with an empty value matches any value.
   nodeSelector:
     node-role.kubernetes.io/edge: ""
-  # Taints that it tolerates.
+  # Tolerations of the pod.
   tolerations:
     - key: node-role.kubernetes.io/edge
       operator: Exists
@@ -207,97 +203,96 @@ agent:
   priorityClassName: ""
   # Annotations of the pod.
   podAnnotations: {}
-  # The service account that the chart makes.
+  # The service account that the chart creates.
   serviceAccount:
     # Annotations of the service account.
     annotations: {}
-  # The agent's second pod, which fetches published versions for the one that serves. What is not here is as
-  # for the agent.
+  # The agent's second pod, which downloads published versions for the serving pod. All other settings are
+  # inherited from the agent.
   fetcher:
-    # Resources of the container.
+    # Compute resources of the container.
     resources:
-      # What the pod is guaranteed, for example cpu: 500m, memory: 256Mi.
+      # Guaranteed resources, such as cpu: 500m, memory: 256Mi.
       requests:
         cpu: 10m
         memory: 64Mi
-      # What the pod may use at most.
+      # Maximum resources allowed.
       limits:
         memory: 256Mi
     # Annotations of the pod.
     podAnnotations: {}
 
-# The training pods, which the operator makes in the namespaces of FederatedRounds.
+# The training pods, which the operator creates in the namespaces of FederatedRounds.
 training:
-  # Folder on edge nodes that holds a folder for each campaign: finished updates, what a strategy keeps on
-  # the node, and what an edge controller there has accepted. Made when absent, kept on uninstall. Must not
-  # lie within agent.storePath.
+  # Host directory with one subdirectory per campaign, for finished updates, strategy state and updates
+  # accepted by an edge controller. Created if missing; kept on uninstall. Must not be inside
+  # agent.storePath.
   storePath: /var/lib/tributary-campaigns
 
-# The collectors, which the operator makes for each DeviceProfile with sensors, in its namespace: one on
-# every node that it selects.
+# Collector pods. For each DeviceProfile with sensors, the operator runs one on every selected node, in the
+# namespace of the DeviceProfile.
 collector:
-  # Folder on edge nodes that holds a folder of readings for each DeviceProfile. Made when absent, kept when
-  # sensors or the chart go.
+  # Directory on edge nodes with one subdirectory of readings per DeviceProfile. Created if missing; kept
+  # when sensors are removed or the chart is uninstalled.
   storePath: /var/lib/tributary-readings
-  # True: collectors use the node's network, so that 127.0.0.1 is a broker of the node itself. False: that of
-  # pods.
+  # If true, collectors use the host network, so 127.0.0.1 reaches a broker on the node. If false, they use
+  # the pod network.
   hostNetwork: true
   # Resources of the container.
   resources:
-    # What the pod is guaranteed, for example cpu: 500m, memory: 256Mi.
+    # Guaranteed resources, such as cpu: 500m, memory: 256Mi.
     requests:
       cpu: 20m
       memory: 128Mi
-    # What the pod may use at most.
+    # Maximum resources allowed.
     limits:
       memory: 384Mi
-  # Taints that they tolerate.
+  # Tolerations of the pods.
   tolerations:
     - key: node-role.kubernetes.io/edge
       operator: Exists
   # PriorityClass of the pods. Empty: the cluster's default.
   priorityClassName: ""
-  # Secrets to pull the image with, in the namespace of each DeviceProfile with sensors.
+  # Image pull Secrets. They must exist in the namespace of each DeviceProfile with sensors.
   imagePullSecrets: []
 
 # Proxies for outbound connections. The API server is always reached directly.
 proxy:
-  # HTTP proxy, http://host:port, that edge nodes take to the hub; TLS goes through it untouched. Connections
-  # within a zone never take it. Empty: none.
+  # HTTP proxy (http://host:port) from edge nodes to the hub. TLS is tunneled unchanged. Never used within a
+  # zone. Empty: none.
   edge: ""
-  # HTTP proxy, http://host:port, that the hub takes to https servers that hold models or take copies of
-  # them. Empty: none.
+  # HTTP proxy (http://host:port) from the hub to HTTPS servers for model downloads and exports. Empty: none.
   hub: ""
-  # What the hub reaches without its proxy: names with all below them, addresses, and ranges such as
+  # Hosts that the hub reaches without the proxy: domains (with subdomains), addresses and ranges such as
   # 10.0.0.0/8.
   exceptions: []
 
-# Certificate authorities that the hub trusts beside the public ones, for https servers that hold models or
-# take copies of them. Edge nodes need none: they trust the hub by its own.
+# Additional certificate authorities that the hub trusts for model downloads and exports. Edge nodes need
+# none: they trust the CA of the hub.
 authorities:
-  # ConfigMap in the namespace of installation that holds certificates in PEM. Empty: none.
+  # ConfigMap in the release namespace that holds PEM certificates. Empty: none.
   configMap: ""
-  # Key of the ConfigMap.
+  # Key in the ConfigMap.
   key: ca.crt
 
 # NetworkPolicies for the operator and the hub. They need a network plugin that enforces them.
 networkPolicy:
-  # True: the operator and the hub accept and open only the connections that these values allow, and DNS.
+  # If true, the operator and the hub are limited to DNS and the connections that these values allow.
   enabled: false
   # TCP ports that the operator and the hub may connect to, at any address. Must include the port in `kubectl
   # get endpointslice kubernetes`, such as 16443 on MicroK8s.
   apiServerPorts:
     - 443
     - 6443
-  # Peers, as in a NetworkPolicy, that may read metrics on port 8080. By default every pod. Empty: none.
+  # NetworkPolicy peers that may read metrics on port 8080. Defaults to all pods. Empty: none.
   metricsFrom:
     - namespaceSelector: {}
   # Peers that may connect to the hub's port 8443 besides the operator. A NodePort or load balancer may
   # replace the edge node's address with its own. Empty: all.
   hubFrom: []
-  # More egress rules of the hub, for model sources, registries, buckets and its proxy. By default everything
-  # but link-local addresses. Empty: none. It cannot close apiServerPorts, which include 443: restrict model
-  # sources with hub.allowedSources.
+  # Additional egress rules of the hub, for model sources, registries, buckets and its proxy. Defaults to
+  # everything except link-local addresses. Empty: none. apiServerPorts, including 443, stay open: restrict
+  # model sources with hub.allowedSources.
   hubEgress:
     - to:
         - namespaceSelector: {}
@@ -312,10 +307,10 @@ networkPolicy:
 
 # The CustomResourceDefinitions.
 crds:
-  # True: the chart installs and upgrades the CRDs.
+  # If true, the chart installs and upgrades the CRDs.
   install: true
-  # True: `helm uninstall` leaves the CRDs, and with them every manifest, in place.
+  # If true, `helm uninstall` keeps the CRDs and all custom resources.
   keep: true
 
-# Helm's own place for values shared between charts, when this one is a dependency; nothing here is read.
+# Values that Helm shares between a parent chart and its dependencies. Not used by this chart.
 global: {}

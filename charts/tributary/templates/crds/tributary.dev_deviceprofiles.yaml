@@ -35,15 +35,15 @@ spec:
         - name: Nodes
           type: integer
           jsonPath: .status.matchedNodes
-          description: Nodes that match.
+          description: Matching nodes.
         - name: Ready
           type: integer
           jsonPath: .status.readyNodes
-          description: Nodes that match and are Ready.
+          description: Matching nodes that are Ready.
         - name: Devices
           type: integer
           jsonPath: .status.devices
-          description: Devices that sensors have heard lately.
+          description: Devices that recently sent readings.
         - name: Age
           type: date
           jsonPath: .metadata.creationTimestamp
@@ -51,13 +51,13 @@ spec:
       schema:
         openAPIV3Schema:
           type: object
-          description: "A class of edge nodes: which nodes they are and where their training data lie."
+          description: A class of edge nodes and the location of their training data.
           required:
             - spec
           x-kubernetes-validations:
             - rule: "!has(self.spec.sensors) || size(self.metadata.name) <= 63"
-              message: "metadata.name must have at most 63 characters where there are sensors: folders on the nodes are named after it"
-              messageExpression: "'\"' + self.metadata.name + '\": metadata.name must have at most 63 characters where there are sensors: folders on the nodes are named after it'"
+              message: "metadata.name must have at most 63 characters when sensors is set: directories on the nodes are named after it"
+              messageExpression: "'\"' + self.metadata.name + '\": metadata.name must have at most 63 characters when sensors is set: directories on the nodes are named after it'"
           properties:
             apiVersion:
               type: string
@@ -86,7 +86,7 @@ spec:
                         - rule: self.all(key, size(key) <= 317 && key.matches(r'^([a-z0-9]([-a-z0-9.]*[a-z0-9])?\/)?[A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?$'))
                           message: every key must be a label key such as site or example.com/site
                     matchExpressions:
-                      description: Requirements that a node must meet, all of them.
+                      description: Requirements that a node must all meet.
                       maxItems: 32
                       type: array
                       items:
@@ -124,7 +124,7 @@ spec:
                           - operator
                         x-kubernetes-validations:
                           - rule: (self.operator in ['In', 'NotIn']) == (has(self.values) && size(self.values) > 0)
-                            message: operator In and NotIn need values, Exists and DoesNotExist must have none
+                            message: operators In and NotIn require values; Exists and DoesNotExist must have none
                   description: Nodes that belong to the profile. An empty selector matches every node.
                 datasets:
                   default: []
@@ -144,9 +144,9 @@ spec:
                           - rule: self.matches(r'^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
                             message: "must be a name: lower-case letters, digits, - and ."
                             messageExpression: "'\"' + self + '\": must be a name: lower-case letters, digits, - and .'"
-                        description: Name that FederatedRounds use.
+                        description: Name that FederatedRounds refer to.
                       sensor:
-                        description: "One of sensors of this profile: the data set is what its devices have sent so far, and each round reads it anew. In place of hostPath."
+                        description: Sensor of this profile whose readings form the data set, reread in each round. Mutually exclusive with hostPath.
                         type: string
                         maxLength: 63
                         x-kubernetes-validations:
@@ -154,19 +154,19 @@ spec:
                             message: must be a name of at most 63 lower-case letters, digits and -
                             messageExpression: "'\"' + self + '\": must be a name of at most 63 lower-case letters, digits and -'"
                       hostPath:
-                        description: "Absolute path on every node of the profile: of one file, such as /srv/x.csv, or, with files, of a folder. The folder, which cannot be /, is mounted read-only into training pods. A row is one sample; how the file is written is found out."
+                        description: "Absolute path on every node of the profile: a file, such as /srv/x.csv, or a directory if files is set. The directory, which cannot be /, is mounted read-only into training pods. Each row is a sample; the format is auto-detected."
                         type: string
                         maxLength: 1024
                       files:
-                        description: "Which files of the folder are read, such as counts-*.csv, site=*/day=*/*.parquet or **/*.parquet: as one table, in the order of their names, 2 before 10. Each may be written in its own way. Subfolders named key=value add a column."
+                        description: Glob of the files to read, such as counts-*.csv, site=*/day=*/*.parquet or **/*.parquet. They form one table, in natural name order (2 before 10), and may differ in format. Subdirectories named key=value add a column.
                         type: string
                         maxLength: 256
                         x-kubernetes-validations:
                           - rule: self.matches(r'^[A-Za-z0-9_*?-][A-Za-z0-9._*?=%-]*([/][A-Za-z0-9_*?-][A-Za-z0-9._*?=%-]*)*$')
-                            message: must be the name of a file, such as counts-*.csv or site=*/*.parquet, of letters, digits, -, _, ., =, %, * and ? without hidden or parent folders
-                            messageExpression: "'\"' + self + '\": must be the name of a file, such as counts-*.csv or site=*/*.parquet, of letters, digits, -, _, ., =, %, * and ? without hidden or parent folders'"
+                            message: must be a file pattern, such as counts-*.csv or site=*/*.parquet, using letters, digits, -, _, ., =, %, * and ?, without hidden or parent directories
+                            messageExpression: "'\"' + self + '\": must be a file pattern, such as counts-*.csv or site=*/*.parquet, using letters, digits, -, _, ., =, %, * and ?, without hidden or parent directories'"
                       labelColumns:
-                        description: "Columns that hold the label: one integer class from 0 for SoftmaxCrossEntropy, else numbers. Absent: the EdgeModel's outputs name it."
+                        description: "Label columns: one integer class from 0 for SoftmaxCrossEntropy, otherwise numbers. If unset, the EdgeModel's outputs name the label."
                         minItems: 1
                         maxItems: 1024
                         type: array
@@ -179,7 +179,7 @@ spec:
                         type: object
                         properties:
                           delimiter:
-                            description: What separates cells; a tab is "\t". Several spaces are one.
+                            description: Cell delimiter; a tab is "\t". Repeated spaces count as one.
                             type: string
                             enum:
                               - ","
@@ -188,13 +188,13 @@ spec:
                               - "|"
                               - " "
                           decimal:
-                            description: Mark before the decimals. The other one may stand between thousands.
+                            description: Decimal separator. The other character may separate thousands.
                             type: string
                             enum:
                               - .
                               - ","
                           encoding:
-                            description: How letters are written.
+                            description: Character encoding.
                             type: string
                             enum:
                               - UTF-8
@@ -220,7 +220,7 @@ spec:
                               - GB18030
                               - Big5
                           skipLines:
-                            description: Numbers of lines that are neither header nor rows, such as a line of units; the first is 1.
+                            description: Line numbers to skip, from 1, such as a line of units.
                             minItems: 1
                             maxItems: 1024
                             type: array
@@ -230,12 +230,12 @@ spec:
                               maximum: 1000000000
                             x-kubernetes-list-type: set
                           comment:
-                            description: How lines begin that are left out, such as "!".
+                            description: Prefix of comment lines, such as "!".
                             type: string
                             minLength: 1
                             maxLength: 8
                           header:
-                            description: Names of all columns, in their order, for files that have no line with names.
+                            description: Names of all columns, in order, for files without a header line.
                             minItems: 2
                             maxItems: 4096
                             type: array
@@ -244,7 +244,7 @@ spec:
                               minLength: 1
                               maxLength: 256
                             x-kubernetes-list-type: set
-                        description: How CSV files are written. What is left out is found out.
+                        description: CSV format settings. Unset fields are auto-detected.
                       sqlite:
                         type: object
                         properties:
@@ -252,12 +252,12 @@ spec:
                             type: string
                             minLength: 1
                             maxLength: 256
-                            description: Table or view whose rows are read, in the order of the table.
+                            description: Table or view to read, in its stored order.
                         required:
                           - table
-                        description: What is read of SQLite databases that have several tables.
+                        description: Settings for SQLite databases with several tables.
                       missing:
-                        description: Further words and numbers that mean a missing value, such as "?", Offline or -200; put decimals in quotes. Empty cells, NA, NaN, null and the like always do.
+                        description: Additional strings and numbers treated as missing, such as "?", Offline or -200; quote decimals. Empty cells, NA, NaN, null and similar are always missing.
                         minItems: 1
                         maxItems: 64
                         type: array
@@ -266,7 +266,7 @@ spec:
                           maxLength: 64
                         x-kubernetes-list-type: atomic
                       rename:
-                        description: Names of columns in the files, each with the name that the EdgeModel and labelColumns have for it.
+                        description: Maps column names in the files to the names used by the EdgeModel and labelColumns.
                         type: object
                         additionalProperties:
                           type: string
@@ -280,7 +280,7 @@ spec:
                             type: string
                             minLength: 1
                             maxLength: 256
-                            description: Name of the column. It is no feature unless the EdgeModel names it.
+                            description: Name of the time column. Not a feature unless the EdgeModel lists it.
                           timeOfDayColumn:
                             description: Column with the time of day, such as 23:59:00, if column holds only dates.
                             type: string
@@ -288,7 +288,7 @@ spec:
                             maxLength: 256
                           format:
                             default: Auto
-                            description: "Auto: ISO 8601, dates with the year first, with a month in English or with dots as in 31.12.2026, yyyymmddhh[mm[ss]], and Unix time of 10, 13, 16 or 19 digits. DayFirst, MonthFirst: how to read 03/04/2026. Compact: 2026030100 is yyyymmddhh, never Unix time. Nanoseconds to Minutes: numbers in that unit, from any origin. Default: Auto."
+                            description: "Auto: ISO 8601, dates with the year first, an English month name or dots (31.12.2026), yyyymmddhh[mm[ss]], and Unix time of 10, 13, 16 or 19 digits. DayFirst, MonthFirst: how to read 03/04/2026. Compact: 2026030100 is yyyymmddhh, never Unix time. Nanoseconds to Minutes: numbers in that unit, from any origin. Default: Auto."
                             type: string
                             enum:
                               - Auto
@@ -302,20 +302,20 @@ spec:
                               - Compact
                           timeZone:
                             default: UTC
-                            description: "Of times that say none themselves, as the IANA time zone database names it. Default: UTC."
+                            description: "IANA time zone of timestamps that have no offset. Default: UTC."
                             type: string
                             maxLength: 64
                             x-kubernetes-validations:
                               - rule: self.matches(r'^[A-Za-z][A-Za-z0-9_+-]*(\/[A-Za-z0-9_+-]+)*$')
-                                message: must be a name of the IANA time zone database, such as Europe/Berlin
-                                messageExpression: "'\"' + self + '\": must be a name of the IANA time zone database, such as Europe/Berlin'"
+                                message: must be an IANA time zone name, such as Europe/Berlin
+                                messageExpression: "'\"' + self + '\": must be an IANA time zone name, such as Europe/Berlin'"
                         required:
                           - column
                         x-kubernetes-validations:
                           - rule: "!has(self.timeOfDayColumn) || self.timeOfDayColumn != self.column"
                             message: must differ from column
                             fieldPath: .timeOfDayColumn
-                        description: "When the rows were measured: they are ordered by it, and the newest are held out."
+                        description: Timestamp of each row. Rows are ordered by it, and the newest are held out.
                       groupBy:
                         minItems: 1
                         maxItems: 8
@@ -325,7 +325,7 @@ spec:
                           minLength: 1
                           maxLength: 256
                         x-kubernetes-list-type: set
-                        description: "Columns that say whose a row is, such as a sensor or a road: rows that are alike in all of them belong together. They are no features unless the EdgeModel names them."
+                        description: Columns that identify the source of a row, such as a sensor or a road. Rows with equal values form a group. Not features unless the EdgeModel lists them.
                       longForm:
                         type: object
                         properties:
@@ -333,14 +333,14 @@ spec:
                             type: string
                             minLength: 1
                             maxLength: 256
-                            description: Column with the name of what was measured.
+                            description: Column with the name of the measurement.
                           valueColumn:
                             type: string
                             minLength: 1
                             maxLength: 256
                             description: Column with the value.
                           stepSeconds:
-                            description: "For tags that are recorded at different moments: the last value of each tag within a step makes one row. Absent: values of exactly the same time do."
+                            description: "For tags recorded at different times: the last value of each tag within a step forms one row. If unset, only values with identical timestamps do."
                             type: number
                             minimum: 0
                             exclusiveMinimum: true
@@ -352,9 +352,9 @@ spec:
                           - rule: self.tagColumn != self.valueColumn
                             message: must differ from tagColumn
                             fieldPath: .valueColumn
-                        description: The files have one row for each time and tag. The EdgeModel's inputs and the labels name tags, each of which becomes a column. Needs time.
+                        description: Reads files in long format, with one row per time and tag. Each tag named by the EdgeModel's inputs or the labels becomes a column. Requires time.
                       reread:
-                        description: "Never: a pod reads the data once, when it first trains. EachRound: again before it trains in each round, as more data come. Default: Never."
+                        description: "Never: a pod reads the data once, when it first trains. EachRound: it rereads the data before each round. Default: Never."
                         type: string
                         enum:
                           - Never
@@ -363,59 +363,59 @@ spec:
                       - name
                     x-kubernetes-validations:
                       - rule: has(self.hostPath) != has(self.sensor)
-                        message: needs exactly one of hostPath and sensor
+                        message: must set exactly one of hostPath and sensor
                       - rule: "!has(self.sensor) || !has(self.files)"
-                        message: goes with hostPath, not with sensor
+                        message: requires hostPath and cannot be used with sensor
                         fieldPath: .files
                       - rule: "!has(self.sensor) || !has(self.csv)"
-                        message: goes with hostPath, not with sensor
+                        message: requires hostPath and cannot be used with sensor
                         fieldPath: .csv
                       - rule: "!has(self.sensor) || !has(self.sqlite)"
-                        message: goes with hostPath, not with sensor
+                        message: requires hostPath and cannot be used with sensor
                         fieldPath: .sqlite
                       - rule: "!has(self.sensor) || !has(self.missing)"
-                        message: goes with hostPath, not with sensor
+                        message: requires hostPath and cannot be used with sensor
                         fieldPath: .missing
                       - rule: "!has(self.sensor) || !has(self.rename)"
-                        message: goes with hostPath, not with sensor
+                        message: requires hostPath and cannot be used with sensor
                         fieldPath: .rename
                       - rule: "!has(self.sensor) || !has(self.time)"
-                        message: goes with hostPath, not with sensor
+                        message: requires hostPath and cannot be used with sensor
                         fieldPath: .time
                       - rule: "!has(self.sensor) || !has(self.groupBy)"
-                        message: goes with hostPath, not with sensor
+                        message: requires hostPath and cannot be used with sensor
                         fieldPath: .groupBy
                       - rule: "!has(self.sensor) || !has(self.longForm)"
-                        message: goes with hostPath, not with sensor
+                        message: requires hostPath and cannot be used with sensor
                         fieldPath: .longForm
                       - rule: "!has(self.sensor) || !has(self.reread)"
-                        message: goes with hostPath, not with sensor
+                        message: requires hostPath and cannot be used with sensor
                         fieldPath: .reread
                       - rule: "!has(self.longForm) || has(self.time)"
-                        message: needs time, which tells the values of one row
+                        message: requires time, which groups values into rows
                         fieldPath: .longForm
                       - rule: "!has(self.hostPath) || has(self.files) || self.hostPath.matches(r'^(/[A-Za-z0-9_-][A-Za-z0-9._-]*){2,}[.](csv|tsv|txt|jsonl|ndjson|parquet|npy|npz|arrow|arrows|feather|ipc|sqlite|sqlite3|db)([.](gz|zst))?$')"
-                        message: must be an absolute path of a folder and a file, such as /srv/x.csv, of letters, digits, -, _ and . without hidden or parent folders, ending in .csv, .tsv, .txt, .jsonl, .ndjson, .parquet, .npy, .npz, .arrow, .arrows, .feather, .ipc, .sqlite, .sqlite3, .db, or those with .gz or .zst; or a folder, with the names of its files in files
-                        messageExpression: "'\"' + self.hostPath + '\": must be an absolute path of a folder and a file, such as /srv/x.csv, of letters, digits, -, _ and . without hidden or parent folders, ending in .csv, .tsv, .txt, .jsonl, .ndjson, .parquet, .npy, .npz, .arrow, .arrows, .feather, .ipc, .sqlite, .sqlite3, .db, or those with .gz or .zst; or a folder, with the names of its files in files'"
+                        message: must be an absolute file path outside /, such as /srv/x.csv, using letters, digits, -, _ and ., without hidden or parent directories, ending in .csv, .tsv, .txt, .jsonl, .ndjson, .parquet, .npy, .npz, .arrow, .arrows, .feather, .ipc, .sqlite, .sqlite3, .db, optionally plus .gz or .zst; or a directory, if files is set
+                        messageExpression: "'\"' + self.hostPath + '\": must be an absolute file path outside /, such as /srv/x.csv, using letters, digits, -, _ and ., without hidden or parent directories, ending in .csv, .tsv, .txt, .jsonl, .ndjson, .parquet, .npy, .npz, .arrow, .arrows, .feather, .ipc, .sqlite, .sqlite3, .db, optionally plus .gz or .zst; or a directory, if files is set'"
                         fieldPath: .hostPath
                       - rule: "!has(self.hostPath) || !has(self.files) || self.hostPath.matches(r'^(/[A-Za-z0-9_-][A-Za-z0-9._-]*)+$')"
-                        message: must be an absolute path of a folder, such as /srv/counts, of letters, digits, -, _ and . without hidden or parent folders
-                        messageExpression: "'\"' + self.hostPath + '\": must be an absolute path of a folder, such as /srv/counts, of letters, digits, -, _ and . without hidden or parent folders'"
+                        message: must be an absolute directory path, such as /srv/counts, using letters, digits, -, _ and ., without hidden or parent directories
+                        messageExpression: "'\"' + self.hostPath + '\": must be an absolute directory path, such as /srv/counts, using letters, digits, -, _ and ., without hidden or parent directories'"
                         fieldPath: .hostPath
                       - rule: "!has(self.csv) || !has(self.hostPath) || !(has(self.files) ? self.files : self.hostPath).matches(r'[.](jsonl|ndjson|parquet|npy|npz|sqlite|sqlite3|db)([.]|$)')"
-                        message: "csv says how CSV files are written: leave it out for others"
+                        message: "csv applies only to CSV files: remove it for other files"
                         fieldPath: .csv
                       - rule: "!has(self.sqlite) || !has(self.hostPath) || !(has(self.files) ? self.files : self.hostPath).matches(r'[.](csv|tsv|txt|jsonl|ndjson|parquet|npy|npz)([.]|$)')"
-                        message: "sqlite says what is read of SQLite databases: leave it out for others"
+                        message: "sqlite applies only to SQLite databases: remove it for other files"
                         fieldPath: .sqlite
                       - rule: "!has(self.hostPath) || has(self.files) || !(has(self.csv) || has(self.sqlite)) || !self.hostPath.matches(r'[.](arrow|arrows|feather|ipc)$')"
-                        message: "csv and sqlite do not apply to Arrow files: leave them out"
-                    description: A data set that lies on the nodes and never leaves them.
+                        message: "csv and sqlite do not apply to Arrow files: remove them"
+                    description: A data set that is stored on the nodes and never leaves them.
                 sensors:
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - name
-                  description: Devices that the nodes listen to. Each node keeps the rows, and data sets are made of them.
+                  description: Sources of device readings. Each node stores its rows, which data sets can use.
                   maxItems: 16
                   type: array
                   items:
@@ -428,7 +428,7 @@ spec:
                           - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
                             message: must be a name of at most 63 lower-case letters, digits and -
                             messageExpression: "'\"' + self + '\": must be a name of at most 63 lower-case letters, digits and -'"
-                        description: Name that data sets use.
+                        description: Name that data sets refer to.
                       mqtt:
                         type: object
                         properties:
@@ -439,14 +439,14 @@ spec:
                               - rule: self.matches(r'^(mqtts?:\/\/([A-Za-z0-9]([-A-Za-z0-9.]*[A-Za-z0-9])?|\[[0-9a-fA-F:.]+\])(:[0-9]{1,5})?|wss?:\/\/([A-Za-z0-9]([-A-Za-z0-9.]*[A-Za-z0-9])?|\[[0-9a-fA-F:.]+\])(:[0-9]{1,5})?(\/[-A-Za-z0-9._~%/]*)?)$')
                                 message: must be mqtts://HOST:PORT, or mqtt://HOST:PORT without TLS; for WebSockets wss://HOST:PORT/PATH or ws://HOST:PORT/PATH
                                 messageExpression: "'\"' + self + '\": must be mqtts://HOST:PORT, or mqtt://HOST:PORT without TLS; for WebSockets wss://HOST:PORT/PATH or ws://HOST:PORT/PATH'"
-                            description: "Address of the broker. Without a port: 8883 for mqtts, 1883 for mqtt, 443 for wss and 80 for ws."
+                            description: "Address of the broker. Default ports: 8883 for mqtts, 1883 for mqtt, 443 for wss and 80 for ws."
                           topic:
                             type: string
                             minLength: 1
                             maxLength: 256
-                            description: "What is subscribed to; + and # stand for any levels. {device} is the level that names the device, {property} the one that names the only value of a message, {node} the name of the node: with one broker for all nodes it gives each node its own devices. $share/GROUP/ in front makes it a shared subscription."
+                            description: "Topic filter; + and # are wildcards. {device} captures the device name, and {property} the property of a single-value message. {node} expands to the node name, so nodes that share a broker each get their own devices. A $share/GROUP/ prefix creates a shared subscription."
                           clientId:
-                            description: "MQTT client id; {node} becomes the name of the node. A broker allows one connection for each id, so every sensor on every node needs its own; actuators can share one. Absent: generated from the node, the DeviceProfile and the connection."
+                            description: MQTT client ID; {node} expands to the node name. A broker allows one connection per ID, so each sensor on each node needs its own; actuators can share one. If unset, generated from the node, DeviceProfile and connection.
                             type: string
                             maxLength: 128
                             x-kubernetes-validations:
@@ -454,7 +454,7 @@ spec:
                                 message: "must be letters, digits, - _ . : @ / and {node}"
                                 messageExpression: "'\"' + self + '\": must be letters, digits, - _ . : @ / and {node}'"
                           sessionExpirySeconds:
-                            description: "How long the broker queues QoS 1 messages while the collector is disconnected. Absent: 3600, or 0 if the broker refuses a persistent session. With 0 the collector uses a clean session and QoS 0. MQTT 3.1.1 cannot pass the time on, so the expiry configured in the broker applies there."
+                            description: How long the broker queues QoS 1 messages while the collector is disconnected. Defaults to 3600, or 0 if the broker rejects persistent sessions. With 0 the collector uses a clean session and QoS 0. With MQTT 3.1.1 the broker's own expiry applies.
                             type: integer
                             minimum: 0
                             maximum: 2592000
@@ -471,7 +471,7 @@ spec:
                                 description: Name of the Secret.
                             required:
                               - name
-                            description: A Secret in the DeviceProfile's namespace with username and password, ca.crt, or for MQTT tls.crt and tls.key, whichever are needed. Only the collectors get it.
+                            description: Secret in the DeviceProfile's namespace with any of username, password, ca.crt and, for MQTT, tls.crt and tls.key. Mounted only into collectors.
                         required:
                           - address
                           - topic
@@ -489,14 +489,14 @@ spec:
                             messageExpression: "'\"' + self.topic + '\": {node} must be one whole level of the topic, such as plant/{node}/values'"
                             fieldPath: .topic
                           - rule: self.topic.split('/').all(level, level == '+' || !level.contains('+'))
-                            message: + stands for a whole level, such as plant/+/values
-                            messageExpression: "'\"' + self.topic + '\": + stands for a whole level, such as plant/+/values'"
+                            message: + must be a whole level, such as plant/+/values
+                            messageExpression: "'\"' + self.topic + '\": + must be a whole level, such as plant/+/values'"
                             fieldPath: .topic
                           - rule: "!self.topic.contains('#') || (self.topic.indexOf('#') == size(self.topic) - 1 && (size(self.topic) == 1 || self.topic.endsWith('/#')))"
-                            message: "# stands for all further levels, at the end, such as plant/#"
-                            messageExpression: "'\"' + self.topic + '\": # stands for all further levels, at the end, such as plant/#'"
+                            message: "# must be the whole last level, such as plant/#"
+                            messageExpression: "'\"' + self.topic + '\": # must be the whole last level, such as plant/#'"
                             fieldPath: .topic
-                        description: "Messages of an MQTT broker, version 5 or 3.1.1: JSON, single values, SenML, Influx line protocol or Sparkplug B."
+                        description: Subscribes to an MQTT 5 or 3.1.1 broker. Supports JSON, single values, SenML, Influx line protocol and Sparkplug B.
                       opcua:
                         type: object
                         properties:
@@ -507,10 +507,10 @@ spec:
                               - rule: self.matches(r'^opc[.]tcp:\/\/([A-Za-z0-9]([-A-Za-z0-9.]*[A-Za-z0-9])?|\[[0-9a-fA-F:.]+\])(:[0-9]{1,5})?(\/[^ ]*)?$')
                                 message: must be opc.tcp://HOST:PORT/PATH
                                 messageExpression: "'\"' + self + '\": must be opc.tcp://HOST:PORT/PATH'"
-                            description: "Address of the server. Without a port: 4840."
+                            description: "Address of the server. Default port: 4840."
                           security:
                             default: SignAndEncrypt
-                            description: "Sign: anyone on the way can read what is sent. None: they can also change it. The policy is Basic256Sha256, Aes256_Sha256_RsaPss or Aes128_Sha256_RsaOaep, whichever the server offers. Default: SignAndEncrypt."
+                            description: "Security mode. With Sign, traffic can be read in transit; with None, also modified. The policy is Basic256Sha256, Aes256_Sha256_RsaPss or Aes128_Sha256_RsaOaep, whichever the server offers. Default: SignAndEncrypt."
                             type: string
                             enum:
                               - SignAndEncrypt
@@ -529,30 +529,30 @@ spec:
                                 description: Name of the Secret.
                             required:
                               - name
-                            description: A Secret in the DeviceProfile's namespace with username and password, ca.crt, or for MQTT tls.crt and tls.key, whichever are needed. Only the collectors get it.
+                            description: Secret in the DeviceProfile's namespace with any of username, password, ca.crt and, for MQTT, tls.crt and tls.key. Mounted only into collectors.
                         required:
                           - address
-                        description: A PLC or another OPC UA server; the field of each property is the id of a node there, such as ns=2;s=Speed or nsu=urn:press;s=Speed.
+                        description: Reads from a PLC or other OPC UA server. The field of each property is a node ID, such as ns=2;s=Speed or nsu=urn:press;s=Speed.
                       device:
-                        description: "Field of the message that names the device; OPC UA: its name itself. Absent: {device} of the topic, or else the node is the device."
+                        description: Message field with the device name; for OPC UA, the name itself. Defaults to {device} in the topic, or else the node.
                         type: string
                         minLength: 1
                         maxLength: 256
                       timestamp:
-                        description: "Field of the message that holds its time: RFC 3339, or Unix time in seconds, milliseconds, microseconds or nanoseconds. Absent: the time that SenML, Influx or Sparkplug B carries, or else when it arrives."
+                        description: "Message field with the time: RFC 3339, or Unix time in seconds, milliseconds, microseconds or nanoseconds. Defaults to the SenML, Influx or Sparkplug B time, or else the arrival time."
                         type: string
                         minLength: 1
                         maxLength: 256
                       timeZone:
-                        description: "Zone of timestamps that have no offset. Absent: UTC."
+                        description: Time zone of timestamps without an offset. Defaults to UTC.
                         type: string
                         maxLength: 64
                         x-kubernetes-validations:
                           - rule: self.matches(r'^[A-Za-z][A-Za-z0-9_+-]*(\/[A-Za-z0-9_+-]+)*$')
-                            message: must be a name of the IANA time zone database, such as Europe/Berlin
-                            messageExpression: "'\"' + self + '\": must be a name of the IANA time zone database, such as Europe/Berlin'"
+                            message: must be an IANA time zone name, such as Europe/Berlin
+                            messageExpression: "'\"' + self + '\": must be an IANA time zone name, such as Europe/Berlin'"
                       format:
-                        description: "Format of the payloads; JSON includes single values. Absent: detected for each message."
+                        description: Payload format; JSON includes single values. If unset, detected per message.
                         type: string
                         enum:
                           - JSON
@@ -565,10 +565,10 @@ spec:
                         minLength: 1
                         maxLength: 256
                       requestRebirth:
-                        description: "Sparkplug B: whether to send Node Control/Rebirth to an edge node whose birth was missed. Absent: true."
+                        description: "Sparkplug B: whether to send Node Control/Rebirth to an edge node whose birth was missed. Defaults to true."
                         type: boolean
                       stepSeconds:
-                        description: "A device gives one row in each such time, at fixed times. Absent: one for each message."
+                        description: Aggregates readings into one row per device and fixed interval. If unset, one row per message.
                         type: integer
                         minimum: 1
                         maximum: 86400
@@ -584,16 +584,16 @@ spec:
                               maxLength: 63
                               x-kubernetes-validations:
                                 - rule: self.matches(r'^[^"\x00-\x1f\x7f]+$')
-                                  message: must be a name without quotes and control characters
-                                  messageExpression: "'\"' + self + '\": must be a name without quotes and control characters'"
-                              description: Name of the column that an EdgeModel uses.
+                                  message: must be a name without quotes or control characters
+                                  messageExpression: "'\"' + self + '\": must be a name without quotes or control characters'"
+                              description: Column name that EdgeModels refer to.
                             field:
-                              description: "Field of the message, inner ones by path such as payload.speed; in a list values.0 or readings[name=speed].value. SenML, Sparkplug B: name of the record or metric. OPC UA: id of the node there. Default: the name."
+                              description: "Path of the message field, such as payload.speed, values.0 or readings[name=speed].value. SenML, Sparkplug B: record or metric name. OPC UA: node ID. Defaults to name."
                               type: string
                               minLength: 1
                               maxLength: 256
                             index:
-                              description: "OPC UA: the element of an array, counted from 0."
+                              description: "OPC UA only: array index, from 0."
                               type: integer
                               minimum: 0
                               maximum: 1000000
@@ -601,7 +601,7 @@ spec:
                               x-kubernetes-list-type: map
                               x-kubernetes-list-map-keys:
                                 - text
-                              description: Numbers for strings such as heat and cool, applied before scale. on, off, true, false, yes and no need no entry.
+                              description: Maps strings such as heat and cool to numbers, before scale. on, off, true, false, yes and no need no entry.
                               minItems: 1
                               maxItems: 64
                               type: array
@@ -617,50 +617,50 @@ spec:
                                     type: number
                                     minimum: -1000000000000000
                                     maximum: 1000000000000000
-                                    description: Its number.
+                                    description: The number it maps to.
                                 required:
                                   - text
                                   - value
                             scale:
                               default: 1
-                              description: "What the value is multiplied by. Default: 1."
+                              description: "Factor applied to the value. Default: 1."
                               type: number
                               minimum: -1000000000000000
                               maximum: 1000000000000000
                             offset:
                               default: 0
-                              description: "What is added then. Default: 0."
+                              description: "Added after scaling. Default: 0."
                               type: number
                               minimum: -1000000000000000
                               maximum: 1000000000000000
                             minimum:
-                              description: Smaller values become this one.
+                              description: Lower values are clamped to this.
                               type: number
                               minimum: -1000000000000000
                               maximum: 1000000000000000
                             maximum:
-                              description: Larger values become this one.
+                              description: Higher values are clamped to this.
                               type: number
                               minimum: -1000000000000000
                               maximum: 1000000000000000
                             default:
-                              description: "Stands for a value that no message of the row has. Absent: the value is missing in the row."
+                              description: Used when no message of the row has the value. If unset, the value is missing.
                               type: number
                               minimum: -1000000000000000
                               maximum: 1000000000000000
                             carryForwardSeconds:
-                              description: "For values that are sent only on change: a row without this value gets the device's last one, if that is at most this old. Takes precedence over default."
+                              description: "For values sent only on change: a row without the value reuses the device's last one, up to this age. Takes precedence over default."
                               type: integer
                               minimum: 1
                               maximum: 31536000
                             median:
-                              description: The median of so many last values stands for each, which removes single wrong ones. An odd number.
+                              description: Window size of a median filter that removes single outliers. Must be odd.
                               type: integer
                               minimum: 3
                               maximum: 15
                             aggregate:
                               default: Mean
-                              description: "What becomes of several values in one step of stepSeconds. Default: Mean."
+                              description: "How values within one stepSeconds interval are combined. Default: Mean."
                               type: string
                               enum:
                                 - Mean
@@ -675,16 +675,16 @@ spec:
                               message: must be an odd number
                               fieldPath: .median
                             - rule: "!has(self.minimum) || !has(self.maximum) || self.minimum <= self.maximum"
-                              message: must not be above maximum
+                              message: must not be greater than maximum
                               fieldPath: .minimum
                             - rule: "!(self.name.lowerAscii() in ['time', 'device', 'rowid'])"
-                              message: "is a column of its own already: choose another name, and give that of the message in field"
-                              messageExpression: "'\"' + self.name + '\": is a column of its own already: choose another name, and give that of the message in field'"
+                              message: "is a reserved column name: choose another name, and put the message field in field"
+                              messageExpression: "'\"' + self.name + '\": is a reserved column name: choose another name, and put the message field in field'"
                               fieldPath: .name
                         x-kubernetes-list-type: map
                         x-kubernetes-list-map-keys:
                           - name
-                        description: "What a row has: numbers, or strings that hold numbers; true and ON are 1."
+                        description: "Columns of a row: numbers or numeric strings; true and ON are 1."
                       retentionSeconds:
                         default: 2592000
                         description: "Older rows are deleted. Default: 30 days. Default: 2592000."
@@ -693,7 +693,7 @@ spec:
                         maximum: 315360000
                       maximumSize:
                         default: 1Gi
-                        description: "What the rows may take of the disk of a node. The oldest are deleted first. Default: 1Gi."
+                        description: "Disk space limit for the rows on each node. The oldest are deleted first. Default: 1Gi."
                         type: string
                         maxLength: 8
                         x-kubernetes-validations:
@@ -705,27 +705,27 @@ spec:
                       - properties
                     x-kubernetes-validations:
                       - rule: has(self.mqtt) != has(self.opcua)
-                        message: needs exactly one of mqtt and opcua
+                        message: must set exactly one of mqtt and opcua
                       - rule: "!has(self.device) || !has(self.mqtt) || !self.mqtt.topic.contains('{device}')"
-                        message: "the topic has {device} already: leave one of them out"
+                        message: "the topic already has {device}: remove one of the two"
                         fieldPath: .device
                       - rule: "!has(self.opcua) || !has(self.timestamp)"
-                        message: "values of a server have the time at which they arrive: leave it out"
+                        message: "OPC UA values are timestamped on arrival: remove it"
                         fieldPath: .timestamp
                       - rule: "!has(self.timeZone) || has(self.timestamp)"
-                        message: "applies to timestamp: set that, or leave it out"
+                        message: "requires timestamp: set it, or remove timeZone"
                         fieldPath: .timeZone
                       - rule: "!has(self.format) || has(self.mqtt)"
-                        message: "applies to mqtt only: leave it out"
+                        message: "applies to mqtt only: remove it"
                         fieldPath: .format
                       - rule: "!has(self.batch) || (has(self.mqtt) && (!has(self.format) || self.format == 'JSON'))"
-                        message: "applies to JSON over mqtt only: leave it out"
+                        message: "applies to JSON over mqtt only: remove it"
                         fieldPath: .batch
                       - rule: "!has(self.timestamp) || !has(self.format) || self.format == 'JSON' || self.format == 'Influx'"
-                        message: "SenML and Sparkplug B carry their own times: leave it out"
+                        message: "SenML and Sparkplug B carry their own times: remove it"
                         fieldPath: .timestamp
                       - rule: "!has(self.requestRebirth) || (has(self.mqtt) && (has(self.format) ? self.format == 'SparkplugB' : self.mqtt.topic.contains('spBv1.0/')))"
-                        message: "applies to Sparkplug B only: leave it out"
+                        message: "applies to Sparkplug B only: remove it"
                         fieldPath: .requestRebirth
                       - rule: has(self.opcua) || self.properties.all(p, !has(p.index))
                         message: "index is for OPC UA arrays: select an element of a JSON list with a field such as values.0"
@@ -734,7 +734,7 @@ spec:
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - name
-                  description: Devices that the nodes tell what a model says of the newest readings.
+                  description: Devices that the nodes control with predictions on the latest readings.
                   maxItems: 16
                   type: array
                   items:
@@ -747,7 +747,7 @@ spec:
                           - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
                             message: must be a name of at most 63 lower-case letters, digits and -
                             messageExpression: "'\"' + self + '\": must be a name of at most 63 lower-case letters, digits and -'"
-                        description: Name for people and metrics.
+                        description: Name used in messages and metrics.
                       mqtt:
                         type: object
                         properties:
@@ -758,7 +758,7 @@ spec:
                               - rule: self.matches(r'^(mqtts?:\/\/([A-Za-z0-9]([-A-Za-z0-9.]*[A-Za-z0-9])?|\[[0-9a-fA-F:.]+\])(:[0-9]{1,5})?|wss?:\/\/([A-Za-z0-9]([-A-Za-z0-9.]*[A-Za-z0-9])?|\[[0-9a-fA-F:.]+\])(:[0-9]{1,5})?(\/[-A-Za-z0-9._~%/]*)?)$')
                                 message: must be mqtts://HOST:PORT, or mqtt://HOST:PORT without TLS; for WebSockets wss://HOST:PORT/PATH or ws://HOST:PORT/PATH
                                 messageExpression: "'\"' + self + '\": must be mqtts://HOST:PORT, or mqtt://HOST:PORT without TLS; for WebSockets wss://HOST:PORT/PATH or ws://HOST:PORT/PATH'"
-                            description: "Address of the broker. Without a port: 8883 for mqtts, 1883 for mqtt, 443 for wss and 80 for ws."
+                            description: "Address of the broker. Default ports: 8883 for mqtts, 1883 for mqtt, 443 for wss and 80 for ws."
                           topic:
                             type: string
                             minLength: 1
@@ -767,9 +767,9 @@ spec:
                             x-kubernetes-validations:
                               - rule: "!self.contains('+') && !self.contains('#')"
                                 message: "must be a topic without + and #"
-                            description: Where messages go. {device} becomes the name of the device, {node} that of the node.
+                            description: Topic to publish to. {device} and {node} expand to the device and node names.
                           clientId:
-                            description: "MQTT client id; {node} becomes the name of the node. A broker allows one connection for each id, so every sensor on every node needs its own; actuators can share one. Absent: generated from the node, the DeviceProfile and the connection."
+                            description: MQTT client ID; {node} expands to the node name. A broker allows one connection per ID, so each sensor on each node needs its own; actuators can share one. If unset, generated from the node, DeviceProfile and connection.
                             type: string
                             maxLength: 128
                             x-kubernetes-validations:
@@ -789,7 +789,7 @@ spec:
                                 description: Name of the Secret.
                             required:
                               - name
-                            description: A Secret in the DeviceProfile's namespace with username and password, ca.crt, or for MQTT tls.crt and tls.key, whichever are needed. Only the collectors get it.
+                            description: Secret in the DeviceProfile's namespace with any of username, password, ca.crt and, for MQTT, tls.crt and tls.key. Mounted only into collectors.
                         required:
                           - address
                           - topic
@@ -803,10 +803,10 @@ spec:
                             messageExpression: "'\"' + self.topic + '\": {node} must be one whole level of the topic, such as plant/{node}/values'"
                             fieldPath: .topic
                           - rule: "!self.topic.contains('{property}')"
-                            message: "{property} is for sensors: a message to a device is about no property"
-                            messageExpression: "'\"' + self.topic + '\": {property} is for sensors: a message to a device is about no property'"
+                            message: "{property} is for sensors and cannot be used in an actuator topic"
+                            messageExpression: "'\"' + self.topic + '\": {property} is for sensors and cannot be used in an actuator topic'"
                             fieldPath: .topic
-                        description: A topic of an MQTT broker.
+                        description: Publishes to an MQTT topic.
                       opcua:
                         type: object
                         properties:
@@ -817,10 +817,10 @@ spec:
                               - rule: self.matches(r'^opc[.]tcp:\/\/([A-Za-z0-9]([-A-Za-z0-9.]*[A-Za-z0-9])?|\[[0-9a-fA-F:.]+\])(:[0-9]{1,5})?(\/[^ ]*)?$')
                                 message: must be opc.tcp://HOST:PORT/PATH
                                 messageExpression: "'\"' + self + '\": must be opc.tcp://HOST:PORT/PATH'"
-                            description: "Address of the server. Without a port: 4840."
+                            description: "Address of the server. Default port: 4840."
                           security:
                             default: SignAndEncrypt
-                            description: "Sign: anyone on the way can read what is sent. None: they can also change it. The policy is Basic256Sha256, Aes256_Sha256_RsaPss or Aes128_Sha256_RsaOaep, whichever the server offers. Default: SignAndEncrypt."
+                            description: "Security mode. With Sign, traffic can be read in transit; with None, also modified. The policy is Basic256Sha256, Aes256_Sha256_RsaPss or Aes128_Sha256_RsaOaep, whichever the server offers. Default: SignAndEncrypt."
                             type: string
                             enum:
                               - SignAndEncrypt
@@ -839,19 +839,19 @@ spec:
                                 description: Name of the Secret.
                             required:
                               - name
-                            description: A Secret in the DeviceProfile's namespace with username and password, ca.crt, or for MQTT tls.crt and tls.key, whichever are needed. Only the collectors get it.
+                            description: Secret in the DeviceProfile's namespace with any of username, password, ca.crt and, for MQTT, tls.crt and tls.key. Mounted only into collectors.
                           nodeId:
                             type: string
                             maxLength: 256
                             x-kubernetes-validations:
                               - rule: self.matches(r'^(ns=[0-9]{1,5};|nsu=[^;]+;)?[isgb]=.+$')
-                                message: must be the id of a node, such as ns=2;s=Speed
-                                messageExpression: "'\"' + self + '\": must be the id of a node, such as ns=2;s=Speed'"
-                            description: Node that is written, such as ns=2;s=Valve or nsu=urn:press;s=Valve. The payload becomes a value of its type.
+                                message: must be a node ID, such as ns=2;s=Speed
+                                messageExpression: "'\"' + self + '\": must be a node ID, such as ns=2;s=Speed'"
+                            description: OPC UA node to write, such as ns=2;s=Valve or nsu=urn:press;s=Valve. The payload is converted to the node's type.
                         required:
                           - address
                           - nodeId
-                        description: A node of a PLC or another OPC UA server.
+                        description: Writes to a PLC or other OPC UA server.
                       model:
                         type: string
                         maxLength: 253
@@ -859,7 +859,7 @@ spec:
                           - rule: self.matches(r'^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
                             message: "must be a name: lower-case letters, digits, - and ."
                             messageExpression: "'\"' + self + '\": must be a name: lower-case letters, digits, - and .'"
-                        description: EdgeModel in the same namespace that the agent of the node is asked with each new row or window. It needs inputs.
+                        description: EdgeModel in the same namespace, queried through the node's agent for each new row or window. It must declare inputs.
                       dataset:
                         type: string
                         maxLength: 253
@@ -867,7 +867,7 @@ spec:
                           - rule: self.matches(r'^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
                             message: "must be a name: lower-case letters, digits, - and ."
                             messageExpression: "'\"' + self + '\": must be a name: lower-case letters, digits, - and .'"
-                        description: "Data set of this profile that it sees: one with a sensor."
+                        description: Input data set, from this profile. It must have a sensor.
                       switchOn:
                         type: object
                         properties:
@@ -875,15 +875,15 @@ spec:
                             type: number
                             minimum: -1000000000000000
                             maximum: 1000000000000000
-                            description: Class, counted from 0, or value of a model with one output.
+                            description: "Threshold: a class index (from 0), or the value of a single-output model."
                           payload:
                             type: string
                             maxLength: 4096
-                            description: What is sent.
+                            description: Payload to send.
                         required:
                           - atLeast
                           - payload
-                        description: Sent when the answer reaches this.
+                        description: Sent when the prediction reaches the threshold.
                       switchOff:
                         type: object
                         properties:
@@ -891,40 +891,40 @@ spec:
                             type: number
                             minimum: -1000000000000000
                             maximum: 1000000000000000
-                            description: Class or value, as in switchOn.
+                            description: Threshold, as in switchOn.
                           payload:
                             type: string
                             maxLength: 4096
-                            description: What is sent.
+                            description: Payload to send.
                         required:
                           - below
                           - payload
-                        description: Sent when the answer falls below this. Between the two limits nothing changes.
+                        description: Sent when the prediction falls below the threshold. Between the thresholds the state is kept.
                       setPoint:
                         type: object
                         properties:
                           minimum:
-                            description: Smaller answers are sent as this value.
+                            description: Lower predictions are clamped to this value.
                             type: number
                             minimum: -1000000000000000
                             maximum: 1000000000000000
                           maximum:
-                            description: Larger answers are sent as this value.
+                            description: Higher predictions are clamped to this value.
                             type: number
                             minimum: -1000000000000000
                             maximum: 1000000000000000
                         x-kubernetes-validations:
                           - rule: "!has(self.minimum) || !has(self.maximum) || self.minimum <= self.maximum"
-                            message: must not be above maximum
+                            message: must not be greater than maximum
                             fieldPath: .minimum
-                        description: Sends the answer as a bare number, such as 21.5. Needs failSafe.
+                        description: Sends the prediction as a plain number, such as 21.5. Requires failSafe.
                       holdSeconds:
-                        description: After a change was delivered, the next one waits this long; failSafe does not.
+                        description: Minimum time between delivered state changes. Does not delay failSafe.
                         type: integer
                         minimum: 0
                         maximum: 86400
                       repeatSeconds:
-                        description: "How often the current state, set point or failSafe is sent again. 0: never. Default: 30."
+                        description: "Interval for resending the current state, set point or failSafe. 0: never. Default: 30."
                         type: integer
                         minimum: 0
                         maximum: 86400
@@ -935,74 +935,74 @@ spec:
                             type: integer
                             minimum: 1
                             maximum: 86400
-                            description: How long no answer may come.
+                            description: Timeout for the next prediction.
                           payload:
                             type: string
                             maxLength: 4096
-                            description: What is sent.
+                            description: Payload to send.
                         required:
                           - afterSeconds
                           - payload
-                        description: "Sent when a device has had no answer for so long: no readings, no model, or no agent."
+                        description: Sent when predictions for a device time out because readings, the model or the agent are missing.
                     required:
                       - name
                       - model
                       - dataset
                     x-kubernetes-validations:
                       - rule: has(self.mqtt) != has(self.opcua)
-                        message: needs exactly one of mqtt and opcua
+                        message: must set exactly one of mqtt and opcua
                       - rule: has(self.switchOn) == has(self.switchOff)
-                        message: "switchOn and switchOff go together: without both every answer is sent"
+                        message: switchOn and switchOff must be set together; omit both to send every prediction
                       - rule: "!has(self.switchOn) || has(self.failSafe)"
-                        message: "switchOn and switchOff need failSafe: what holds when no answer comes"
+                        message: switchOn and switchOff require failSafe, which is sent when predictions stop
                       - rule: "!has(self.switchOn) || !has(self.switchOff) || self.switchOff.below <= self.switchOn.atLeast"
-                        message: below must not be above switchOn.atLeast
+                        message: below must not be greater than switchOn.atLeast
                         fieldPath: .switchOff
                       - rule: "!has(self.holdSeconds) || has(self.switchOn)"
-                        message: goes with switchOn and switchOff
+                        message: requires switchOn and switchOff
                         fieldPath: .holdSeconds
                       - rule: "!has(self.setPoint) || !has(self.switchOn)"
                         message: cannot be combined with switchOn and switchOff
                         fieldPath: .setPoint
                       - rule: "!has(self.setPoint) || has(self.failSafe)"
-                        message: "needs failSafe: what holds when no answer comes"
+                        message: requires failSafe, which is sent when predictions stop
                         fieldPath: .setPoint
                       - rule: "!has(self.repeatSeconds) || has(self.failSafe)"
-                        message: "needs failSafe: single answers are not repeated"
+                        message: "requires failSafe: single predictions are not repeated"
                         fieldPath: .repeatSeconds
                 link:
                   type: object
                   properties:
                     bandwidth:
-                      description: Bytes a second that the link carries in each direction, such as 1250k for 10 Mbit/s.
+                      description: Bandwidth in bytes per second in each direction, such as 1250k for 10 Mbit/s.
                       x-kubernetes-int-or-string: true
                       pattern: ^([0-9]+|[0-9]+\.[0-9]+)(m|k|Ki|M|Mi|G|Gi|T|Ti)?$
                   required:
                     - bandwidth
                   x-kubernetes-validations:
                     - rule: "!isQuantity(string(self.bandwidth)) || quantity(string(self.bandwidth)).compareTo(quantity('1Ki')) >= 0"
-                      message: must be at least 1Ki bytes a second
-                      messageExpression: "'\"' + string(self.bandwidth) + '\": must be at least 1Ki bytes a second'"
+                      message: must be at least 1Ki bytes per second
+                      messageExpression: "'\"' + string(self.bandwidth) + '\": must be at least 1Ki bytes per second'"
                       fieldPath: .bandwidth
-                  description: Each of these nodes' link to the hub.
+                  description: Network link from each node to the hub.
               required:
                 - nodeSelector
               x-kubernetes-validations:
                 - rule: self.datasets.all(d, !has(d.sensor) || (has(self.sensors) && self.sensors.exists(s, s.name == d.sensor)))
-                  message: sensor must name one of sensors
+                  message: sensor must name an entry of sensors
                   fieldPath: .datasets
                 - rule: "!has(self.actuators) || self.actuators.all(a, self.datasets.exists(d, d.name == a.dataset && has(d.sensor)))"
-                  message: dataset must name one of datasets that has a sensor
+                  message: dataset must name an entry of datasets that has a sensor
                   fieldPath: .actuators
                 - rule: "!has(self.actuators) || !has(self.sensors) || self.actuators.all(a, !(has(a.switchOn) || has(a.setPoint)) || (has(a.mqtt) && a.mqtt.topic.contains('{device}')) || !self.datasets.exists(d, d.name == a.dataset && has(d.sensor) && self.sensors.exists(s, s.name == d.sensor && has(s.mqtt) && (has(s.device) || s.mqtt.topic.contains('{device}')))))"
-                  message: "several devices would switch one target: put {device} into the topic of the actuator, or let its sensor hear one device"
+                  message: "several devices would switch one target: add {device} to the actuator topic, or limit its sensor to one device"
                   fieldPath: .actuators
-              description: What is wanted.
+              description: Desired state.
             status:
               type: object
               properties:
                 observedGeneration:
-                  description: metadata.generation that this status was computed for; -1 before the first time.
+                  description: metadata.generation that this status was computed for; -1 until first reconciled.
                   type: integer
                   minimum: -1
                 matchedNodes:
@@ -1018,30 +1018,30 @@ spec:
                   type: integer
                   minimum: 0
                 devices:
-                  description: Devices that the collectors have heard lately. One that two sensors hear counts twice.
+                  description: Devices that recently sent readings, counted once per sensor.
                   type: integer
                   minimum: 0
                 failSafeDevices:
-                  description: "Devices that are in their fail-safe for lack of answers, counted for each actuator. Absent: none."
+                  description: Devices in fail-safe because predictions stopped, counted per actuator. Omitted if zero.
                   type: integer
                   minimum: 1
                 skipped:
                   maxProperties: 64
-                  description: Messages, readings and values that were dropped, by reason, since the connected collectors started. Updated at the latest when a count has doubled.
+                  description: Dropped messages, readings and values, by reason, since the connected collectors started. Updated at least whenever a count doubles.
                   type: object
                   additionalProperties:
                     type: integer
                     minimum: 0
                 guessed:
                   maxProperties: 64
-                  description: Readings and values that are stored but uncertain, such as carried ones, by reason, since the connected collectors started. Updated at the latest when a count has doubled.
+                  description: Stored but uncertain readings and values, such as carried-forward ones, by reason, since the connected collectors started. Updated at least whenever a count doubles.
                   type: object
                   additionalProperties:
                     type: integer
                     minimum: 0
                 ignored:
                   maxProperties: 64
-                  description: Rows that actuators did not act on, by reason, since the connected collectors started. Updated at the latest when a count has doubled.
+                  description: Rows that actuators did not act on, by reason, since the connected collectors started. Updated at least whenever a count doubles.
                   type: object
                   additionalProperties:
                     type: integer
@@ -1080,7 +1080,7 @@ spec:
                       message:
                         type: string
                         maxLength: 32768
-                        description: A sentence for people.
+                        description: Human-readable details.
                     required:
                       - type
                       - status
@@ -1090,7 +1090,7 @@ spec:
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - type
-              description: What was seen.
+              description: Observed state.
               default:
                 observedGeneration: -1
 {{- end }}

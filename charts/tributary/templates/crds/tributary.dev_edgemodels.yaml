@@ -35,15 +35,15 @@ spec:
         - name: Version
           type: string
           jsonPath: .status.latestVersion
-          description: Version that the nodes serve or get.
+          description: Version that the nodes should serve.
         - name: Phase
           type: string
           jsonPath: .status.phase
-          description: What is happening to it.
+          description: Current phase of the model.
         - name: Updated
           type: string
           jsonPath: .status.updated
-          description: Agents that have loaded this version, of the serving nodes.
+          description: Serving nodes that have loaded this version, out of all.
         - name: Metric
           type: string
           jsonPath: .status.metric
@@ -55,12 +55,12 @@ spec:
         - name: Step
           type: string
           jsonPath: .status.rollout.step
-          description: Step of steps that a new version is on.
+          description: Current and total rollout steps.
           priority: 1
         - name: Reason
           type: string
           jsonPath: .status.conditions[?(@.type=="Ready")].reason
-          description: Why it is ready or not.
+          description: Reason of the Ready condition.
           priority: 1
       schema:
         openAPIV3Schema:
@@ -88,23 +88,23 @@ spec:
                         - rule: self.matches(r'^(configmap:\/\/[a-z0-9]([-a-z0-9.]*[a-z0-9])?\/[-._a-zA-Z0-9]+|https:\/\/[^\s/?#@]+\/[^\s]*)$')
                           message: must be configmap://NAME/KEY or https://HOST/PATH
                           messageExpression: "'\"' + self + '\": must be configmap://NAME/KEY or https://HOST/PATH'"
-                      description: "Where the first version comes from: configmap://NAME/KEY, a ConfigMap in the same namespace (files below 1 MiB), or https://HOST/PATH."
+                      description: "Location of the first version: configmap://NAME/KEY for a ConfigMap in the same namespace (below 1 MiB), or https://HOST/PATH."
                     digest:
                       description: Expected digest of the file, sha256:HEX. Required for https.
                       type: string
                       maxLength: 71
                       x-kubernetes-validations:
                         - rule: self.matches(r'^sha256:[0-9a-f]{64}$')
-                          message: "must be sha256: and 64 lower-case hexadecimal digits"
-                          messageExpression: "'\"' + self + '\": must be sha256: and 64 lower-case hexadecimal digits'"
+                          message: "must be sha256: followed by 64 lower-case hexadecimal digits"
+                          messageExpression: "'\"' + self + '\": must be sha256: followed by 64 lower-case hexadecimal digits'"
                   required:
                     - storageUri
                   x-kubernetes-validations:
                     - rule: has(self.digest) || !self.storageUri.startsWith('https://')
-                      message: a storageUri with https needs a digest, sha256:HEX of the file
-                      messageExpression: "'\"' + self.storageUri + '\": a storageUri with https needs a digest, sha256:HEX of the file'"
+                      message: an https storageUri requires a digest, sha256:HEX of the file
+                      messageExpression: "'\"' + self.storageUri + '\": an https storageUri requires a digest, sha256:HEX of the file'"
                       fieldPath: .digest
-                  description: "One plain ONNX file: float32 parameters inside it, standard operators only. Cannot be changed: create another EdgeModel."
+                  description: A single ONNX file with embedded float32 parameters and standard operators only. Immutable.
                 inputs:
                   minItems: 1
                   maxItems: 1
@@ -123,7 +123,7 @@ spec:
                               type: string
                               minLength: 1
                               maxLength: 256
-                              description: Name of the column in the header of the data.
+                              description: Name of the column in the data.
                             categories:
                               minItems: 2
                               maxItems: 1024
@@ -132,13 +132,13 @@ spec:
                                 type: string
                                 maxLength: 256
                               x-kubernetes-list-type: atomic
-                              description: What stands in the column, where that is texts. The model has an input for each, in this order, of which one is 1 and the others are 0; or one input for the column, which is the index in this list, from 0, as embeddings take it. A row with anything else is refused on its node.
+                              description: Allowed values of a categorical column. The model takes either a one-hot encoding in this order, or a single input with the 0-based index in this list, as for embeddings. Rows with other values are rejected on the node.
                             scale:
                               type: object
                               properties:
                                 type:
                                   default: None
-                                  description: "None: the model takes the values as they are. Standard: it takes (value - mean) / standard deviation; before the first round of the first campaign all nodes say theirs, and the hub puts them together. Fixed: it takes (value - center) / width. Default: None."
+                                  description: "None: raw values. Standard: (value - mean) / standard deviation, with statistics that the hub combines from all nodes before the first round of the first campaign. Fixed: (value - center) / width. Default: None."
                                   type: string
                                   enum:
                                     - None
@@ -150,7 +150,7 @@ spec:
                                   properties:
                                     center:
                                       default: 0
-                                      description: "Value that becomes 0, such as the mean. Default: 0."
+                                      description: "Value mapped to 0, such as the mean. Default: 0."
                                       type: number
                                       minimum: -1000000000000000
                                       maximum: 1000000000000000
@@ -159,25 +159,25 @@ spec:
                                       minimum: 0
                                       exclusiveMinimum: true
                                       maximum: 1000000000000000
-                                      description: What is divided by, such as the standard deviation.
+                                      description: Divisor, such as the standard deviation.
                                   required:
                                     - width
                               x-kubernetes-validations:
                                 - rule: "!has(self.fixed) || self.type == 'Fixed'"
-                                  message: fixed goes with type Fixed only
-                                  messageExpression: "'\"' + self.type + '\": fixed goes with type Fixed only'"
+                                  message: fixed requires type Fixed
+                                  messageExpression: "'\"' + self.type + '\": fixed requires type Fixed'"
                                   fieldPath: .fixed
                                 - rule: "!has(self.type) || self.type != 'Fixed' || has(self.fixed)"
-                                  message: type Fixed needs fixed
-                                  messageExpression: "'\"' + self.type + '\": type Fixed needs fixed'"
+                                  message: type Fixed requires fixed
+                                  messageExpression: "'\"' + self.type + '\": type Fixed requires fixed'"
                                   fieldPath: .type
-                              description: "How the model sees the values. The scale becomes a part of the model: whoever asks for predictions sends the values as they are."
+                              description: Scaling of the column. It is built into the model, so inference requests send raw values.
                             missing:
                               type: object
                               properties:
                                 type:
                                   default: Refuse
-                                  description: "Refuse: a node whose data lack a value does not train. Mean: the mean of all nodes stands for those that are missing. NoCategory: the row is in none of the categories, whose inputs are all 0. Fixed: a value stands for those that are missing. Default: Refuse."
+                                  description: "Refuse: a node with a missing value does not train. Mean: impute the mean over all nodes. NoCategory: set all category inputs to 0. Fixed: impute a constant. Default: Refuse."
                                   type: string
                                   enum:
                                     - Refuse
@@ -192,34 +192,34 @@ spec:
                                       type: number
                                       minimum: -1000000000000000
                                       maximum: 1000000000000000
-                                      description: Before it is scaled.
+                                      description: Imputed value, before scaling.
                                   required:
                                     - value
                               x-kubernetes-validations:
                                 - rule: "!has(self.fixed) || self.type == 'Fixed'"
-                                  message: fixed goes with type Fixed only
-                                  messageExpression: "'\"' + self.type + '\": fixed goes with type Fixed only'"
+                                  message: fixed requires type Fixed
+                                  messageExpression: "'\"' + self.type + '\": fixed requires type Fixed'"
                                   fieldPath: .fixed
                                 - rule: "!has(self.type) || self.type != 'Fixed' || has(self.fixed)"
-                                  message: type Fixed needs fixed
-                                  messageExpression: "'\"' + self.type + '\": type Fixed needs fixed'"
+                                  message: type Fixed requires fixed
+                                  messageExpression: "'\"' + self.type + '\": type Fixed requires fixed'"
                                   fieldPath: .type
-                              description: What becomes of cells that are empty, or hold NA, NaN, null and the like. Whoever asks for predictions sends null in JSON, and NaN in binary.
+                              description: Handling of cells that are empty or hold NA, NaN, null or similar. Inference requests send null in JSON and NaN in binary.
                           required:
                             - name
                           x-kubernetes-validations:
                             - rule: "!has(self.categories) || !has(self.scale) || !has(self.scale.type) || self.scale.type == 'None'"
-                              message: "a column with categories has no scale: leave it out"
-                              messageExpression: "'\"' + self.scale.type + '\": a column with categories has no scale: leave it out'"
+                              message: "a column with categories cannot be scaled: remove scale"
+                              messageExpression: "'\"' + self.scale.type + '\": a column with categories cannot be scaled: remove scale'"
                               fieldPath: .scale
                             - rule: "!has(self.missing) || !has(self.missing.type) || self.missing.type == 'Refuse' || has(self.categories) == (self.missing.type == 'NoCategory')"
-                              message: NoCategory stands for missing values of columns with categories, and of no others
-                              messageExpression: "'\"' + self.missing.type + '\": NoCategory stands for missing values of columns with categories, and of no others'"
+                              message: columns with categories must use Refuse or NoCategory; other columns cannot use NoCategory
+                              messageExpression: "'\"' + self.missing.type + '\": columns with categories must use Refuse or NoCategory; other columns cannot use NoCategory'"
                               fieldPath: .missing
                         x-kubernetes-list-type: map
                         x-kubernetes-list-map-keys:
                           - name
-                        description: Columns of the data set in the order of the input. Others are not read.
+                        description: Columns of the data set, in input order. Other columns are not read.
                       window:
                         type: object
                         properties:
@@ -227,21 +227,21 @@ spec:
                             type: integer
                             minimum: 1
                             maximum: 10000
-                            description: Rows of one sample, the oldest first.
+                            description: Rows per sample, oldest first.
                           order:
                             type: string
                             enum:
                               - RowsFirst
                               - ColumnsFirst
-                            description: "How the model's input lies. RowsFirst: [batch, rows, columns], as recurrent networks take it. ColumnsFirst: [batch, columns, rows], as convolutions do."
+                            description: "Layout of the input tensor. RowsFirst: [batch, rows, columns], as for recurrent networks. ColumnsFirst: [batch, columns, rows], as for convolutions."
                           everySeconds:
-                            description: "From the beginning of one window to that of the next, at fixed times, so that windows stay the same when old rows go. Absent: one begins at every row. Without a column of times rows are a second apart."
+                            description: Stride between windows, aligned to fixed times so that windows are stable when old rows are deleted. If unset, a window starts at every row. Without a time column, rows are one second apart.
                             type: number
                             minimum: 0
                             exclusiveMinimum: true
                             maximum: 1000000000
                           maximumGapSeconds:
-                            description: "Neighbouring rows that are further apart are not neighbours: no window holds both. Absent: they always are."
+                            description: Largest time gap between consecutive rows within a window. Unlimited if unset.
                             type: number
                             minimum: 0
                             exclusiveMinimum: true
@@ -249,19 +249,19 @@ spec:
                         required:
                           - rows
                           - order
-                        description: "Several rows make one sample: rows of one group in the order of their times, as the data set of the DeviceProfile says. Absent: one row does."
+                        description: Builds each sample from consecutive rows of one group, in time order, as defined by the DeviceProfile's data set. If unset, each row is a sample.
                     required:
                       - columns
                     x-kubernetes-validations:
                       - rule: "!has(self.window) || self.window.rows * self.columns.size() <= 32768"
-                        message: a window has at most 32768 values, rows times columns
+                        message: a window may have at most 32768 values (rows times columns)
                         fieldPath: .window.rows
                       - rule: "!has(self.window) || !self.columns.exists(column, has(column.categories))"
-                        message: "windows are of numbers: leave out columns with categories"
+                        message: "windows must be numeric: remove columns with categories"
                         fieldPath: .window
-                    description: What the model's input is made of.
+                    description: Composition of the model input.
                   x-kubernetes-list-type: atomic
-                  description: "What nodes make the input of, from whatever columns their data have, in whatever order. Cannot be changed: create another EdgeModel. Absent: every column but the labels, in the order of the file."
+                  description: Columns that form the model input, matched by name in any order. Immutable. Defaults to all columns except the labels, in file order.
                 outputs:
                   minItems: 1
                   maxItems: 1
@@ -270,17 +270,17 @@ spec:
                     type: object
                     properties:
                       column:
-                        description: Column that holds the label, in place of labelColumns of the data set. It may be an input, too.
+                        description: Label column, instead of labelColumns of the data set. It may also be an input.
                         type: string
                         minLength: 1
                         maxLength: 256
                       ahead:
-                        description: "The label is that of so many rows after the last row of the input: the model forecasts. Absent: that of the last row itself."
+                        description: "Forecast horizon: the label is taken this many rows after the last input row. If unset, from that row itself."
                         type: integer
                         minimum: 1
                         maximum: 100000
                       classes:
-                        description: "What stands in the label column, class 0 of the model first. A row with anything else is refused on its node. With below: names of the classes."
+                        description: "Values of the label column, in class order from 0. Rows with other values are rejected on the node. With below: the class names."
                         minItems: 2
                         maxItems: 1024
                         type: array
@@ -290,7 +290,7 @@ spec:
                           maxLength: 256
                         x-kubernetes-list-type: set
                       below:
-                        description: "Makes classes of numbers, by how many of these limits they are below: with [0.67, 0.4] from 0.67 on class 0, from 0.4 on class 1, else class 2."
+                        description: Thresholds that bin a number into classes. With [0.67, 0.4], values from 0.67 are class 0, from 0.4 class 1, and the rest class 2.
                         minItems: 1
                         maxItems: 64
                         type: array
@@ -309,31 +309,31 @@ spec:
                               - rule: self.matches(r'^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
                                 message: "must be a name: lower-case letters, digits, - and ."
                                 messageExpression: "'\"' + self + '\": must be a name: lower-case letters, digits, - and .'"
-                            description: Data set of the same DeviceProfile whose rows have the label column, such as findings of inspections. Both have a sensor.
+                            description: Data set in the same DeviceProfile that has the label column, such as inspection results. Both must have a sensor.
                           withinSeconds:
                             type: integer
                             minimum: 1
                             maximum: 31536000
-                            description: The first row about the same device counts that comes within this time after the sample ends.
+                            description: The label comes from the first row for the same device within this time after the sample ends.
                           otherwise:
-                            description: 'The label when that time has passed and no row came, as it would stand in the column, such as "0". Absent: such samples are left out.'
+                            description: Label to use if no row arrives in time, written as in the column, such as "0". If unset, such samples are skipped.
                             type: string
                             minLength: 1
                             maxLength: 256
                         required:
                           - dataset
                           - withinSeconds
-                        description: The label comes later, from another data set. Samples that have none yet are not trained on.
+                        description: Takes delayed labels from another data set. Samples without a label yet are not trained on.
                     x-kubernetes-validations:
                       - rule: "!has(self.later) || (has(self.column) && !has(self.ahead))"
-                        message: later needs column, the name in the other data set, and goes without ahead
+                        message: later requires column (its name in the other data set) and cannot be used with ahead
                         fieldPath: .later
                       - rule: "!has(self.below) || !has(self.classes) || self.classes.size() == self.below.size() + 1"
-                        message: must be one more than the limits in below
+                        message: must have one more entry than below
                         fieldPath: .classes
-                    description: What the model's output means.
+                    description: Meaning of the model output.
                   x-kubernetes-list-type: atomic
-                  description: "What nodes make the label of. Cannot be changed: create another EdgeModel. Absent: the numbers in the label columns; classes count from 0."
+                  description: How labels are derived from the data. Immutable. Defaults to the numbers in the label columns, with classes from 0.
                 serving:
                   type: object
                   properties:
@@ -355,7 +355,7 @@ spec:
                             - rule: self.all(key, size(key) <= 317 && key.matches(r'^([a-z0-9]([-a-z0-9.]*[a-z0-9])?\/)?[A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?$'))
                               message: every key must be a label key such as site or example.com/site
                         matchExpressions:
-                          description: Requirements that a node must meet, all of them.
+                          description: Requirements that a node must all meet.
                           maxItems: 32
                           type: array
                           items:
@@ -393,20 +393,20 @@ spec:
                               - operator
                             x-kubernetes-validations:
                               - rule: (self.operator in ['In', 'NotIn']) == (has(self.values) && size(self.values) > 0)
-                                message: operator In and NotIn need values, Exists and DoesNotExist must have none
+                                message: operators In and NotIn require values; Exists and DoesNotExist must have none
                       description: Nodes whose agent serves the latest version.
                   required:
                     - nodeSelector
-                  description: "Where the model is served. Absent: nowhere."
+                  description: Where the model is served. If unset, it is not served.
                 rollout:
                   type: object
                   properties:
                     paused:
                       default: false
-                      description: "True: no further node switches to a new version. Nodes still go back from one that failed. Default: false."
+                      description: "If true, no more nodes switch to a new version. Failed versions are still rolled back. Default: false."
                       type: boolean
                     version:
-                      description: "Number of a version that all serving nodes get, without steps and gates, until it is taken out. Absent: the newest version passes the steps."
+                      description: Pins all serving nodes to this version, bypassing steps and gates. If unset, the newest version goes through the steps.
                       type: integer
                       minimum: 1
                     abort:
@@ -417,7 +417,7 @@ spec:
                           type: integer
                           minimum: 1
                           maximum: 2147483647
-                          description: A version that is not stable yet.
+                          description: A version that is not yet stable.
                       required:
                         - version
                     reject:
@@ -432,18 +432,18 @@ spec:
                             minimum: 1
                             maximum: 2147483647
                           x-kubernetes-list-type: set
-                          description: Their numbers.
+                          description: Version numbers.
                       required:
                         - versions
                     retry:
-                      description: Starts a rejected, aborted or skipped version at the first step, without its earlier failures and counts.
+                      description: Restarts a rejected, aborted or skipped version at the first step, clearing its failures and counts.
                       type: object
                       properties:
                         version:
                           type: integer
                           minimum: 1
                           maximum: 2147483647
-                          description: A version above the stable one.
+                          description: A version newer than the stable one.
                         id:
                           description: The request is carried out once. Change this number to repeat it.
                           type: integer
@@ -451,16 +451,16 @@ spec:
                       required:
                         - version
                     promote:
-                      description: Moves a version on without waiting for soak and gates.
+                      description: Advances a version without waiting for soak time or gates.
                       type: object
                       properties:
                         version:
                           type: integer
                           minimum: 1
                           maximum: 2147483647
-                          description: The candidate.
+                          description: The candidate version.
                         step:
-                          description: "The step to end, from 1. Absent, or the last step: the version becomes stable on all nodes."
+                          description: The step to end, from 1. If unset or the last step, the version becomes stable on all nodes.
                           type: integer
                           minimum: 1
                           maximum: 8
@@ -475,7 +475,7 @@ spec:
                         - nodes: 100%
                           minReadySeconds: 0
                           shadowPercent: 0
-                      description: The way of a new version through the fleet. After a last step that does not take all nodes, the others wait until `promote` or `version` names it. The first version goes to all nodes at once.
+                      description: Rollout steps. If the last step does not cover all nodes, the rest wait until `promote` or `version` names the version. The first version goes to all nodes at once.
                       minItems: 1
                       maxItems: 8
                       type: array
@@ -487,9 +487,9 @@ spec:
                             minimum: 1
                             maximum: 100000
                             pattern: ^([1-9][0-9]?|100)%$
-                            description: "How many nodes have the version in this step, those of earlier steps included: a number, or a percentage, rounded up, of the serving nodes or, with nodeSelector, of those that it matches."
+                            description: "Nodes that serve the version in this step, including earlier steps: a number, or a percentage (rounded up) of the serving nodes, or of those matching nodeSelector."
                           nodeSelector:
-                            description: "Which of the serving nodes the step takes. Absent: any of them."
+                            description: Serving nodes eligible for this step. If unset, all.
                             type: object
                             properties:
                               matchLabels:
@@ -507,7 +507,7 @@ spec:
                                   - rule: self.all(key, size(key) <= 317 && key.matches(r'^([a-z0-9]([-a-z0-9.]*[a-z0-9])?\/)?[A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?$'))
                                     message: every key must be a label key such as site or example.com/site
                               matchExpressions:
-                                description: Requirements that a node must meet, all of them.
+                                description: Requirements that a node must all meet.
                                 maxItems: 32
                                 type: array
                                 items:
@@ -545,16 +545,16 @@ spec:
                                     - operator
                                   x-kubernetes-validations:
                                     - rule: (self.operator in ['In', 'NotIn']) == (has(self.values) && size(self.values) > 0)
-                                      message: operator In and NotIn need values, Exists and DoesNotExist must have none
+                                      message: operators In and NotIn require values; Exists and DoesNotExist must have none
                           minReadySeconds:
                             default: 300
-                            description: "Seconds that the nodes of the step must have answered with the version before it ends. Default: 300."
+                            description: "Seconds that the nodes must serve the version before the step ends. Default: 300."
                             type: integer
                             minimum: 0
                             maximum: 2592000
                           shadowPercent:
                             default: 0
-                            description: "Percentage of the requests that a node gives to the new version as well before it switches. Nobody sees those answers: they are compared with the ones given. Default: 0."
+                            description: "Percentage of requests that a node mirrors to the new version before switching. Shadow predictions are only compared with the served ones, never returned. Default: 0."
                             type: integer
                             minimum: 0
                             maximum: 100
@@ -564,7 +564,7 @@ spec:
                       x-kubernetes-list-type: map
                       x-kubernetes-list-map-keys:
                         - metric
-                      description: What the version must show in each step. One that fails goes back from all nodes.
+                      description: Checks that the version must pass in each step. A failure rolls back all nodes.
                       maxItems: 4
                       type: array
                       items:
@@ -577,22 +577,22 @@ spec:
                               - latencyP95Seconds
                               - agreement
                               - accuracy
-                            description: "errorRate: share of requests that the model fails to answer. latencyP95Seconds: time within which it answers 95 % of them. agreement: share of requests that it answers as the version before does. accuracy: share of right answers, from labels that come later."
+                            description: "errorRate: share of failed requests. latencyP95Seconds: 95th percentile latency. agreement: share of predictions that match the previous version. accuracy: share of correct predictions, based on delayed labels."
                           atMost:
-                            description: Limit of errorRate, as a share such as 0.01, or of latencyP95Seconds.
+                            description: Upper limit of errorRate (a share such as 0.01) or latencyP95Seconds.
                             type: number
                             minimum: 0
                             exclusiveMinimum: true
                             maximum: 3600
                           atLeast:
-                            description: Limit of agreement or accuracy, as a share such as 0.95.
+                            description: Lower limit of agreement or accuracy, as a share such as 0.95.
                             type: number
                             minimum: 0
                             exclusiveMinimum: true
                             maximum: 1
                             exclusiveMaximum: true
                           worseByAtMost:
-                            description: "Limit of errorRate or accuracy: by how much it may be worse than with the version before, as a share."
+                            description: Allowed regression of errorRate or accuracy from the previous version, as a share.
                             type: number
                             minimum: 0
                             exclusiveMinimum: true
@@ -602,47 +602,47 @@ spec:
                           - metric
                         x-kubernetes-validations:
                           - rule: "self.metric != 'errorRate' || (has(self.atMost) ? 1 : 0) + (has(self.atLeast) ? 2 : 0) + (has(self.worseByAtMost) ? 1 : 0) == 1"
-                            message: a gate of errorRate needs atMost or worseByAtMost, and no other limit
-                            messageExpression: "'\"' + self.metric + '\": a gate of errorRate needs atMost or worseByAtMost, and no other limit'"
+                            message: a gate on errorRate requires atMost or worseByAtMost, and no other limit
+                            messageExpression: "'\"' + self.metric + '\": a gate on errorRate requires atMost or worseByAtMost, and no other limit'"
                             fieldPath: .metric
                           - rule: "self.metric != 'latencyP95Seconds' || (has(self.atMost) ? 1 : 0) + (has(self.atLeast) ? 2 : 0) + (has(self.worseByAtMost) ? 2 : 0) == 1"
-                            message: a gate of latencyP95Seconds needs atMost, and no other limit
-                            messageExpression: "'\"' + self.metric + '\": a gate of latencyP95Seconds needs atMost, and no other limit'"
+                            message: a gate on latencyP95Seconds requires atMost, and no other limit
+                            messageExpression: "'\"' + self.metric + '\": a gate on latencyP95Seconds requires atMost, and no other limit'"
                             fieldPath: .metric
                           - rule: "self.metric != 'agreement' || (has(self.atMost) ? 2 : 0) + (has(self.atLeast) ? 1 : 0) + (has(self.worseByAtMost) ? 2 : 0) == 1"
-                            message: a gate of agreement needs atLeast, and no other limit
-                            messageExpression: "'\"' + self.metric + '\": a gate of agreement needs atLeast, and no other limit'"
+                            message: a gate on agreement requires atLeast, and no other limit
+                            messageExpression: "'\"' + self.metric + '\": a gate on agreement requires atLeast, and no other limit'"
                             fieldPath: .metric
                           - rule: "self.metric != 'accuracy' || (has(self.atMost) ? 2 : 0) + (has(self.atLeast) ? 1 : 0) + (has(self.worseByAtMost) ? 1 : 0) == 1"
-                            message: a gate of accuracy needs atLeast or worseByAtMost, and no other limit
-                            messageExpression: "'\"' + self.metric + '\": a gate of accuracy needs atLeast or worseByAtMost, and no other limit'"
+                            message: a gate on accuracy requires atLeast or worseByAtMost, and no other limit
+                            messageExpression: "'\"' + self.metric + '\": a gate on accuracy requires atLeast or worseByAtMost, and no other limit'"
                             fieldPath: .metric
                           - rule: self.metric != 'errorRate' || !has(self.atMost) || self.atMost < 1.0
-                            message: with errorRate a share below 1, such as 0.01 for 1 %
+                            message: for errorRate, must be a share below 1, such as 0.01 for 1 %
                             fieldPath: .atMost
                     maxFailedNodes:
                       default: 0
-                      description: "With more failed nodes in a step the version goes back from all: a number, or a percentage, rounded down, of the nodes that should have it. A failed node tried the version and could not load or serve it, or answers worse than the gates allow. A step also tolerates this many nodes that vanish. Default: 0."
+                      description: "Failed nodes tolerated in a step before all nodes roll back: a number, or a percentage (rounded down) of the target nodes. A node fails if it cannot load or serve the version, or performs worse than the gates allow. A step also tolerates this many nodes that disappear. Default: 0."
                       x-kubernetes-int-or-string: true
                       minimum: 0
                       maximum: 100000
                       pattern: ^([0-9]|[1-9][0-9]|100)%$
                     concurrency:
                       default: 100%
-                      description: "How many nodes may fetch the version at one time: a number, or a percentage, rounded up, of the nodes that should have it. Default: 100%."
+                      description: "Maximum nodes downloading the version at once: a number, or a percentage (rounded up) of the target nodes. Default: 100%."
                       x-kubernetes-int-or-string: true
                       minimum: 1
                       maximum: 100000
                       pattern: ^([1-9][0-9]?|100)%$
                     progressDeadlineSeconds:
                       default: 86400
-                      description: "Seconds after which a step that has not ended is reported. It goes on if answers still come. Default: 86400."
+                      description: "Seconds until an unfinished step is reported as stalled. It continues if results still arrive. Default: 86400."
                       type: integer
                       minimum: 1
                       maximum: 31536000
                     windows:
                       x-kubernetes-list-type: atomic
-                      description: "When nodes may switch to a new version. They may fetch it before. Absent: always."
+                      description: When nodes may switch versions; downloads may happen earlier. If unset, at any time.
                       maxItems: 8
                       type: array
                       items:
@@ -653,9 +653,9 @@ spec:
                             maxLength: 100
                             x-kubernetes-validations:
                               - rule: self.matches(r'^(\s*([*?]|(0*([1-5]?[0-9]))(-(0*([1-5]?[0-9])))?)(\/0*[1-9][0-9]*)?(,([*?]|(0*([1-5]?[0-9]))(-(0*([1-5]?[0-9])))?)(\/0*[1-9][0-9]*)?)*,?\s+([*?]|(0*(1?[0-9]|2[0-3]))(-(0*(1?[0-9]|2[0-3])))?)(\/0*[1-9][0-9]*)?(,([*?]|(0*(1?[0-9]|2[0-3]))(-(0*(1?[0-9]|2[0-3])))?)(\/0*[1-9][0-9]*)?)*,?\s+([*?]|(0*([1-9]|[12][0-9]|3[01]))(-(0*([1-9]|[12][0-9]|3[01])))?)(\/0*[1-9][0-9]*)?(,([*?]|(0*([1-9]|[12][0-9]|3[01]))(-(0*([1-9]|[12][0-9]|3[01])))?)(\/0*[1-9][0-9]*)?)*,?\s+([*?]|(0*([1-9]|1[0-2])|[Jj][Aa][Nn]|[Ff][Ee][Bb]|[Mm][Aa][Rr]|[Aa][Pp][Rr]|[Mm][Aa][Yy]|[Jj][Uu][Nn]|[Jj][Uu][Ll]|[Aa][Uu][Gg]|[Ss][Ee][Pp]|[Oo][Cc][Tt]|[Nn][Oo][Vv]|[Dd][Ee][Cc])(-(0*([1-9]|1[0-2])|[Jj][Aa][Nn]|[Ff][Ee][Bb]|[Mm][Aa][Rr]|[Aa][Pp][Rr]|[Mm][Aa][Yy]|[Jj][Uu][Nn]|[Jj][Uu][Ll]|[Aa][Uu][Gg]|[Ss][Ee][Pp]|[Oo][Cc][Tt]|[Nn][Oo][Vv]|[Dd][Ee][Cc]))?)(\/0*[1-9][0-9]*)?(,([*?]|(0*([1-9]|1[0-2])|[Jj][Aa][Nn]|[Ff][Ee][Bb]|[Mm][Aa][Rr]|[Aa][Pp][Rr]|[Mm][Aa][Yy]|[Jj][Uu][Nn]|[Jj][Uu][Ll]|[Aa][Uu][Gg]|[Ss][Ee][Pp]|[Oo][Cc][Tt]|[Nn][Oo][Vv]|[Dd][Ee][Cc])(-(0*([1-9]|1[0-2])|[Jj][Aa][Nn]|[Ff][Ee][Bb]|[Mm][Aa][Rr]|[Aa][Pp][Rr]|[Mm][Aa][Yy]|[Jj][Uu][Nn]|[Jj][Uu][Ll]|[Aa][Uu][Gg]|[Ss][Ee][Pp]|[Oo][Cc][Tt]|[Nn][Oo][Vv]|[Dd][Ee][Cc]))?)(\/0*[1-9][0-9]*)?)*,?\s+([*?]|(0*([0-7])|[Ss][Uu][Nn]|[Mm][Oo][Nn]|[Tt][Uu][Ee]|[Ww][Ee][Dd]|[Tt][Hh][Uu]|[Ff][Rr][Ii]|[Ss][Aa][Tt])(-(0*([0-7])|[Ss][Uu][Nn]|[Mm][Oo][Nn]|[Tt][Uu][Ee]|[Ww][Ee][Dd]|[Tt][Hh][Uu]|[Ff][Rr][Ii]|[Ss][Aa][Tt]))?)(\/0*[1-9][0-9]*)?(,([*?]|(0*([0-7])|[Ss][Uu][Nn]|[Mm][Oo][Nn]|[Tt][Uu][Ee]|[Ww][Ee][Dd]|[Tt][Hh][Uu]|[Ff][Rr][Ii]|[Ss][Aa][Tt])(-(0*([0-7])|[Ss][Uu][Nn]|[Mm][Oo][Nn]|[Tt][Uu][Ee]|[Ww][Ee][Dd]|[Tt][Hh][Uu]|[Ff][Rr][Ii]|[Ss][Aa][Tt]))?)(\/0*[1-9][0-9]*)?)*,?\s*|@(yearly|annually|monthly|weekly|daily|midnight|hourly|every (([0-9]+([.][0-9]*)?|[.][0-9]+)(h|m|s|ms|us|µs|ns))+))$')
-                                message: 'must be a schedule of five fields: minute, hour, day of the month, month, day of the week; "0 2 * * *" is each night at two. Or @hourly, @daily, @weekly, @monthly, @yearly or "@every 1h30m"'
-                                messageExpression: "'\"' + self + '\": must be a schedule of five fields: minute, hour, day of the month, month, day of the week; \"0 2 * * *\" is each night at two. Or @hourly, @daily, @weekly, @monthly, @yearly or \"@every 1h30m\"'"
-                            description: "When the window opens, as in a CronJob: five fields, or a descriptor such as @daily."
+                                message: 'must be a schedule of five fields: minute, hour, day of month, month, day of week, such as "0 2 * * *" for 02:00 daily. Or @hourly, @daily, @weekly, @monthly, @yearly or "@every 1h30m"'
+                                messageExpression: "'\"' + self + '\": must be a schedule of five fields: minute, hour, day of month, month, day of week, such as \"0 2 * * *\" for 02:00 daily. Or @hourly, @daily, @weekly, @monthly, @yearly or \"@every 1h30m\"'"
+                            description: "When the window opens, in CronJob syntax: five fields, or a descriptor such as @daily."
                           durationSeconds:
                             type: integer
                             minimum: 60
@@ -663,19 +663,19 @@ spec:
                             description: How long it stays open.
                           timeZone:
                             default: UTC
-                            description: "Of the schedule, as the IANA time zone database names it, such as Europe/Vienna. Default: UTC."
+                            description: "IANA time zone of the schedule, such as Europe/Vienna. Default: UTC."
                             type: string
                             maxLength: 64
                             x-kubernetes-validations:
                               - rule: self.matches(r'^[A-Za-z][A-Za-z0-9_+-]*(\/[A-Za-z0-9_+-]+)*$')
-                                message: must be a name of the IANA time zone database, such as Europe/Berlin
-                                messageExpression: "'\"' + self + '\": must be a name of the IANA time zone database, such as Europe/Berlin'"
+                                message: must be an IANA time zone name, such as Europe/Berlin
+                                messageExpression: "'\"' + self + '\": must be an IANA time zone name, such as Europe/Berlin'"
                         required:
                           - schedule
                           - durationSeconds
                     requireConfirmation:
                       default: false
-                      description: "True: a node switches once somebody has confirmed it there. Default: false."
+                      description: "If true, each node switches only after local confirmation. Default: false."
                       type: boolean
                   x-kubernetes-validations:
                     - rule: "!has(self.version) || !has(self.abort) || self.abort.version != self.version"
@@ -690,7 +690,7 @@ spec:
                     - rule: "!has(self.retry) || !has(self.reject) || !(self.retry.version in self.reject.versions)"
                       message: "reject names the same version: remove one of the two"
                       fieldPath: .retry.version
-                  description: "How a new version reaches the serving nodes. Absent: all get it at once."
+                  description: Rollout strategy for new versions. If unset, all serving nodes update at once.
                 retraining:
                   type: object
                   properties:
@@ -707,45 +707,45 @@ spec:
                           description: Name of the FederatedRound.
                       required:
                         - name
-                      description: The campaign to copy, in the same namespace. It must train this EdgeModel. A copy takes its spec as it is then, and is never suspended.
+                      description: The campaign to copy, in the same namespace. It must train this EdgeModel. Copies use its current spec and are never suspended.
                     schedule:
-                      description: "When a copy starts, as in a CronJob: five fields, or a descriptor such as @daily. None starts while a campaign of the model has not ended: that time is left out."
+                      description: "When to start a copy, in CronJob syntax: five fields, or a descriptor such as @daily. A run is skipped while another campaign of the model is unfinished."
                       type: string
                       maxLength: 100
                       x-kubernetes-validations:
                         - rule: self.matches(r'^(\s*([*?]|(0*([1-5]?[0-9]))(-(0*([1-5]?[0-9])))?)(\/0*[1-9][0-9]*)?(,([*?]|(0*([1-5]?[0-9]))(-(0*([1-5]?[0-9])))?)(\/0*[1-9][0-9]*)?)*,?\s+([*?]|(0*(1?[0-9]|2[0-3]))(-(0*(1?[0-9]|2[0-3])))?)(\/0*[1-9][0-9]*)?(,([*?]|(0*(1?[0-9]|2[0-3]))(-(0*(1?[0-9]|2[0-3])))?)(\/0*[1-9][0-9]*)?)*,?\s+([*?]|(0*([1-9]|[12][0-9]|3[01]))(-(0*([1-9]|[12][0-9]|3[01])))?)(\/0*[1-9][0-9]*)?(,([*?]|(0*([1-9]|[12][0-9]|3[01]))(-(0*([1-9]|[12][0-9]|3[01])))?)(\/0*[1-9][0-9]*)?)*,?\s+([*?]|(0*([1-9]|1[0-2])|[Jj][Aa][Nn]|[Ff][Ee][Bb]|[Mm][Aa][Rr]|[Aa][Pp][Rr]|[Mm][Aa][Yy]|[Jj][Uu][Nn]|[Jj][Uu][Ll]|[Aa][Uu][Gg]|[Ss][Ee][Pp]|[Oo][Cc][Tt]|[Nn][Oo][Vv]|[Dd][Ee][Cc])(-(0*([1-9]|1[0-2])|[Jj][Aa][Nn]|[Ff][Ee][Bb]|[Mm][Aa][Rr]|[Aa][Pp][Rr]|[Mm][Aa][Yy]|[Jj][Uu][Nn]|[Jj][Uu][Ll]|[Aa][Uu][Gg]|[Ss][Ee][Pp]|[Oo][Cc][Tt]|[Nn][Oo][Vv]|[Dd][Ee][Cc]))?)(\/0*[1-9][0-9]*)?(,([*?]|(0*([1-9]|1[0-2])|[Jj][Aa][Nn]|[Ff][Ee][Bb]|[Mm][Aa][Rr]|[Aa][Pp][Rr]|[Mm][Aa][Yy]|[Jj][Uu][Nn]|[Jj][Uu][Ll]|[Aa][Uu][Gg]|[Ss][Ee][Pp]|[Oo][Cc][Tt]|[Nn][Oo][Vv]|[Dd][Ee][Cc])(-(0*([1-9]|1[0-2])|[Jj][Aa][Nn]|[Ff][Ee][Bb]|[Mm][Aa][Rr]|[Aa][Pp][Rr]|[Mm][Aa][Yy]|[Jj][Uu][Nn]|[Jj][Uu][Ll]|[Aa][Uu][Gg]|[Ss][Ee][Pp]|[Oo][Cc][Tt]|[Nn][Oo][Vv]|[Dd][Ee][Cc]))?)(\/0*[1-9][0-9]*)?)*,?\s+([*?]|(0*([0-7])|[Ss][Uu][Nn]|[Mm][Oo][Nn]|[Tt][Uu][Ee]|[Ww][Ee][Dd]|[Tt][Hh][Uu]|[Ff][Rr][Ii]|[Ss][Aa][Tt])(-(0*([0-7])|[Ss][Uu][Nn]|[Mm][Oo][Nn]|[Tt][Uu][Ee]|[Ww][Ee][Dd]|[Tt][Hh][Uu]|[Ff][Rr][Ii]|[Ss][Aa][Tt]))?)(\/0*[1-9][0-9]*)?(,([*?]|(0*([0-7])|[Ss][Uu][Nn]|[Mm][Oo][Nn]|[Tt][Uu][Ee]|[Ww][Ee][Dd]|[Tt][Hh][Uu]|[Ff][Rr][Ii]|[Ss][Aa][Tt])(-(0*([0-7])|[Ss][Uu][Nn]|[Mm][Oo][Nn]|[Tt][Uu][Ee]|[Ww][Ee][Dd]|[Tt][Hh][Uu]|[Ff][Rr][Ii]|[Ss][Aa][Tt]))?)(\/0*[1-9][0-9]*)?)*,?\s*|@(yearly|annually|monthly|weekly|daily|midnight|hourly|every (([0-9]+([.][0-9]*)?|[.][0-9]+)(h|m|s|ms|us|µs|ns))+))$')
-                          message: 'must be a schedule of five fields: minute, hour, day of the month, month, day of the week; "0 2 * * *" is each night at two. Or @hourly, @daily, @weekly, @monthly, @yearly or "@every 1h30m"'
-                          messageExpression: "'\"' + self + '\": must be a schedule of five fields: minute, hour, day of the month, month, day of the week; \"0 2 * * *\" is each night at two. Or @hourly, @daily, @weekly, @monthly, @yearly or \"@every 1h30m\"'"
+                          message: 'must be a schedule of five fields: minute, hour, day of month, month, day of week, such as "0 2 * * *" for 02:00 daily. Or @hourly, @daily, @weekly, @monthly, @yearly or "@every 1h30m"'
+                          messageExpression: "'\"' + self + '\": must be a schedule of five fields: minute, hour, day of month, month, day of week, such as \"0 2 * * *\" for 02:00 daily. Or @hourly, @daily, @weekly, @monthly, @yearly or \"@every 1h30m\"'"
                     timeZone:
                       default: UTC
-                      description: "Of the schedule, as the IANA time zone database names it, such as Europe/Vienna. Default: UTC."
+                      description: "IANA time zone of the schedule, such as Europe/Vienna. Default: UTC."
                       type: string
                       maxLength: 64
                       x-kubernetes-validations:
                         - rule: self.matches(r'^[A-Za-z][A-Za-z0-9_+-]*(\/[A-Za-z0-9_+-]+)*$')
-                          message: must be a name of the IANA time zone database, such as Europe/Berlin
-                          messageExpression: "'\"' + self + '\": must be a name of the IANA time zone database, such as Europe/Berlin'"
+                          message: must be an IANA time zone name, such as Europe/Berlin
+                          messageExpression: "'\"' + self + '\": must be an IANA time zone name, such as Europe/Berlin'"
                     drift:
-                      description: Starts a copy when the answers have changed, once a day at most.
+                      description: Starts a copy when predictions drift, at most once a day.
                       type: object
                       properties:
                         nodesPercent:
                           type: integer
                           minimum: 1
                           maximum: 100
-                          description: Percentage of the serving nodes that must answer unlike on the first day of the version. Each day counts that has 1,000 answers on a node.
+                          description: Percentage of serving nodes whose predictions must differ from the version's first day. Only days with 1,000 predictions on a node count.
                       required:
                         - nodesPercent
                   required:
                     - federatedRoundRef
                   x-kubernetes-validations:
                     - rule: has(self.schedule) || has(self.drift)
-                      message: retraining needs a schedule, or drift, or both
+                      message: retraining requires schedule, drift or both
                     - rule: has(self.schedule) || self.timeZone == 'UTC'
-                      message: "goes with schedule: leave it out"
-                      messageExpression: "'\"' + self.timeZone + '\": goes with schedule: leave it out'"
+                      message: "requires schedule: set it, or remove timeZone"
+                      messageExpression: "'\"' + self.timeZone + '\": requires schedule: set it, or remove timeZone'"
                       fieldPath: .timeZone
-                  description: "Trains the model again by itself. Absent: only the campaigns that people create train it."
+                  description: Retrains the model automatically. If unset, only user-created campaigns train it.
                 publishTo:
                   minItems: 1
                   maxItems: 4
@@ -758,37 +758,37 @@ spec:
                         maxLength: 200
                         x-kubernetes-validations:
                           - rule: self.matches(r'^(oci:\/\/[a-z0-9]([-a-z0-9.]*[a-z0-9])?(:[0-9]{1,5})?(\/[a-z0-9]+([._-]+[a-z0-9]+)*)*|s3:\/\/[a-z0-9][-a-z0-9.]*[a-z0-9](\/[a-zA-Z0-9_][-._a-zA-Z0-9]*)*)$')
-                            message: must be oci://HOST/PATH or s3://BUCKET/PATH, without a tag and without a slash at the end
-                            messageExpression: "'\"' + self + '\": must be oci://HOST/PATH or s3://BUCKET/PATH, without a tag and without a slash at the end'"
-                        description: A registry, oci://HOST/PATH, or a bucket, s3://BUCKET/PATH. The hub adds namespace and name of the EdgeModel, and the version.
+                            message: must be oci://HOST/PATH or s3://BUCKET/PATH, without a tag or trailing slash
+                            messageExpression: "'\"' + self + '\": must be oci://HOST/PATH or s3://BUCKET/PATH, without a tag or trailing slash'"
+                        description: A registry (oci://HOST/PATH) or bucket (s3://BUCKET/PATH). The hub appends the EdgeModel's namespace, name and version.
                     required:
                       - storageUri
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - storageUri
-                  description: "Where each version is copied to, with its signature, once it is rolled out. Absent: nowhere."
+                  description: Destinations to which each version and its signature are exported after rollout.
                 recovery:
                   type: object
                   properties:
                     adopt:
-                      description: UID of an earlier EdgeModel with this name. This one continues its versions, from the hub or from the nodes.
+                      description: UID of an earlier EdgeModel with this name, whose versions are adopted from the hub or the nodes.
                       type: string
                       maxLength: 64
                       x-kubernetes-validations:
                         - rule: self.matches(r'^[A-Za-z0-9-]{1,64}$')
-                          message: must be the UID that the condition Stalled names
-                          messageExpression: "'\"' + self + '\": must be the UID that the condition Stalled names'"
+                          message: must be the UID shown in the Stalled condition
+                          messageExpression: "'\"' + self + '\": must be the UID shown in the Stalled condition'"
                     discard:
-                      description: UID of an earlier EdgeModel with this name. Its versions are deleted, and this one starts from version 1.
+                      description: UID of an earlier EdgeModel with this name, whose versions are deleted. Numbering restarts at 1.
                       type: string
                       maxLength: 64
                       x-kubernetes-validations:
                         - rule: self.matches(r'^[A-Za-z0-9-]{1,64}$')
-                          message: must be the UID that the condition Stalled names
-                          messageExpression: "'\"' + self + '\": must be the UID that the condition Stalled names'"
+                          message: must be the UID shown in the Stalled condition
+                          messageExpression: "'\"' + self + '\": must be the UID shown in the Stalled condition'"
                     skipVersions:
                       x-kubernetes-list-type: set
-                      description: Versions that the hub has lost and should stop waiting for. Nodes roll back to the newest version that is left.
+                      description: Lost versions that the hub should stop waiting for. Nodes roll back to the newest remaining version.
                       maxItems: 100
                       type: array
                       items:
@@ -799,7 +799,7 @@ spec:
                     - rule: "!has(self.adopt) || !has(self.discard) || self.adopt != self.discard"
                       message: "adopt and discard name the same UID: remove one"
                       fieldPath: .discard
-                  description: Answers to `HubDataLost` and `AdoptionRequired`. Each field names its target, so it can stay in Git afterwards.
+                  description: Resolves `HubDataLost` and `AdoptionRequired`. Each field names its target, so it is safe to leave in Git.
               required:
                 - source
               x-kubernetes-validations:
@@ -812,32 +812,32 @@ spec:
                 - rule: "has(self.outputs) == has(oldSelf.outputs) && (!has(self.outputs) || (self.outputs == oldSelf.outputs && self.outputs.map(o, has(o.classes) ? o.classes.map(c, c) : []) == oldSelf.outputs.map(o, has(o.classes) ? o.classes.map(c, c) : [])))"
                   message: "outputs cannot be changed: create another EdgeModel"
                   fieldPath: .outputs
-              description: What is wanted.
+              description: Desired state.
             status:
               type: object
               properties:
                 observedGeneration:
-                  description: metadata.generation that this status was computed for; -1 before the first time.
+                  description: metadata.generation that this status was computed for; -1 until first reconciled.
                   type: integer
                   minimum: -1
                 phase:
-                  description: One word for people, derived from the conditions.
+                  description: One-word summary of the conditions.
                   type: string
                   maxLength: 32
                 latestVersion:
-                  description: "Column VERSION, for example v4: the latest version or, with spec.rollout, the one that the fleet gets."
+                  description: "VERSION column, such as v4: the latest version or, with spec.rollout, the target of the fleet."
                   type: string
                   maxLength: 16
                 updated:
-                  description: "Column UPDATED: agents that have loaded this version and are heard, of the serving nodes."
+                  description: "UPDATED column: connected agents that have loaded this version, out of all serving nodes."
                   type: string
                   maxLength: 32
                 metric:
-                  description: "Column METRIC: metric of this version."
+                  description: "METRIC column: metric of this version."
                   type: string
                   maxLength: 32
                 parameterCount:
-                  description: Parameters that train.
+                  description: Number of trainable parameters.
                   type: integer
                   minimum: 0
                 versions:
@@ -850,7 +850,7 @@ spec:
                       version:
                         type: integer
                         minimum: 1
-                        description: Number of the version, from 1.
+                        description: Version number, from 1.
                       digest:
                         type: string
                         maxLength: 71
@@ -862,9 +862,9 @@ spec:
                       createdAt:
                         type: string
                         format: date-time
-                        description: When it was published.
+                        description: Time of publication.
                       federatedRound:
-                        description: UID of the FederatedRound that made it.
+                        description: UID of the FederatedRound that produced it.
                         type: string
                         maxLength: 64
                       round:
@@ -872,7 +872,7 @@ spec:
                         type: integer
                         minimum: 1
                       participants:
-                        description: How many nodes contributed to the last round; who is not recorded.
+                        description: Number of nodes that contributed to the last round; names are not recorded.
                         type: integer
                         minimum: 0
                       samples:
@@ -890,7 +890,7 @@ spec:
                       - digest
                       - createdAt
                 agents:
-                  description: Serving nodes whose agent has not loaded the version that it should have, is held, is not heard or does not run.
+                  description: Serving nodes whose agent has not loaded its target version, is held, is disconnected or is not running.
                   maxItems: 50
                   type: array
                   items:
@@ -907,11 +907,11 @@ spec:
                       reason:
                         type: string
                         maxLength: 64
-                        description: Why it does not count as updated; docs/api.md lists the reasons.
+                        description: Why the node is not counted as updated; docs/api.md lists the reasons.
                       message:
                         type: string
                         maxLength: 512
-                        description: A sentence for people.
+                        description: Human-readable details.
                     required:
                       - node
                       - version
@@ -923,17 +923,17 @@ spec:
                     uid:
                       type: string
                       maxLength: 64
-                      description: UID that the versions are signed for. After an adoption it is that of the earlier EdgeModel.
+                      description: UID that the versions are signed for. After adoption, the UID of the earlier EdgeModel.
                     revision:
                       type: integer
                       minimum: 0
-                      description: Grows with each new, stable or rejected version. A hub with a lower one has lost data.
+                      description: Increases with each new, stable or rejected version. A hub with a lower revision has lost data.
                     highestVersion:
                       type: integer
                       minimum: 0
-                      description: Highest version that was ever published. No number is used twice.
+                      description: Highest version ever published. Numbers are never reused.
                     lostVersions:
-                      description: Versions that the hub has lost and no node has uploaded, the newest 20.
+                      description: The newest 20 versions that the hub has lost and no node has uploaded.
                       maxItems: 20
                       type: array
                       items:
@@ -952,11 +952,11 @@ spec:
                       type: integer
                       minimum: 1
                     candidateVersion:
-                      description: Version on its way through the fleet.
+                      description: Version being rolled out.
                       type: integer
                       minimum: 1
                     step:
-                      description: "Column STEP: step of steps."
+                      description: "STEP column: current and total steps."
                       type: string
                       maxLength: 16
                     stepStartedAt:
@@ -964,11 +964,11 @@ spec:
                       type: string
                       format: date-time
                     stepNodeCount:
-                      description: Nodes of the current step, those of earlier steps included.
+                      description: Nodes in the current step, including earlier steps.
                       type: integer
                       minimum: 0
                     stepNodes:
-                      description: Up to 50 of them, those that need attention first.
+                      description: Up to 50 nodes of the step, those that need attention first.
                       maxItems: 50
                       type: array
                       items:
@@ -990,7 +990,7 @@ spec:
                       type: integer
                       minimum: 1
                     waitingVersions:
-                      description: Versions that wait behind a pin, a pause or another rollout. Only the newest will start.
+                      description: Versions queued behind a pin, a pause or another rollout. Only the newest will start.
                       maxItems: 20
                       type: array
                       items:
@@ -1007,18 +1007,18 @@ spec:
                       description: True until the hub has evaluated the current spec.rollout.
                       type: boolean
                     refusedVersions:
-                      description: Rejected and aborted versions, the newest 20.
+                      description: The newest 20 rejected and aborted versions.
                       maxItems: 20
                       type: array
                       items:
                         type: integer
                         minimum: 1
                     lastRejection:
-                      description: Why a version was last rejected or aborted. It stays while later versions roll out.
+                      description: Reason for the last rejection or abort. Kept while later versions roll out.
                       type: string
                       maxLength: 1024
                     gates:
-                      description: What the gates say of the candidate.
+                      description: Gate results for the candidate.
                       maxItems: 4
                       type: array
                       items:
@@ -1036,17 +1036,17 @@ spec:
                             type: number
                             minimum: 0
                             maximum: 1
-                            description: "Least share of bad answers that what was counted allows: failed, too slow, others or wrong ones."
+                            description: "Lower confidence bound on the share of bad responses: failed, slow, disagreeing or wrong."
                           high:
                             type: number
                             minimum: 0
                             maximum: 1
-                            description: Greatest such share.
+                            description: Upper confidence bound.
                           value:
                             description: The measured error rate, agreement or accuracy. For latencyP95Seconds, the share of requests within the limit.
                             type: number
                           limit:
-                            description: What the gate requires of the value.
+                            description: The limit that the value must meet.
                             type: string
                             maxLength: 128
                           count:
@@ -1061,19 +1061,19 @@ spec:
                     heldNodes:
                       type: integer
                       minimum: 0
-                      description: Serving nodes that keep their version, as somebody holds them.
+                      description: Serving nodes that are held at their current version.
                   required:
                     - heldNodes
-                  description: How far a new version has come. Absent without spec.rollout.
+                  description: Progress of the rollout. Set only with spec.rollout.
                 retraining:
                   type: object
                   properties:
                     nextTime:
-                      description: When the next copy is due by the schedule.
+                      description: Time of the next scheduled copy.
                       type: string
                       format: date-time
                     driftedNodes:
-                      description: Nodes that answer unlike on the first day of the version. Absent without spec.retraining.drift.
+                      description: Nodes whose predictions differ from the version's first day. Set only with spec.retraining.drift.
                       type: integer
                       minimum: 0
                     last:
@@ -1083,19 +1083,19 @@ spec:
                         time:
                           type: string
                           format: date-time
-                          description: When it was made, or would have been.
+                          description: Time it was created or skipped.
                         federatedRound:
-                          description: Its name; absent when none was made.
+                          description: Name of the copy; omitted if skipped.
                           type: string
                           maxLength: 63
                         message:
                           type: string
                           maxLength: 512
-                          description: Why it was made, or why not.
+                          description: Why it was created or skipped.
                       required:
                         - time
                         - message
-                  description: Copies of a campaign that train the model again. Absent without spec.retraining.
+                  description: State of automatic retraining. Set only with spec.retraining.
                 conditions:
                   description: Conditions; docs/api.md lists the types and reasons.
                   maxItems: 16
@@ -1130,7 +1130,7 @@ spec:
                       message:
                         type: string
                         maxLength: 32768
-                        description: A sentence for people.
+                        description: Human-readable details.
                     required:
                       - type
                       - status
@@ -1140,7 +1140,7 @@ spec:
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - type
-              description: What was seen.
+              description: Observed state.
               default:
                 observedGeneration: -1
 {{- end }}

@@ -35,15 +35,15 @@ spec:
         - name: Phase
           type: string
           jsonPath: .status.phase
-          description: What the campaign is doing.
+          description: Current phase of the campaign.
         - name: Round
           type: string
           jsonPath: .status.roundProgress
-          description: Round of rounds.
+          description: Current and total rounds.
         - name: Updates
           type: string
           jsonPath: .status.updatesProgress
-          description: Updates received of nodes asked in this round.
+          description: Received and expected updates in this round.
         - name: Metric
           type: string
           jsonPath: .status.metric
@@ -51,7 +51,7 @@ spec:
         - name: Model
           type: string
           jsonPath: .status.modelVersion
-          description: Version published last.
+          description: Last published version.
         - name: Age
           type: date
           jsonPath: .metadata.creationTimestamp
@@ -59,17 +59,17 @@ spec:
         - name: Zones
           type: string
           jsonPath: .status.zonesProgress
-          description: Zones whose edge controller takes updates, of those that have work.
+          description: Zones whose edge controller accepts updates, out of those with work.
           priority: 1
         - name: Reason
           type: string
           jsonPath: .status.conditions[?(@.type=="Progressing")].reason
-          description: Why it is going on or not.
+          description: Reason of the Progressing condition.
           priority: 1
       schema:
         openAPIV3Schema:
           type: object
-          description: "One federated campaign: nodes train an EdgeModel on their own data, round by round, and the hub merges what they learned."
+          description: "A federated learning campaign: in each round, nodes train an EdgeModel on their local data and the hub merges their updates."
           required:
             - spec
           x-kubernetes-validations:
@@ -99,7 +99,7 @@ spec:
                       description: Name of the EdgeModel.
                   required:
                     - name
-                  description: The EdgeModel that the campaign improves, in the same namespace. Cannot be changed.
+                  description: The EdgeModel to train, in the same namespace. Immutable.
                 dataset:
                   type: string
                   maxLength: 253
@@ -107,15 +107,15 @@ spec:
                     - rule: self.matches(r'^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
                       message: "must be a name: lower-case letters, digits, - and ."
                       messageExpression: "'\"' + self + '\": must be a name: lower-case letters, digits, - and .'"
-                  description: Name of the data set in the DeviceProfiles. Cannot be changed.
+                  description: Name of the data set in the DeviceProfiles. Immutable.
                 rounds:
                   type: integer
                   minimum: 1
                   maximum: 100000
-                  description: Rounds of the campaign. May be raised or lowered while it runs.
+                  description: Number of rounds. May be changed while the campaign runs.
                 suspend:
                   default: false
-                  description: "True: no further round is started and the training pods go away after the running round; what was accepted is kept. Default: false."
+                  description: "If true, no new round starts and the training pods are deleted after the current one. Accepted updates are kept. Default: false."
                   type: boolean
                 participants:
                   type: object
@@ -132,9 +132,9 @@ spec:
                             message: "must be a name: lower-case letters, digits, - and ."
                             messageExpression: "'\"' + self + '\": must be a name: lower-case letters, digits, - and .'"
                       x-kubernetes-list-type: set
-                      description: DeviceProfiles in the same namespace whose nodes may take part. They say where the data set lies.
+                      description: DeviceProfiles in the same namespace whose nodes may participate. They define where the data set is.
                     nodeSelector:
-                      description: Narrows the nodes of the profiles further.
+                      description: Further restricts the nodes of the profiles.
                       type: object
                       properties:
                         matchLabels:
@@ -152,7 +152,7 @@ spec:
                             - rule: self.all(key, size(key) <= 317 && key.matches(r'^([a-z0-9]([-a-z0-9.]*[a-z0-9])?\/)?[A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?$'))
                               message: every key must be a label key such as site or example.com/site
                         matchExpressions:
-                          description: Requirements that a node must meet, all of them.
+                          description: Requirements that a node must all meet.
                           maxItems: 32
                           type: array
                           items:
@@ -190,15 +190,15 @@ spec:
                               - operator
                             x-kubernetes-validations:
                               - rule: (self.operator in ['In', 'NotIn']) == (has(self.values) && size(self.values) > 0)
-                                message: operator In and NotIn need values, Exists and DoesNotExist must have none
+                                message: operators In and NotIn require values; Exists and DoesNotExist must have none
                     perRound:
-                      description: "Nodes that train in one round at most, drawn anew each round; with FedBuff, at one time. Default: every Ready node that matches."
+                      description: "Maximum nodes per round, sampled again each round; with FedBuff, maximum concurrent nodes. Default: every matching Ready node."
                       type: integer
                       minimum: 1
                       maximum: 10000
                   required:
                     - profiles
-                  description: Who takes part.
+                  description: Selects the participating nodes.
                 completion:
                   description: When a round is complete.
                   default: {}
@@ -206,36 +206,36 @@ spec:
                   properties:
                     minUpdates:
                       default: 1
-                      description: "Quorum: a round with fewer accepted updates at its deadline does not count. It also needs so many nodes that can train to start. Default: 1."
+                      description: "Quorum: accepted updates required by the deadline for a round to count. A round also needs this many eligible nodes to start. Default: 1."
                       type: integer
                       minimum: 1
                       maximum: 10000
                     deadlineSeconds:
                       default: 600
-                      description: "Seconds from the start of a round (or of a further attempt) until it closes with the updates that are in. Default: 600."
+                      description: "Seconds from the start of a round or attempt until it closes with the updates received so far. Default: 600."
                       type: integer
                       minimum: 1
                       maximum: 604800
                     maxAttempts:
                       default: 3
-                      description: "Attempts at one round, the first included, before the campaign fails with QuorumNotReached. Accepted updates carry over from attempt to attempt; one more follows when the quorum has come since the last. Default: 3."
+                      description: "Total attempts per round before the campaign fails with QuorumNotReached. Accepted updates carry over; one extra attempt is made if the quorum was reached after the last one. Default: 3."
                       type: integer
                       minimum: 1
                       maximum: 100
                 startDeadlineSeconds:
                   default: 3600
-                  description: "Seconds that a round may wait for enough nodes that can train before the campaign fails with StartDeadlineExceeded. Default: 3600."
+                  description: "Seconds that a round may wait for enough eligible nodes before the campaign fails with StartDeadlineExceeded. Default: 3600."
                   type: integer
                   minimum: 1
                   maximum: 2592000
                 activeDeadlineSeconds:
-                  description: "Seconds from creation after which the campaign fails with DeadlineExceeded. Absent: no limit."
+                  description: Seconds from creation until the campaign fails with DeadlineExceeded. Unlimited if unset.
                   type: integer
                   minimum: 1
                   maximum: 31536000
                 maxOfflineSeconds:
                   default: 86400
-                  description: "Seconds that a node may be unreachable before its training pod is given up. Until then the pod is not evicted, and its token stays good. A change applies to pods created after it. Default: 86400."
+                  description: "Seconds that a node may be unreachable before its training pod is abandoned. Until then the pod is not evicted and its token stays valid. Changes apply only to new pods. Default: 86400."
                   type: integer
                   minimum: 60
                   maximum: 2592000
@@ -252,7 +252,7 @@ spec:
                             - BinaryCrossEntropy
                             - MeanSquaredError
                             - Huber
-                          description: "SoftmaxCrossEntropy: one integer class a sample, the model gives logits or a Softmax of them. BinaryCrossEntropy: labels 0 or 1, the model gives logits or a Sigmoid of them. MeanSquaredError and Huber: float labels of the shape of the output."
+                          description: "SoftmaxCrossEntropy: one integer class per sample; the model outputs logits or their Softmax. BinaryCrossEntropy: labels 0 or 1; the model outputs logits or their Sigmoid. MeanSquaredError and Huber: float labels with the shape of the output."
                         huber:
                           description: Parameters of type Huber.
                           type: object
@@ -268,18 +268,18 @@ spec:
                         - type
                       x-kubernetes-validations:
                         - rule: "!has(self.huber) || self.type == 'Huber'"
-                          message: huber goes with type Huber only
-                          messageExpression: "'\"' + self.type + '\": huber goes with type Huber only'"
+                          message: huber requires type Huber
+                          messageExpression: "'\"' + self.type + '\": huber requires type Huber'"
                           fieldPath: .huber
-                      description: What training minimises, as the mean over the samples of a batch.
+                      description: Loss function, averaged over the samples of a batch.
                     optimizer:
-                      description: How a node improves the parameters. Its state lives for one round on one node and never travels.
+                      description: Optimizer for local training. Its state is reset each round and never leaves the node.
                       default: {}
                       type: object
                       properties:
                         type:
                           default: SGD
-                          description: "As torch.optim defines SGD, Adam (Kingma and Ba 2015), AdamW (Loshchilov and Hutter 2019), Adagrad (Duchi et al. 2011) and RMSProp; Yogi: Zaheer et al. 2018. Default: SGD."
+                          description: "SGD, Adam (Kingma and Ba 2015), AdamW (Loshchilov and Hutter 2019), Adagrad (Duchi et al. 2011) and RMSProp follow torch.optim; Yogi: Zaheer et al. 2018. Default: SGD."
                           type: string
                           enum:
                             - SGD
@@ -308,7 +308,7 @@ spec:
                               exclusiveMaximum: true
                             nesterov:
                               default: false
-                              description: "Looks one step of the momentum ahead. Default: false."
+                              description: "Enables Nesterov momentum. Default: false."
                               type: boolean
                             weightDecay:
                               default: 0
@@ -395,7 +395,7 @@ spec:
                               maximum: 1
                             initialAccumulator:
                               default: 0
-                              description: "The sum of squares before the first step. Default: 0."
+                              description: "Initial value of the sum of squared gradients. Default: 0."
                               type: number
                               minimum: 0
                               maximum: 1000000
@@ -411,7 +411,7 @@ spec:
                           properties:
                             alpha:
                               default: 0.99
-                              description: "Decay of the mean of squares. Default: 0.99."
+                              description: "Decay of the moving average of squared gradients. Default: 0.99."
                               type: number
                               minimum: 0
                               maximum: 1
@@ -467,7 +467,7 @@ spec:
                               maximum: 1
                             initialAccumulator:
                               default: 0.000001
-                              description: "The second moment before the first step. Default: 0.000001."
+                              description: "Initial value of the second moment. Default: 0.000001."
                               type: number
                               minimum: 0
                               maximum: 1000000
@@ -479,37 +479,37 @@ spec:
                               maximum: 1
                       x-kubernetes-validations:
                         - rule: "!has(self.sgd) || self.type == 'SGD'"
-                          message: sgd goes with type SGD only
-                          messageExpression: "'\"' + self.type + '\": sgd goes with type SGD only'"
+                          message: sgd requires type SGD
+                          messageExpression: "'\"' + self.type + '\": sgd requires type SGD'"
                           fieldPath: .sgd
                         - rule: "!has(self.adam) || self.type == 'Adam'"
-                          message: adam goes with type Adam only
-                          messageExpression: "'\"' + self.type + '\": adam goes with type Adam only'"
+                          message: adam requires type Adam
+                          messageExpression: "'\"' + self.type + '\": adam requires type Adam'"
                           fieldPath: .adam
                         - rule: "!has(self.adamW) || self.type == 'AdamW'"
-                          message: adamW goes with type AdamW only
-                          messageExpression: "'\"' + self.type + '\": adamW goes with type AdamW only'"
+                          message: adamW requires type AdamW
+                          messageExpression: "'\"' + self.type + '\": adamW requires type AdamW'"
                           fieldPath: .adamW
                         - rule: "!has(self.adagrad) || self.type == 'Adagrad'"
-                          message: adagrad goes with type Adagrad only
-                          messageExpression: "'\"' + self.type + '\": adagrad goes with type Adagrad only'"
+                          message: adagrad requires type Adagrad
+                          messageExpression: "'\"' + self.type + '\": adagrad requires type Adagrad'"
                           fieldPath: .adagrad
                         - rule: "!has(self.rmsProp) || self.type == 'RMSProp'"
-                          message: rmsProp goes with type RMSProp only
-                          messageExpression: "'\"' + self.type + '\": rmsProp goes with type RMSProp only'"
+                          message: rmsProp requires type RMSProp
+                          messageExpression: "'\"' + self.type + '\": rmsProp requires type RMSProp'"
                           fieldPath: .rmsProp
                         - rule: "!has(self.yogi) || self.type == 'Yogi'"
-                          message: yogi goes with type Yogi only
-                          messageExpression: "'\"' + self.type + '\": yogi goes with type Yogi only'"
+                          message: yogi requires type Yogi
+                          messageExpression: "'\"' + self.type + '\": yogi requires type Yogi'"
                           fieldPath: .yogi
                     schedule:
-                      description: Learning rate as a function of the round, times optimizer.learningRate. Cosine and Linear end with the last of spec.rounds; what a round began with, it keeps.
+                      description: Per-round multiplier of optimizer.learningRate. Cosine and Linear end at the last of spec.rounds. A round keeps the rate that it started with.
                       default: {}
                       type: object
                       properties:
                         type:
                           default: Constant
-                          description: "Shape of the decline; Cosine is that of Loshchilov and Hutter 2017. Default: Constant."
+                          description: "Shape of the decay. Cosine follows Loshchilov and Hutter 2017. Default: Constant."
                           type: string
                           enum:
                             - Constant
@@ -519,7 +519,7 @@ spec:
                             - Linear
                         warmupRounds:
                           default: 0
-                          description: "Rounds that come first, in which the learning rate rises in equal steps. Default: 0."
+                          description: "Number of initial rounds in which the learning rate increases linearly. Default: 0."
                           type: integer
                           minimum: 0
                           maximum: 100000
@@ -531,13 +531,13 @@ spec:
                               type: integer
                               minimum: 1
                               maximum: 100000
-                              description: Rounds between two declines.
+                              description: Number of rounds between decays.
                             factor:
                               type: number
                               minimum: 0
                               exclusiveMinimum: true
                               maximum: 1
-                              description: What each decline multiplies the learning rate by.
+                              description: Multiplier applied to the learning rate at each decay.
                           required:
                             - everyRounds
                             - factor
@@ -550,7 +550,7 @@ spec:
                               minimum: 0
                               exclusiveMinimum: true
                               maximum: 1
-                              description: What each round multiplies the learning rate by.
+                              description: Multiplier applied to the learning rate after each round.
                           required:
                             - factor
                         cosine:
@@ -559,7 +559,7 @@ spec:
                           properties:
                             minimumFactor:
                               default: 0
-                              description: "Factor that the round after the last would have; the first one after the warm-up has 1. Default: 0."
+                              description: "Learning rate multiplier to decay toward. The multiplier is 1 after warm-up and would reach this value one round after the last. Default: 0."
                               type: number
                               minimum: 0
                               maximum: 1
@@ -570,44 +570,44 @@ spec:
                           properties:
                             minimumFactor:
                               default: 0
-                              description: "Factor that the round after the last would have; the first one after the warm-up has 1. Default: 0."
+                              description: "Learning rate multiplier to decay toward. The multiplier is 1 after warm-up and would reach this value one round after the last. Default: 0."
                               type: number
                               minimum: 0
                               maximum: 1
                               exclusiveMaximum: true
                       x-kubernetes-validations:
                         - rule: "!has(self.step) || self.type == 'Step'"
-                          message: step goes with type Step only
-                          messageExpression: "'\"' + self.type + '\": step goes with type Step only'"
+                          message: step requires type Step
+                          messageExpression: "'\"' + self.type + '\": step requires type Step'"
                           fieldPath: .step
                         - rule: "!has(self.exponential) || self.type == 'Exponential'"
-                          message: exponential goes with type Exponential only
-                          messageExpression: "'\"' + self.type + '\": exponential goes with type Exponential only'"
+                          message: exponential requires type Exponential
+                          messageExpression: "'\"' + self.type + '\": exponential requires type Exponential'"
                           fieldPath: .exponential
                         - rule: "!has(self.cosine) || self.type == 'Cosine'"
-                          message: cosine goes with type Cosine only
-                          messageExpression: "'\"' + self.type + '\": cosine goes with type Cosine only'"
+                          message: cosine requires type Cosine
+                          messageExpression: "'\"' + self.type + '\": cosine requires type Cosine'"
                           fieldPath: .cosine
                         - rule: "!has(self.linear) || self.type == 'Linear'"
-                          message: linear goes with type Linear only
-                          messageExpression: "'\"' + self.type + '\": linear goes with type Linear only'"
+                          message: linear requires type Linear
+                          messageExpression: "'\"' + self.type + '\": linear requires type Linear'"
                           fieldPath: .linear
                         - rule: "!has(self.type) || self.type != 'Step' || has(self.step)"
-                          message: type Step needs step
-                          messageExpression: "'\"' + self.type + '\": type Step needs step'"
+                          message: type Step requires step
+                          messageExpression: "'\"' + self.type + '\": type Step requires step'"
                           fieldPath: .type
                         - rule: "!has(self.type) || self.type != 'Exponential' || has(self.exponential)"
-                          message: type Exponential needs exponential
-                          messageExpression: "'\"' + self.type + '\": type Exponential needs exponential'"
+                          message: type Exponential requires exponential
+                          messageExpression: "'\"' + self.type + '\": type Exponential requires exponential'"
                           fieldPath: .type
                     epochs:
                       default: 1
-                      description: "Passes over a node's training samples in one round. Default: 1."
+                      description: "Passes over a node's training samples per round. Default: 1."
                       type: integer
                       minimum: 1
                       maximum: 1000
                     classWeights:
-                      description: "What a sample counts. Balanced: every class counts the same all together, so that rare ones are learnt, too; the EdgeModel's outputs declare the classes, and nodes say before the first round how many samples of each they have. Default: Equal."
+                      description: "Sample weighting. Balanced gives every class the same total weight, so that rare classes are learned too. The EdgeModel's outputs must declare the classes; nodes report class counts before the first round. Default: Equal."
                       type: string
                       enum:
                         - Equal
@@ -620,24 +620,24 @@ spec:
                           enum:
                             - Norm
                             - Value
-                          description: "Norm: scales the gradient of all parameters together. Value: cuts each element."
+                          description: "Norm: rescales all gradients by their global norm. Value: clamps each element."
                         maximum:
                           type: number
                           minimum: 0
                           exclusiveMinimum: true
                           maximum: 1000000000
-                          description: Largest norm, or largest absolute value of an element.
+                          description: Maximum norm, or maximum absolute value of an element.
                       required:
                         - type
                         - maximum
-                      description: Keeps the gradient of a step in bounds.
+                      description: Clips the gradient of each step.
                     output:
-                      description: Output of the model that is trained and evaluated; may be left out where there is one. What the others alone need stays as it is, and published versions keep all outputs.
+                      description: Model output to train and evaluate; optional if there is only one. Parameters used only by other outputs are unchanged, and published versions keep all outputs.
                       type: string
                       minLength: 1
                       maxLength: 512
                     frozenParameters:
-                      description: "Parameters of the model that keep their value: names of initializers or those in the framework, or patterns in which * stands for any characters, such as body.* for a layer."
+                      description: "Parameters that are not trained: initializer names, framework names, or patterns with * as a wildcard, such as body.* for a layer."
                       minItems: 1
                       maxItems: 256
                       type: array
@@ -653,21 +653,21 @@ spec:
                           type: string
                           enum:
                             - LoRA
-                          description: "LoRA: two thin matrices beside a weight, whose product is added to it."
+                          description: "LoRA: adds the product of two low-rank matrices to a frozen weight."
                         rank:
                           default: 8
-                          description: "Width of the thin matrices. Updates grow with it. Default: 8."
+                          description: "Rank of the adapter matrices. Update size grows with the rank. Default: 8."
                           type: integer
                           minimum: 1
                           maximum: 256
                         alpha:
-                          description: "Their product counts alpha / rank times. Default: rank."
+                          description: "The product of the adapter matrices is scaled by alpha / rank. Default: rank."
                           type: number
                           minimum: 0
                           exclusiveMinimum: true
                           maximum: 1000000
                         targets:
-                          description: "Weights that get an adapter: names, or patterns in which * stands for any characters, such as *.query.*. Default: all weights of MatMul, Gemm and Conv of 1×1."
+                          description: "Weights that get an adapter: names, or patterns in which * matches any characters, such as *.query.*. Default: all weights of MatMul, Gemm and 1×1 Conv."
                           minItems: 1
                           maxItems: 256
                           type: array
@@ -677,7 +677,7 @@ spec:
                             maxLength: 256
                           x-kubernetes-list-type: set
                         alsoTrain:
-                          description: Parameters that learn as a whole, such as classifier.* for a new last layer. They get no adapter.
+                          description: Parameters that are trained in full, such as classifier.* for a new last layer. They get no adapter.
                           minItems: 1
                           maxItems: 256
                           type: array
@@ -688,32 +688,32 @@ spec:
                           x-kubernetes-list-type: set
                         baseWeights:
                           default: Float32
-                          description: "How nodes fetch and hold the matrices that do not learn. Int8 takes a quarter of the bytes. Published versions have the exact ones. Default: Float32."
+                          description: "Precision in which nodes download and store the frozen matrices. Int8 needs a quarter of the bytes. Published versions keep the exact weights. Default: Float32."
                           type: string
                           enum:
                             - Float32
                             - Int8
                       required:
                         - type
-                      description: "Fine-tunes a large model: only small adapters learn and travel. Nodes fetch the other weights once, and published versions have the adapters merged in."
+                      description: Fine-tunes a large model by training and transferring only small adapters. Nodes download the base weights once; published versions have the adapters merged in.
                     memoryLimit:
-                      description: "Memory that training may take beside the samples and the process itself, for example 64Mi. The compiler chooses a plan that stays below: one step a call, activations computed again, the batch in parts. A model that no plan brings below is refused."
+                      description: Memory limit for training, excluding the samples and the process itself, such as 64Mi. To meet it, the compiler may run one step per call, recompute activations or split the batch. A model that cannot fit is rejected.
                       x-kubernetes-int-or-string: true
                       pattern: ^([0-9]+|[0-9]+\.[0-9]+)(m|k|Ki|M|Mi|G|Gi|T|Ti)?$
                     batchSize:
                       default: 32
-                      description: "Samples of one optimiser step. Default: 32."
+                      description: "Samples per optimizer step. Default: 32."
                       type: integer
                       minimum: 1
                       maximum: 65536
                     threads:
                       default: 1
-                      description: "Processor threads that a training pod computes with; template.resources should ask for as many CPUs. Where a step is long enough, each thread computes the gradients of a part of the batch; with BatchNormalization that learns, or gradientClipping, the threads share out the single operators instead, which saves less. The same number gives the same bits. Default: 1."
+                      description: "CPU threads per training pod; template.resources should request as many CPUs. If a step is long enough, threads split the batch. With trainable BatchNormalization or gradientClipping they parallelize individual operators instead, which gains less. The same thread count gives bit-identical results. Default: 1."
                       type: integer
                       minimum: 1
                       maximum: 64
                     device:
-                      description: "What nodes train on. GPU: a node without a working one fails. Auto: each node tries a few steps on both, and takes the faster. Pods get a GPU by template.resources and template.runtimeClassName. Default: CPU."
+                      description: "Accelerator to train on. GPU: nodes without a working GPU fail. Auto: each node benchmarks both and uses the faster. Request a GPU with template.resources and template.runtimeClassName. Default: CPU."
                       type: string
                       enum:
                         - CPU
@@ -721,7 +721,7 @@ spec:
                         - Auto
                     seed:
                       default: 0
-                      description: "Seed of everything drawn in the campaign: participants, shuffles, dropout, the Random split. Default: 0."
+                      description: "Seed for all randomness in the campaign: participants, shuffling, dropout and the Random split. Default: 0."
                       type: integer
                       minimum: 0
                       maximum: 2147483647
@@ -729,17 +729,17 @@ spec:
                     - loss
                   x-kubernetes-validations:
                     - rule: "!has(self.adapters) || !has(self.frozenParameters)"
-                      message: "adapters freeze everything but adapters.alsoTrain: leave frozenParameters out"
+                      message: "adapters freeze everything except adapters.alsoTrain: remove frozenParameters"
                       fieldPath: .frozenParameters
-                  description: How nodes train. Cannot be changed.
+                  description: Local training settings. Immutable.
                 evaluation:
-                  description: "Federated evaluation: each node measures the merged model on samples that stay there. Cannot be changed."
+                  description: "Federated evaluation: each node evaluates the merged model on its local held-out samples. Immutable."
                   default: {}
                   type: object
                   properties:
                     holdoutFraction:
                       default: 0.2
-                      description: "Fraction of a node's samples that it never trains on; the merged model is evaluated on them after each round. Default: 0.2."
+                      description: "Fraction of each node's samples held out from training, to evaluate the merged model after each round. Default: 0.2."
                       type: number
                       minimum: 0
                       exclusiveMinimum: true
@@ -747,30 +747,30 @@ spec:
                       exclusiveMaximum: true
                     split:
                       default: Tail
-                      description: "Tail: the last rows are held out, right for time series: those of the newest times, where the data set names a column of times. Random: rows drawn with the seed. Default: Tail."
+                      description: "Tail: hold out the last rows (the newest, if there is a time column), as time series require. Random: hold out rows drawn with the seed. Default: Tail."
                       type: string
                       enum:
                         - Tail
                         - Random
                     deadlineSeconds:
                       default: 120
-                      description: "Seconds that a round waits for evaluations after merging; metrics are of those that came. Default: 120."
+                      description: "Seconds that a round waits for evaluations after merging. Metrics cover those received. Default: 120."
                       type: integer
                       minimum: 1
                       maximum: 86400
                 aggregation:
-                  description: How updates are merged. Cannot be changed.
+                  description: How updates are merged. Immutable.
                   default: {}
                   type: object
                   properties:
                     strategy:
-                      description: Aggregation strategy; docs/api.md says when to take which.
+                      description: Aggregation strategy; docs/api.md explains how to choose one.
                       default: {}
                       type: object
                       properties:
                         type:
                           default: FedAvg
-                          description: "FedAvg: mean of the updates weighted by training samples (McMahan et al. 2017). FedAvgM, FedAdagrad, FedAdam, FedYogi: a server optimiser on that mean. FedProx, Scaffold, FedNova, QFedAvg, FedDyn: for nodes whose data differ. FedBuff: for nodes of unlike speed, nobody is waited for. Median, TrimmedMean, Krum, MultiKrum, Bulyan, GeometricMedian, NormClipping: for participants that may lie. Default: FedAvg."
+                          description: "FedAvg: mean of the updates weighted by training samples (McMahan et al. 2017). FedAvgM, FedAdagrad, FedAdam, FedYogi: a server optimizer applied to the weighted mean. FedProx, Scaffold, FedNova, QFedAvg, FedDyn: for heterogeneous (non-IID) data. FedBuff: asynchronous, does not wait for slow nodes. Median, TrimmedMean, Krum, MultiKrum, Bulyan, GeometricMedian, NormClipping: robust to malicious or faulty participants. Default: FedAvg."
                           type: string
                           enum:
                             - FedAvg
@@ -797,14 +797,14 @@ spec:
                           properties:
                             serverLearningRate:
                               default: 1
-                              description: "Step size of the server. Default: 1."
+                              description: "Learning rate of the server optimizer. Default: 1."
                               type: number
                               minimum: 0
                               exclusiveMinimum: true
                               maximum: 1000000
                             serverMomentum:
                               default: 0.9
-                              description: "Momentum of the server. Default: 0.9."
+                              description: "Momentum of the server optimizer. Default: 0.9."
                               type: number
                               minimum: 0
                               maximum: 1
@@ -815,14 +815,14 @@ spec:
                           properties:
                             serverLearningRate:
                               default: 0.1
-                              description: "Step size of the server. Default: 0.1."
+                              description: "Learning rate of the server optimizer. Default: 0.1."
                               type: number
                               minimum: 0
                               exclusiveMinimum: true
                               maximum: 1000000
                             tau:
                               default: 0.001
-                              description: "Keeps the divisor away from 0; the larger, the less adaptive. Default: 0.001."
+                              description: "Added to the denominator for stability. Larger values reduce adaptivity. Default: 0.001."
                               type: number
                               minimum: 0
                               exclusiveMinimum: true
@@ -833,28 +833,28 @@ spec:
                           properties:
                             serverLearningRate:
                               default: 0.1
-                              description: "Step size of the server. Default: 0.1."
+                              description: "Learning rate of the server optimizer. Default: 0.1."
                               type: number
                               minimum: 0
                               exclusiveMinimum: true
                               maximum: 1000000
                             beta1:
                               default: 0.9
-                              description: "Decay of the first moment. Default: 0.9."
+                              description: "Decay rate of the first moment. Default: 0.9."
                               type: number
                               minimum: 0
                               maximum: 1
                               exclusiveMaximum: true
                             beta2:
                               default: 0.99
-                              description: "Decay of the second moment. Default: 0.99."
+                              description: "Decay rate of the second moment. Default: 0.99."
                               type: number
                               minimum: 0
                               maximum: 1
                               exclusiveMaximum: true
                             tau:
                               default: 0.001
-                              description: "Keeps the divisor away from 0; the larger, the less adaptive. Default: 0.001."
+                              description: "Added to the denominator for stability. Larger values reduce adaptivity. Default: 0.001."
                               type: number
                               minimum: 0
                               exclusiveMinimum: true
@@ -865,28 +865,28 @@ spec:
                           properties:
                             serverLearningRate:
                               default: 0.01
-                              description: "Step size of the server. Default: 0.01."
+                              description: "Learning rate of the server optimizer. Default: 0.01."
                               type: number
                               minimum: 0
                               exclusiveMinimum: true
                               maximum: 1000000
                             beta1:
                               default: 0.9
-                              description: "Decay of the first moment. Default: 0.9."
+                              description: "Decay rate of the first moment. Default: 0.9."
                               type: number
                               minimum: 0
                               maximum: 1
                               exclusiveMaximum: true
                             beta2:
                               default: 0.99
-                              description: "Decay of the second moment. Default: 0.99."
+                              description: "Decay rate of the second moment. Default: 0.99."
                               type: number
                               minimum: 0
                               maximum: 1
                               exclusiveMaximum: true
                             tau:
                               default: 0.001
-                              description: "Keeps the divisor away from 0; the larger, the less adaptive. Default: 0.001."
+                              description: "Added to the denominator for stability. Larger values reduce adaptivity. Default: 0.001."
                               type: number
                               minimum: 0
                               exclusiveMinimum: true
@@ -908,7 +908,7 @@ spec:
                           properties:
                             serverLearningRate:
                               default: 1
-                              description: "Step size of the server. Default: 1."
+                              description: "Learning rate of the server optimizer. Default: 1."
                               type: number
                               minimum: 0
                               exclusiveMinimum: true
@@ -921,7 +921,7 @@ spec:
                               type: number
                               minimum: 0
                               maximum: 100
-                              description: 0 is a plain mean; the larger, the more nodes with a high loss count.
+                              description: Fairness exponent. 0 gives a plain mean; larger values give more weight to nodes with a high loss.
                           required:
                             - q
                         fedDyn:
@@ -933,7 +933,7 @@ spec:
                               minimum: 0
                               exclusiveMinimum: true
                               maximum: 1000000
-                              description: Weight of the dynamic regulariser in a node's loss.
+                              description: Weight of the dynamic regularizer in a node's loss.
                           required:
                             - alpha
                         fedBuff:
@@ -944,16 +944,16 @@ spec:
                               type: integer
                               minimum: 1
                               maximum: 10000
-                              description: Updates that close a round, whoever else still trains.
+                              description: Number of updates that closes a round, even if other nodes are still training.
                             maxStaleness:
                               default: 20
-                              description: "Rounds that may have closed since an update began; what is older is dropped. The parameters of so many rounds are kept. Default: 20."
+                              description: "Maximum age of an update, in rounds; older updates are dropped. Parameters are retained for this many rounds. Default: 20."
                               type: integer
                               minimum: 0
                               maximum: 100
                             serverLearningRate:
                               default: 1
-                              description: "Step size of the server. Default: 1."
+                              description: "Learning rate of the server optimizer. Default: 1."
                               type: number
                               minimum: 0
                               exclusiveMinimum: true
@@ -968,7 +968,7 @@ spec:
                               type: integer
                               minimum: 0
                               maximum: 10000
-                              description: Values left out at each end.
+                              description: Number of values dropped from each end, per coordinate.
                           required:
                             - trimmed
                         krum:
@@ -979,7 +979,7 @@ spec:
                               type: integer
                               minimum: 0
                               maximum: 1024
-                              description: Participants that may lie, at most.
+                              description: Maximum number of malicious or faulty participants to tolerate.
                           required:
                             - byzantine
                         multiKrum:
@@ -990,12 +990,12 @@ spec:
                               type: integer
                               minimum: 0
                               maximum: 1024
-                              description: Participants that may lie, at most.
+                              description: Maximum number of malicious or faulty participants to tolerate.
                             selected:
                               type: integer
                               minimum: 1
                               maximum: 1024
-                              description: Updates that are averaged.
+                              description: Number of best-scoring updates to average.
                           required:
                             - byzantine
                             - selected
@@ -1007,7 +1007,7 @@ spec:
                               type: integer
                               minimum: 0
                               maximum: 1024
-                              description: Participants that may lie, at most.
+                              description: Maximum number of malicious or faulty participants to tolerate.
                           required:
                             - byzantine
                         geometricMedian:
@@ -1016,13 +1016,13 @@ spec:
                           properties:
                             maxIterations:
                               default: 100
-                              description: "Iterations at most. Default: 100."
+                              description: "Maximum number of iterations. Default: 100."
                               type: integer
                               minimum: 1
                               maximum: 1000
                             tolerance:
                               default: 0.000001
-                              description: "Stops when the sum of distances falls by less than this share of itself. Default: 0.000001."
+                              description: "Stops when the relative decrease in the sum of distances falls below this value. Default: 0.000001."
                               type: number
                               minimum: 0
                               maximum: 1
@@ -1035,9 +1035,9 @@ spec:
                               type: integer
                               minimum: 0
                               maximum: 1024
-                              description: Participants that may lie, at most.
+                              description: Maximum number of malicious or faulty participants to tolerate.
                             maximumNorm:
-                              description: Norm to clip to; found among the updates when absent.
+                              description: Norm to clip updates to. If omitted, it is chosen adaptively from the updates.
                               type: number
                               minimum: 0
                               exclusiveMinimum: true
@@ -1046,103 +1046,103 @@ spec:
                             - byzantine
                       x-kubernetes-validations:
                         - rule: "!has(self.fedAvgM) || self.type == 'FedAvgM'"
-                          message: fedAvgM goes with type FedAvgM only
-                          messageExpression: "'\"' + self.type + '\": fedAvgM goes with type FedAvgM only'"
+                          message: fedAvgM requires type FedAvgM
+                          messageExpression: "'\"' + self.type + '\": fedAvgM requires type FedAvgM'"
                           fieldPath: .fedAvgM
                         - rule: "!has(self.fedAdagrad) || self.type == 'FedAdagrad'"
-                          message: fedAdagrad goes with type FedAdagrad only
-                          messageExpression: "'\"' + self.type + '\": fedAdagrad goes with type FedAdagrad only'"
+                          message: fedAdagrad requires type FedAdagrad
+                          messageExpression: "'\"' + self.type + '\": fedAdagrad requires type FedAdagrad'"
                           fieldPath: .fedAdagrad
                         - rule: "!has(self.fedAdam) || self.type == 'FedAdam'"
-                          message: fedAdam goes with type FedAdam only
-                          messageExpression: "'\"' + self.type + '\": fedAdam goes with type FedAdam only'"
+                          message: fedAdam requires type FedAdam
+                          messageExpression: "'\"' + self.type + '\": fedAdam requires type FedAdam'"
                           fieldPath: .fedAdam
                         - rule: "!has(self.fedYogi) || self.type == 'FedYogi'"
-                          message: fedYogi goes with type FedYogi only
-                          messageExpression: "'\"' + self.type + '\": fedYogi goes with type FedYogi only'"
+                          message: fedYogi requires type FedYogi
+                          messageExpression: "'\"' + self.type + '\": fedYogi requires type FedYogi'"
                           fieldPath: .fedYogi
                         - rule: "!has(self.scaffold) || self.type == 'Scaffold'"
-                          message: scaffold goes with type Scaffold only
-                          messageExpression: "'\"' + self.type + '\": scaffold goes with type Scaffold only'"
+                          message: scaffold requires type Scaffold
+                          messageExpression: "'\"' + self.type + '\": scaffold requires type Scaffold'"
                           fieldPath: .scaffold
                         - rule: "!has(self.geometricMedian) || self.type == 'GeometricMedian'"
-                          message: geometricMedian goes with type GeometricMedian only
-                          messageExpression: "'\"' + self.type + '\": geometricMedian goes with type GeometricMedian only'"
+                          message: geometricMedian requires type GeometricMedian
+                          messageExpression: "'\"' + self.type + '\": geometricMedian requires type GeometricMedian'"
                           fieldPath: .geometricMedian
                         - rule: "!has(self.fedProx) || self.type == 'FedProx'"
-                          message: fedProx goes with type FedProx only
-                          messageExpression: "'\"' + self.type + '\": fedProx goes with type FedProx only'"
+                          message: fedProx requires type FedProx
+                          messageExpression: "'\"' + self.type + '\": fedProx requires type FedProx'"
                           fieldPath: .fedProx
                         - rule: "!has(self.qFedAvg) || self.type == 'QFedAvg'"
-                          message: qFedAvg goes with type QFedAvg only
-                          messageExpression: "'\"' + self.type + '\": qFedAvg goes with type QFedAvg only'"
+                          message: qFedAvg requires type QFedAvg
+                          messageExpression: "'\"' + self.type + '\": qFedAvg requires type QFedAvg'"
                           fieldPath: .qFedAvg
                         - rule: "!has(self.fedDyn) || self.type == 'FedDyn'"
-                          message: fedDyn goes with type FedDyn only
-                          messageExpression: "'\"' + self.type + '\": fedDyn goes with type FedDyn only'"
+                          message: fedDyn requires type FedDyn
+                          messageExpression: "'\"' + self.type + '\": fedDyn requires type FedDyn'"
                           fieldPath: .fedDyn
                         - rule: "!has(self.fedBuff) || self.type == 'FedBuff'"
-                          message: fedBuff goes with type FedBuff only
-                          messageExpression: "'\"' + self.type + '\": fedBuff goes with type FedBuff only'"
+                          message: fedBuff requires type FedBuff
+                          messageExpression: "'\"' + self.type + '\": fedBuff requires type FedBuff'"
                           fieldPath: .fedBuff
                         - rule: "!has(self.trimmedMean) || self.type == 'TrimmedMean'"
-                          message: trimmedMean goes with type TrimmedMean only
-                          messageExpression: "'\"' + self.type + '\": trimmedMean goes with type TrimmedMean only'"
+                          message: trimmedMean requires type TrimmedMean
+                          messageExpression: "'\"' + self.type + '\": trimmedMean requires type TrimmedMean'"
                           fieldPath: .trimmedMean
                         - rule: "!has(self.krum) || self.type == 'Krum'"
-                          message: krum goes with type Krum only
-                          messageExpression: "'\"' + self.type + '\": krum goes with type Krum only'"
+                          message: krum requires type Krum
+                          messageExpression: "'\"' + self.type + '\": krum requires type Krum'"
                           fieldPath: .krum
                         - rule: "!has(self.multiKrum) || self.type == 'MultiKrum'"
-                          message: multiKrum goes with type MultiKrum only
-                          messageExpression: "'\"' + self.type + '\": multiKrum goes with type MultiKrum only'"
+                          message: multiKrum requires type MultiKrum
+                          messageExpression: "'\"' + self.type + '\": multiKrum requires type MultiKrum'"
                           fieldPath: .multiKrum
                         - rule: "!has(self.bulyan) || self.type == 'Bulyan'"
-                          message: bulyan goes with type Bulyan only
-                          messageExpression: "'\"' + self.type + '\": bulyan goes with type Bulyan only'"
+                          message: bulyan requires type Bulyan
+                          messageExpression: "'\"' + self.type + '\": bulyan requires type Bulyan'"
                           fieldPath: .bulyan
                         - rule: "!has(self.normClipping) || self.type == 'NormClipping'"
-                          message: normClipping goes with type NormClipping only
-                          messageExpression: "'\"' + self.type + '\": normClipping goes with type NormClipping only'"
+                          message: normClipping requires type NormClipping
+                          messageExpression: "'\"' + self.type + '\": normClipping requires type NormClipping'"
                           fieldPath: .normClipping
                         - rule: "!has(self.type) || self.type != 'FedProx' || has(self.fedProx)"
-                          message: type FedProx needs fedProx
-                          messageExpression: "'\"' + self.type + '\": type FedProx needs fedProx'"
+                          message: type FedProx requires fedProx
+                          messageExpression: "'\"' + self.type + '\": type FedProx requires fedProx'"
                           fieldPath: .type
                         - rule: "!has(self.type) || self.type != 'QFedAvg' || has(self.qFedAvg)"
-                          message: type QFedAvg needs qFedAvg
-                          messageExpression: "'\"' + self.type + '\": type QFedAvg needs qFedAvg'"
+                          message: type QFedAvg requires qFedAvg
+                          messageExpression: "'\"' + self.type + '\": type QFedAvg requires qFedAvg'"
                           fieldPath: .type
                         - rule: "!has(self.type) || self.type != 'FedDyn' || has(self.fedDyn)"
-                          message: type FedDyn needs fedDyn
-                          messageExpression: "'\"' + self.type + '\": type FedDyn needs fedDyn'"
+                          message: type FedDyn requires fedDyn
+                          messageExpression: "'\"' + self.type + '\": type FedDyn requires fedDyn'"
                           fieldPath: .type
                         - rule: "!has(self.type) || self.type != 'FedBuff' || has(self.fedBuff)"
-                          message: type FedBuff needs fedBuff
-                          messageExpression: "'\"' + self.type + '\": type FedBuff needs fedBuff'"
+                          message: type FedBuff requires fedBuff
+                          messageExpression: "'\"' + self.type + '\": type FedBuff requires fedBuff'"
                           fieldPath: .type
                         - rule: "!has(self.type) || self.type != 'TrimmedMean' || has(self.trimmedMean)"
-                          message: type TrimmedMean needs trimmedMean
-                          messageExpression: "'\"' + self.type + '\": type TrimmedMean needs trimmedMean'"
+                          message: type TrimmedMean requires trimmedMean
+                          messageExpression: "'\"' + self.type + '\": type TrimmedMean requires trimmedMean'"
                           fieldPath: .type
                         - rule: "!has(self.type) || self.type != 'Krum' || has(self.krum)"
-                          message: type Krum needs krum
-                          messageExpression: "'\"' + self.type + '\": type Krum needs krum'"
+                          message: type Krum requires krum
+                          messageExpression: "'\"' + self.type + '\": type Krum requires krum'"
                           fieldPath: .type
                         - rule: "!has(self.type) || self.type != 'MultiKrum' || has(self.multiKrum)"
-                          message: type MultiKrum needs multiKrum
-                          messageExpression: "'\"' + self.type + '\": type MultiKrum needs multiKrum'"
+                          message: type MultiKrum requires multiKrum
+                          messageExpression: "'\"' + self.type + '\": type MultiKrum requires multiKrum'"
                           fieldPath: .type
                         - rule: "!has(self.type) || self.type != 'Bulyan' || has(self.bulyan)"
-                          message: type Bulyan needs bulyan
-                          messageExpression: "'\"' + self.type + '\": type Bulyan needs bulyan'"
+                          message: type Bulyan requires bulyan
+                          messageExpression: "'\"' + self.type + '\": type Bulyan requires bulyan'"
                           fieldPath: .type
                         - rule: "!has(self.type) || self.type != 'NormClipping' || has(self.normClipping)"
-                          message: type NormClipping needs normClipping
-                          messageExpression: "'\"' + self.type + '\": type NormClipping needs normClipping'"
+                          message: type NormClipping requires normClipping
+                          messageExpression: "'\"' + self.type + '\": type NormClipping requires normClipping'"
                           fieldPath: .type
                 transfer:
-                  description: How updates and parameters travel. Cannot be changed.
+                  description: Transfer of updates and parameters. Immutable.
                   default: {}
                   type: object
                   properties:
@@ -1152,13 +1152,13 @@ spec:
                       type: object
                       properties:
                         codec:
-                          description: How an update is encoded.
+                          description: Encoding of updates.
                           default: {}
                           type: object
                           properties:
                             type:
                               default: Float32
-                              description: "Float32: exact. Float16: half of the bytes. Int8 and Int4: unbiased rounding, relative error of about 0.015 and 0.1. TopK: the largest values. SparseTernary: the signs of the largest values. Default: Float32."
+                              description: "Float32: exact. Float16: half the size. Int8 and Int4: unbiased quantization, relative error of about 0.015 and 0.1. TopK: the largest values. SparseTernary: the signs of the largest values. Default: Float32."
                               type: string
                               enum:
                                 - Float32
@@ -1173,7 +1173,7 @@ spec:
                               properties:
                                 rank:
                                   default: 16
-                                  description: "Largest rank of the part of a matrix that is sent as factors; 0 switches that off. Default: 16."
+                                  description: "Maximum rank of the low-rank approximation that is encoded separately for each matrix. 0 disables it. Default: 16."
                                   type: integer
                                   minimum: 0
                                   maximum: 32
@@ -1183,7 +1183,7 @@ spec:
                               properties:
                                 rank:
                                   default: 16
-                                  description: "Largest rank of the part of a matrix that is sent as factors; 0 switches that off. Default: 16."
+                                  description: "Maximum rank of the low-rank approximation that is encoded separately for each matrix. 0 disables it. Default: 16."
                                   type: integer
                                   minimum: 0
                                   maximum: 32
@@ -1196,7 +1196,7 @@ spec:
                                   x-kubernetes-validations:
                                     - rule: self >= 0.00001 && self <= 0.5
                                       message: must be from 0.00001 to 0.5
-                                  description: "Share of the values that are sent. Default: 0.01."
+                                  description: "Fraction of the values to send. Default: 0.01."
                                   type: number
                                   minimum: 0
                                   exclusiveMinimum: true
@@ -1211,7 +1211,7 @@ spec:
                                   x-kubernetes-validations:
                                     - rule: self >= 0.00001 && self <= 0.5
                                       message: must be from 0.00001 to 0.5
-                                  description: "Share of the values that are sent. Default: 0.01."
+                                  description: "Fraction of the values to send. Default: 0.01."
                                   type: number
                                   minimum: 0
                                   exclusiveMinimum: true
@@ -1219,32 +1219,32 @@ spec:
                                   exclusiveMaximum: true
                           x-kubernetes-validations:
                             - rule: "!has(self.int8) || self.type == 'Int8'"
-                              message: int8 goes with type Int8 only
-                              messageExpression: "'\"' + self.type + '\": int8 goes with type Int8 only'"
+                              message: int8 requires type Int8
+                              messageExpression: "'\"' + self.type + '\": int8 requires type Int8'"
                               fieldPath: .int8
                             - rule: "!has(self.int4) || self.type == 'Int4'"
-                              message: int4 goes with type Int4 only
-                              messageExpression: "'\"' + self.type + '\": int4 goes with type Int4 only'"
+                              message: int4 requires type Int4
+                              messageExpression: "'\"' + self.type + '\": int4 requires type Int4'"
                               fieldPath: .int4
                             - rule: "!has(self.topK) || self.type == 'TopK'"
-                              message: topK goes with type TopK only
-                              messageExpression: "'\"' + self.type + '\": topK goes with type TopK only'"
+                              message: topK requires type TopK
+                              messageExpression: "'\"' + self.type + '\": topK requires type TopK'"
                               fieldPath: .topK
                             - rule: "!has(self.sparseTernary) || self.type == 'SparseTernary'"
-                              message: sparseTernary goes with type SparseTernary only
-                              messageExpression: "'\"' + self.type + '\": sparseTernary goes with type SparseTernary only'"
+                              message: sparseTernary requires type SparseTernary
+                              messageExpression: "'\"' + self.type + '\": sparseTernary requires type SparseTernary'"
                               fieldPath: .sparseTernary
                         errorFeedback:
                           default: false
-                          description: "True: what an encoding left out is kept on the node and added to its next update. Needed by TopK and SparseTernary. Default: false."
+                          description: "If true, the node keeps the encoding error and adds it to its next update. Required by TopK and SparseTernary. Default: false."
                           type: boolean
                       x-kubernetes-validations:
                         - rule: "!has(self.codec) || !(self.codec.type in ['TopK', 'SparseTernary']) || self.errorFeedback"
-                          message: "TopK and SparseTernary leave most values out: they need errorFeedback: true"
-                          messageExpression: "'\"' + self.codec.type + '\": TopK and SparseTernary leave most values out: they need errorFeedback: true'"
+                          message: "TopK and SparseTernary drop most values and require errorFeedback: true"
+                          messageExpression: "'\"' + self.codec.type + '\": TopK and SparseTernary drop most values and require errorFeedback: true'"
                           fieldPath: .errorFeedback
                         - rule: "!has(self.codec) || self.codec.type != 'Float32' || !self.errorFeedback"
-                          message: "Float32 is exact: there is nothing to feed back"
+                          message: "Float32 is exact: there is no error to feed back"
                           fieldPath: .errorFeedback
                     download:
                       description: From the hub to the nodes.
@@ -1253,7 +1253,7 @@ spec:
                       properties:
                         type:
                           default: Full
-                          description: "Full: nodes fetch all parameters. Delta: nodes that have the parameters of the round before fetch the lossless difference, a half to two thirds of the bytes. Int8 and Int4: the hub rounds what a round changed, to a relative error of about 0.015 and 0.1, and makes up for it in the next; nodes that have the parameters of one of the last rounds fetch the few bytes of each round since. The last round is rounded against the version before, so that agents fetch few bytes of the new version as well; its metrics are those of the rounded model. All but Full take the hub a moment longer for each round. Default: Full."
+                          description: "Full: nodes download all parameters. Delta: nodes that have the previous round's parameters download a lossless delta, one half to two thirds of the full size. Int8 and Int4: the hub quantizes each round's change, with a relative error of about 0.015 and 0.1, and compensates for the error in the next round; nodes that have the parameters of a recent round download one small delta per round since then. The last round is quantized against the previous version, so agents also download a small delta, and the reported metrics are those of the quantized model. All types except Full add a little processing time per round on the hub. Default: Full."
                           type: string
                           enum:
                             - Full
@@ -1261,7 +1261,7 @@ spec:
                             - Int8
                             - Int4
                     linkFraction:
-                      description: "Share of a node's link (link.bandwidth of its DeviceProfile) that the campaign's uploads take together, and each download; at least 1 KiB/s. An edge controller keeps to the share of its node, or, where that does not train, to the least of its zone. Absent: all of it."
+                      description: Share of a node's link.bandwidth (from its DeviceProfile) for all uploads of the campaign together, and for each download; at least 1 KiB/s. An edge controller uses its node's share or, if that node does not train, the lowest in its zone. Unlimited if unset.
                       type: number
                       minimum: 0
                       exclusiveMinimum: true
@@ -1270,24 +1270,24 @@ spec:
                         - rule: self >= 0.001
                           message: must be from 0.001 to 1
                 survey:
-                  description: Before the first round nodes say how many samples they have, and the mean and the standard deviation of each column, where the EdgeModel learns its scales or what stands for missing values. Cannot be changed.
+                  description: Before the first round, nodes report their sample count and each column's mean and standard deviation, if the EdgeModel needs them for scaling or imputation. Immutable.
                   default: {}
                   type: object
                   properties:
                     minSamples:
                       default: 20
-                      description: "Training samples that a node needs to tell anything of them, and values that a column needs: a mean of few would say too much of each. Default: 20."
+                      description: "Minimum samples per node, and values per column, for statistics to be reported. A mean of few values would reveal too much. Default: 20."
                       type: integer
                       minimum: 2
                       maximum: 1000000
                 hierarchy:
-                  description: The tree through which updates go up. type and zones.nodeLabel cannot be changed.
+                  description: Aggregation topology. type and zones.nodeLabel are immutable.
                   default: {}
                   type: object
                   properties:
                     type:
                       default: Flat
-                      description: "Flat: all nodes send their updates to the hub. Zones: the nodes of a zone send them to an edge controller in it, which merges them and sends one intermediate update up. Default: Flat."
+                      description: "Flat: all nodes send updates to the hub. Zones: nodes send them to the edge controller of their zone, which merges them and forwards one intermediate update. Default: Flat."
                       type: string
                       enum:
                         - Flat
@@ -1298,7 +1298,7 @@ spec:
                       properties:
                         nodeLabel:
                           default: topology.kubernetes.io/zone
-                          description: "Node label whose value is the zone. A node without it, or with an empty value, belongs to the hub. Cannot be changed. Default: topology.kubernetes.io/zone."
+                          description: "Node label whose value is the zone. Nodes without a value connect directly to the hub. Immutable. Default: topology.kubernetes.io/zone."
                           type: string
                           maxLength: 317
                           x-kubernetes-validations:
@@ -1307,24 +1307,24 @@ spec:
                               messageExpression: "'\"' + self + '\": must be a label key such as site or example.com/site'"
                         minUpdates:
                           default: 1
-                          description: "Quorum of a zone, as a number of updates or as a percentage of the zone's nodes that the round asked, rounded up. It is never more than were asked. A zone with fewer at its deadline sends nothing for the round; with lateUpdates Carry or Discount they count in a later one. Default: 1."
+                          description: "Quorum of a zone: a number of updates, or a percentage (rounded up) of its selected nodes, capped at the number selected. A zone below quorum at its deadline sends nothing; with lateUpdates Carry or Discount its updates count in a later round. Default: 1."
                           x-kubernetes-int-or-string: true
                           x-kubernetes-validations:
                             - rule: "type(self) == int ? int(self) >= 1 && int(self) <= 10000 : string(self).matches(r'^([1-9][0-9]?|100)%$')"
                               message: must be a number from 1 to 10000, or a percentage from 1% to 100%
                               messageExpression: "'\"' + string(self) + '\": must be a number from 1 to 10000, or a percentage from 1% to 100%'"
                         deadlineSeconds:
-                          description: "Seconds from the start of a round until a zone closes with the updates that are in; less than completion.deadlineSeconds, so that there is time to send them up. Absent: four fifths of completion.deadlineSeconds."
+                          description: Seconds from the start of a round until a zone closes with the updates received so far. Must be less than completion.deadlineSeconds, to leave time for the upload. Defaults to 80 % of it.
                           type: integer
                           minimum: 1
                           maximum: 604799
                         controller:
-                          description: Where the edge controllers run. A change applies to controllers placed after it.
+                          description: Placement of the edge controllers. Changes apply only to newly placed controllers.
                           default: {}
                           type: object
                           properties:
                             nodeSelector:
-                              description: "Nodes of a zone that may run its controller. Absent: any node of the zone, whether it trains or not."
+                              description: Nodes that may run the controller of their zone. If unset, any node in the zone, even one that does not train.
                               type: object
                               properties:
                                 matchLabels:
@@ -1342,7 +1342,7 @@ spec:
                                     - rule: self.all(key, size(key) <= 317 && key.matches(r'^([a-z0-9]([-a-z0-9.]*[a-z0-9])?\/)?[A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?$'))
                                       message: every key must be a label key such as site or example.com/site
                                 matchExpressions:
-                                  description: Requirements that a node must meet, all of them.
+                                  description: Requirements that a node must all meet.
                                   maxItems: 32
                                   type: array
                                   items:
@@ -1380,9 +1380,9 @@ spec:
                                       - operator
                                     x-kubernetes-validations:
                                       - rule: (self.operator in ['In', 'NotIn']) == (has(self.values) && size(self.values) > 0)
-                                        message: operator In and NotIn need values, Exists and DoesNotExist must have none
+                                        message: operators In and NotIn require values; Exists and DoesNotExist must have none
                             port:
-                              description: "Port of the node on which the controller listens, in the node's network. Absent: a free one, which it announces; with a fixed one, a node can run one controller at a time."
+                              description: Host port on which the controller listens. If unset, it picks and announces a free port. With a fixed port, a node can run only one controller at a time.
                               type: integer
                               minimum: 1024
                               maximum: 65535
@@ -1397,7 +1397,7 @@ spec:
                               type: object
                               properties:
                                 requests:
-                                  description: "What the pod is guaranteed, for example cpu: 500m, memory: 256Mi."
+                                  description: "Guaranteed resources, such as cpu: 500m, memory: 256Mi."
                                   type: object
                                   additionalProperties:
                                     x-kubernetes-int-or-string: true
@@ -1405,9 +1405,9 @@ spec:
                                   maxProperties: 16
                                   x-kubernetes-validations:
                                     - rule: self.all(name, name in ['cpu', 'memory', 'ephemeral-storage'] || name.contains('/'))
-                                      message: a resource is cpu, memory, ephemeral-storage or a name with a domain such as nvidia.com/gpu
+                                      message: a resource must be cpu, memory, ephemeral-storage or a qualified name such as nvidia.com/gpu
                                 limits:
-                                  description: What the pod may use at most.
+                                  description: Maximum resources allowed.
                                   type: object
                                   additionalProperties:
                                     x-kubernetes-int-or-string: true
@@ -1415,16 +1415,16 @@ spec:
                                   maxProperties: 16
                                   x-kubernetes-validations:
                                     - rule: self.all(name, name in ['cpu', 'memory', 'ephemeral-storage'] || name.contains('/'))
-                                      message: a resource is cpu, memory, ephemeral-storage or a name with a domain such as nvidia.com/gpu
+                                      message: a resource must be cpu, memory, ephemeral-storage or a qualified name such as nvidia.com/gpu
                               x-kubernetes-validations:
                                 - rule: "!(has(self.requests) && 'cpu' in self.requests && isQuantity(string(self.requests['cpu'])) && has(self.limits) && 'cpu' in self.limits && isQuantity(string(self.limits['cpu']))) || quantity(string(self.requests['cpu'])).compareTo(quantity(string(self.limits['cpu']))) <= 0"
-                                  message: requests.cpu must not be above limits.cpu
+                                  message: requests.cpu must not exceed limits.cpu
                                   fieldPath: .requests
                                 - rule: "!(has(self.requests) && 'memory' in self.requests && isQuantity(string(self.requests['memory'])) && has(self.limits) && 'memory' in self.limits && isQuantity(string(self.limits['memory']))) || quantity(string(self.requests['memory'])).compareTo(quantity(string(self.limits['memory']))) <= 0"
-                                  message: requests.memory must not be above limits.memory
+                                  message: requests.memory must not exceed limits.memory
                                   fieldPath: .requests
                             priorityClassName:
-                              description: "PriorityClass of the controllers, on which the updates of their zones depend. Absent: the cluster's default."
+                              description: PriorityClass of the controllers, on which their zones' updates depend. If unset, the cluster's default applies.
                               type: string
                               maxLength: 253
                               x-kubernetes-validations:
@@ -1433,25 +1433,25 @@ spec:
                                   messageExpression: "'\"' + self + '\": must be a name: lower-case letters, digits, - and .'"
                             lostAfterSeconds:
                               default: 60
-                              description: "Seconds that the node may not be Ready, while the hub does not hear the controller either, before the controller counts as lost. Kubernetes itself takes about 50 s to notice that a node is unreachable. A deleted node is lost at once. A controller whose pod does not run, as its image cannot be had or it fails again and again, has as long, at least a minute, and twice as long in each epoch, up to an hour. Default: 60."
+                              description: "Seconds that the node may be not Ready, with the controller also disconnected from the hub, before the controller is considered lost. Kubernetes needs about 50 s to notice an unreachable node. A deleted node is lost immediately. A pod that cannot start (image pull failure, crash loop) gets the same timeout, at least a minute, doubled in each epoch up to an hour. Default: 60."
                               type: integer
                               minimum: 0
                               maximum: 604800
                             whenLost:
                               default: Replace
-                              description: "Replace: another node of the zone takes over, if there is one. UseHub: the nodes of the zone belong to the hub until the controller is back. Default: Replace."
+                              description: "Replace: move the controller to another node in the zone, if any. UseHub: the nodes connect directly to the hub until it is back. Default: Replace."
                               type: string
                               enum:
                                 - Replace
                                 - UseHub
                   x-kubernetes-validations:
                     - rule: "!has(self.zones) || self.type == 'Zones'"
-                      message: zones goes with type Zones only
-                      messageExpression: "'\"' + self.type + '\": zones goes with type Zones only'"
+                      message: zones requires type Zones
+                      messageExpression: "'\"' + self.type + '\": zones requires type Zones'"
                       fieldPath: .zones
                 lateUpdates:
                   default: Drop
-                  description: "What becomes of an update that comes when its round is closed. Drop: nothing, and a node gives up what it trains for a closed round. Carry: it counts in the next round that collects, up to 9 rounds later, and a node goes on with what it trains. Discount: likewise, its weight divided by the square root of 1 + the rounds between. Cannot be changed. Default: Drop."
+                  description: "Handling of updates that arrive after their round closed. Drop: discard them; nodes abandon training for a closed round. Carry: count them in the next open round, up to 9 rounds later; nodes keep training. Discount: like Carry, with the weight divided by sqrt(1 + rounds late). Immutable. Default: Drop."
                   type: string
                   enum:
                     - Drop
@@ -1465,7 +1465,7 @@ spec:
                       enum:
                         - LocalParameters
                         - Ditto
-                      description: "LocalParameters: some parameters stay on each node and are not merged (FedPer, FedBN). Ditto: each node trains a second model of its own, drawn to the global one."
+                      description: "LocalParameters: some parameters stay on each node and are not merged (FedPer, FedBN). Ditto: each node also trains a personal model that is regularized toward the global model."
                     localParameters:
                       description: Parameters of type LocalParameters.
                       type: object
@@ -1479,7 +1479,7 @@ spec:
                             minLength: 1
                             maxLength: 256
                           x-kubernetes-list-type: set
-                          description: Names of initializers or those in the framework, or patterns in which * stands for any characters, such as head.* for a layer. Running statistics may be named too. Each must match; some parameter that learns must be left.
+                          description: Initializer names, framework parameter names, or patterns in which * matches any characters, such as head.* for a layer. Running statistics may be listed too. Every entry must match, and at least one trainable parameter must remain shared.
                       required:
                         - names
                     ditto:
@@ -1491,29 +1491,29 @@ spec:
                           minimum: 0
                           exclusiveMinimum: true
                           maximum: 1000000
-                          description: "How strongly a node's own model is drawn to the global one: lambda / 2 times the squared distance."
+                          description: "Regularization strength: the personal model's penalty is lambda / 2 times its squared distance from the global model."
                       required:
                         - lambda
                   required:
                     - type
                   x-kubernetes-validations:
                     - rule: "!has(self.localParameters) || self.type == 'LocalParameters'"
-                      message: localParameters goes with type LocalParameters only
-                      messageExpression: "'\"' + self.type + '\": localParameters goes with type LocalParameters only'"
+                      message: localParameters requires type LocalParameters
+                      messageExpression: "'\"' + self.type + '\": localParameters requires type LocalParameters'"
                       fieldPath: .localParameters
                     - rule: "!has(self.ditto) || self.type == 'Ditto'"
-                      message: ditto goes with type Ditto only
-                      messageExpression: "'\"' + self.type + '\": ditto goes with type Ditto only'"
+                      message: ditto requires type Ditto
+                      messageExpression: "'\"' + self.type + '\": ditto requires type Ditto'"
                       fieldPath: .ditto
                     - rule: "!has(self.type) || self.type != 'LocalParameters' || has(self.localParameters)"
-                      message: type LocalParameters needs localParameters
-                      messageExpression: "'\"' + self.type + '\": type LocalParameters needs localParameters'"
+                      message: type LocalParameters requires localParameters
+                      messageExpression: "'\"' + self.type + '\": type LocalParameters requires localParameters'"
                       fieldPath: .type
                     - rule: "!has(self.type) || self.type != 'Ditto' || has(self.ditto)"
-                      message: type Ditto needs ditto
-                      messageExpression: "'\"' + self.type + '\": type Ditto needs ditto'"
+                      message: type Ditto requires ditto
+                      messageExpression: "'\"' + self.type + '\": type Ditto requires ditto'"
                       fieldPath: .type
-                  description: A model of its own for each node. Metrics are then those of the nodes' own models; what is published is the global one. Cannot be changed.
+                  description: Trains a personalized model on each node. Metrics then refer to these models; the global model is published. Immutable.
                 until:
                   type: object
                   properties:
@@ -1524,19 +1524,19 @@ spec:
                         - accuracy
                         - meanAbsoluteError
                         - meanSquaredError
-                      description: Metric of the federated evaluation, weighted by held-out samples. accuracy goes with the cross-entropy losses, the errors with MeanSquaredError and Huber.
+                      description: Evaluation metric, weighted by held-out samples. accuracy applies to the cross-entropy losses, the error metrics to MeanSquaredError and Huber.
                     atLeast:
-                      description: Stop after the first round whose metric is this or more.
+                      description: Stop after the first round whose metric is at least this value.
                       type: number
                     atMost:
-                      description: Stop after the first round whose metric is this or less.
+                      description: Stop after the first round whose metric is at most this value.
                       type: number
                   required:
                     - metric
                   x-kubernetes-validations:
                     - rule: has(self.atLeast) != has(self.atMost)
-                      message: until needs exactly one of atLeast and atMost
-                  description: Stop before all rounds are done when the metric is good enough.
+                      message: until must set exactly one of atLeast and atMost
+                  description: Stops the campaign early when a metric reaches its target.
                 publish:
                   default: OnCompletion
                   description: "When the merged model becomes a new version of the EdgeModel. Default: OnCompletion."
@@ -1546,7 +1546,7 @@ spec:
                     - EveryRound
                     - Never
                 template:
-                  description: The training pods. A change applies to pods created after it.
+                  description: Settings of the training pods. Changes apply only to new pods.
                   default: {}
                   type: object
                   properties:
@@ -1561,7 +1561,7 @@ spec:
                       type: object
                       properties:
                         requests:
-                          description: "What the pod is guaranteed, for example cpu: 500m, memory: 256Mi."
+                          description: "Guaranteed resources, such as cpu: 500m, memory: 256Mi."
                           type: object
                           additionalProperties:
                             x-kubernetes-int-or-string: true
@@ -1569,9 +1569,9 @@ spec:
                           maxProperties: 16
                           x-kubernetes-validations:
                             - rule: self.all(name, name in ['cpu', 'memory', 'ephemeral-storage'] || name.contains('/'))
-                              message: a resource is cpu, memory, ephemeral-storage or a name with a domain such as nvidia.com/gpu
+                              message: a resource must be cpu, memory, ephemeral-storage or a qualified name such as nvidia.com/gpu
                         limits:
-                          description: What the pod may use at most.
+                          description: Maximum resources allowed.
                           type: object
                           additionalProperties:
                             x-kubernetes-int-or-string: true
@@ -1579,30 +1579,30 @@ spec:
                           maxProperties: 16
                           x-kubernetes-validations:
                             - rule: self.all(name, name in ['cpu', 'memory', 'ephemeral-storage'] || name.contains('/'))
-                              message: a resource is cpu, memory, ephemeral-storage or a name with a domain such as nvidia.com/gpu
+                              message: a resource must be cpu, memory, ephemeral-storage or a qualified name such as nvidia.com/gpu
                       x-kubernetes-validations:
                         - rule: "!(has(self.requests) && 'cpu' in self.requests && isQuantity(string(self.requests['cpu'])) && has(self.limits) && 'cpu' in self.limits && isQuantity(string(self.limits['cpu']))) || quantity(string(self.requests['cpu'])).compareTo(quantity(string(self.limits['cpu']))) <= 0"
-                          message: requests.cpu must not be above limits.cpu
+                          message: requests.cpu must not exceed limits.cpu
                           fieldPath: .requests
                         - rule: "!(has(self.requests) && 'memory' in self.requests && isQuantity(string(self.requests['memory'])) && has(self.limits) && 'memory' in self.limits && isQuantity(string(self.limits['memory']))) || quantity(string(self.requests['memory'])).compareTo(quantity(string(self.limits['memory']))) <= 0"
-                          message: requests.memory must not be above limits.memory
+                          message: requests.memory must not exceed limits.memory
                           fieldPath: .requests
                     tolerations:
                       default:
                         - key: node-role.kubernetes.io/edge
                           operator: Exists
-                      description: Tolerations of the training pods, beside those for unreachable and not-ready nodes that the operator adds.
+                      description: Tolerations of the training pods. The operator adds those for unreachable and not-ready nodes.
                       maxItems: 32
                       type: array
                       items:
                         type: object
                         properties:
                           key:
-                            description: Taint key that the toleration applies to; absent matches all keys.
+                            description: Taint key that the toleration applies to. If unset, matches all keys.
                             type: string
                             maxLength: 317
                           operator:
-                            description: Relation to the taint's value; default Equal.
+                            description: Relationship to the taint's value. Defaults to Equal.
                             type: string
                             enum:
                               - Exists
@@ -1612,14 +1612,14 @@ spec:
                             type: string
                             maxLength: 63
                           effect:
-                            description: Taint effect to match; absent matches all.
+                            description: Taint effect to match. If unset, matches all.
                             type: string
                             enum:
                               - NoSchedule
                               - PreferNoSchedule
                               - NoExecute
                           tolerationSeconds:
-                            description: "How long a NoExecute taint is tolerated, in seconds; absent: for ever."
+                            description: Seconds that a NoExecute taint is tolerated. If unset, forever.
                             type: integer
                         x-kubernetes-validations:
                           - rule: "!has(self.value) || self.value == '' || !has(self.operator) || self.operator == 'Equal'"
@@ -1629,10 +1629,10 @@ spec:
                             message: "without a key, operator must be Exists: it then tolerates every taint"
                             fieldPath: .operator
                           - rule: "!has(self.tolerationSeconds) || (has(self.effect) && self.effect == 'NoExecute')"
-                            message: tolerationSeconds goes with effect NoExecute only
+                            message: tolerationSeconds requires effect NoExecute
                             fieldPath: .tolerationSeconds
                     imagePullSecrets:
-                      description: Secrets in the FederatedRound's namespace to pull the image with.
+                      description: Image pull Secrets in the FederatedRound's namespace.
                       maxItems: 16
                       type: array
                       items:
@@ -1649,7 +1649,7 @@ spec:
                         required:
                           - name
                     runtimeClassName:
-                      description: "RuntimeClass of the training pods, such as one that gives them the node's GPU driver. Absent: the node's default."
+                      description: RuntimeClass of the training pods, for example to expose the GPU driver. Defaults to the node's runtime.
                       type: string
                       maxLength: 253
                       x-kubernetes-validations:
@@ -1657,7 +1657,7 @@ spec:
                           message: "must be a name: lower-case letters, digits, - and ."
                           messageExpression: "'\"' + self + '\": must be a name: lower-case letters, digits, - and .'"
                     priorityClassName:
-                      description: "PriorityClass of the training pods, which says what goes when a node has not enough for all. Absent: the cluster's default."
+                      description: PriorityClass of the training pods. If unset, the cluster's default applies.
                       type: string
                       maxLength: 253
                       x-kubernetes-validations:
@@ -1699,7 +1699,7 @@ spec:
                   message: participants.perRound must be at least completion.minUpdates, or no round can reach its quorum
                   fieldPath: .participants.perRound
                 - rule: "!(has(self.training.memoryLimit) && has(self.template.resources.limits) && 'memory' in self.template.resources.limits && isQuantity(string(self.training.memoryLimit)) && isQuantity(string(self.template.resources.limits['memory']))) || quantity(string(self.template.resources.limits['memory'])).compareTo(quantity(string(self.training.memoryLimit)).add(quantity('192Mi'))) >= 0"
-                  message: template.resources.limits.memory must be at least training.memoryLimit and 192Mi for the process; the samples come on top
+                  message: template.resources.limits.memory must be at least training.memoryLimit plus 192Mi for the process; samples need extra memory
                   fieldPath: .template.resources.limits
                 - rule: self.aggregation.strategy.type != 'TrimmedMean' || !has(self.aggregation.strategy.trimmedMean) || self.completion.minUpdates >= 2 * self.aggregation.strategy.trimmedMean.trimmed + 1
                   message: "completion.minUpdates is too low for TrimmedMean: it needs at least 2 * trimmed + 1 updates"
@@ -1720,46 +1720,46 @@ spec:
                   message: "completion.minUpdates is too low for NormClipping: it needs at least 2 * byzantine + 1 updates"
                   fieldPath: .completion.minUpdates
                 - rule: "!(self.aggregation.strategy.type in ['Krum', 'MultiKrum', 'Bulyan', 'GeometricMedian', 'NormClipping']) || (has(self.participants.perRound) && self.participants.perRound <= 1024)"
-                  message: a strategy that compares every two updates needs participants.perRound, of at most 1024
-                  messageExpression: "'\"' + self.aggregation.strategy.type + '\": a strategy that compares every two updates needs participants.perRound, of at most 1024'"
+                  message: a strategy that compares updates pairwise requires participants.perRound of at most 1024
+                  messageExpression: "'\"' + self.aggregation.strategy.type + '\": a strategy that compares updates pairwise requires participants.perRound of at most 1024'"
                   fieldPath: .participants.perRound
                 - rule: self.aggregation.strategy.type != 'FedBuff' || !has(self.aggregation.strategy.fedBuff) || self.completion.minUpdates <= self.aggregation.strategy.fedBuff.bufferSize
                   message: "completion.minUpdates is too high for FedBuff: a round closes with fedBuff.bufferSize updates"
                   fieldPath: .completion.minUpdates
                 - rule: self.aggregation.strategy.type != 'FedBuff' || !has(self.aggregation.strategy.fedBuff) || !has(self.participants.perRound) || self.aggregation.strategy.fedBuff.bufferSize <= self.participants.perRound
-                  message: "participants.perRound is too low for FedBuff: so many nodes cannot fill fedBuff.bufferSize"
+                  message: "participants.perRound is too low for FedBuff: it must be at least fedBuff.bufferSize"
                   fieldPath: .participants.perRound
                 - rule: self.aggregation.strategy.type != 'Scaffold' || self.training.optimizer.type == 'SGD'
-                  message: "Scaffold needs training.optimizer.type SGD: its control variates are means of gradients"
-                  messageExpression: "'\"' + self.training.optimizer.type + '\": Scaffold needs training.optimizer.type SGD: its control variates are means of gradients'"
+                  message: "Scaffold requires training.optimizer.type SGD: its control variates are mean gradients"
+                  messageExpression: "'\"' + self.training.optimizer.type + '\": Scaffold requires training.optimizer.type SGD: its control variates are mean gradients'"
                   fieldPath: .training.optimizer.type
                 - rule: "self.hierarchy.type == oldSelf.hierarchy.type && (has(self.hierarchy.zones) ? self.hierarchy.zones.nodeLabel : 'topology.kubernetes.io/zone') == (has(oldSelf.hierarchy.zones) ? oldSelf.hierarchy.zones.nodeLabel : 'topology.kubernetes.io/zone')"
                   message: "hierarchy.type and hierarchy.zones.nodeLabel cannot be changed: create another FederatedRound"
                   fieldPath: .hierarchy
                 - rule: self.hierarchy.type != 'Zones' || self.aggregation.strategy.type in ['FedAvg', 'FedAvgM', 'FedAdagrad', 'FedAdam', 'FedYogi', 'FedProx']
-                  message: "this strategy needs every single update: hierarchy.type Zones goes with FedAvg, FedAvgM, FedAdagrad, FedAdam, FedYogi, FedProx"
-                  messageExpression: "'\"' + self.aggregation.strategy.type + '\": this strategy needs every single update: hierarchy.type Zones goes with FedAvg, FedAvgM, FedAdagrad, FedAdam, FedYogi, FedProx'"
+                  message: "this strategy needs individual updates: hierarchy.type Zones supports FedAvg, FedAvgM, FedAdagrad, FedAdam, FedYogi, FedProx"
+                  messageExpression: "'\"' + self.aggregation.strategy.type + '\": this strategy needs individual updates: hierarchy.type Zones supports FedAvg, FedAvgM, FedAdagrad, FedAdam, FedYogi, FedProx'"
                   fieldPath: .hierarchy.type
                 - rule: "!has(self.hierarchy.zones) || !has(self.hierarchy.zones.deadlineSeconds) || self.hierarchy.zones.deadlineSeconds < self.completion.deadlineSeconds"
-                  message: "hierarchy.zones.deadlineSeconds must be less than completion.deadlineSeconds: a zone sends its updates up inside the round"
+                  message: "hierarchy.zones.deadlineSeconds must be less than completion.deadlineSeconds: a zone must upload before the round closes"
                   fieldPath: .hierarchy.zones.deadlineSeconds
                 - rule: self.lateUpdates == oldSelf.lateUpdates
                   message: "lateUpdates cannot be changed: create another FederatedRound"
                   fieldPath: .lateUpdates
                 - rule: self.lateUpdates == 'Drop' || self.aggregation.strategy.type in ['FedAvg', 'FedAvgM', 'FedAdagrad', 'FedAdam', 'FedYogi', 'FedProx']
-                  message: "this strategy goes with lateUpdates Drop only: Carry and Discount go with FedAvg, FedAvgM, FedAdagrad, FedAdam, FedYogi, FedProx"
-                  messageExpression: "'\"' + self.aggregation.strategy.type + '\": this strategy goes with lateUpdates Drop only: Carry and Discount go with FedAvg, FedAvgM, FedAdagrad, FedAdam, FedYogi, FedProx'"
+                  message: "this strategy supports lateUpdates Drop only: Carry and Discount support FedAvg, FedAvgM, FedAdagrad, FedAdam, FedYogi, FedProx"
+                  messageExpression: "'\"' + self.aggregation.strategy.type + '\": this strategy supports lateUpdates Drop only: Carry and Discount support FedAvg, FedAvgM, FedAdagrad, FedAdam, FedYogi, FedProx'"
                   fieldPath: .lateUpdates
                 - rule: "!has(self.until) || self.until.metric == 'loss' || (self.until.metric == 'accuracy') == (self.training.loss.type in ['SoftmaxCrossEntropy', 'BinaryCrossEntropy'])"
-                  message: "until.metric does not fit training.loss.type: accuracy goes with SoftmaxCrossEntropy and BinaryCrossEntropy, meanAbsoluteError and meanSquaredError with MeanSquaredError and Huber"
-                  messageExpression: "'\"' + self.until.metric + '\": until.metric does not fit training.loss.type: accuracy goes with SoftmaxCrossEntropy and BinaryCrossEntropy, meanAbsoluteError and meanSquaredError with MeanSquaredError and Huber'"
+                  message: "until.metric does not match training.loss.type: accuracy applies to SoftmaxCrossEntropy and BinaryCrossEntropy, meanAbsoluteError and meanSquaredError to MeanSquaredError and Huber"
+                  messageExpression: "'\"' + self.until.metric + '\": until.metric does not match training.loss.type: accuracy applies to SoftmaxCrossEntropy and BinaryCrossEntropy, meanAbsoluteError and meanSquaredError to MeanSquaredError and Huber'"
                   fieldPath: .until.metric
-              description: What is wanted.
+              description: Desired state.
             status:
               type: object
               properties:
                 observedGeneration:
-                  description: metadata.generation that this status was computed for; -1 before the first time.
+                  description: metadata.generation that this status was computed for; -1 until first reconciled.
                   type: integer
                   minimum: -1
                 observedUid:
@@ -1767,15 +1767,15 @@ spec:
                   type: string
                   maxLength: 64
                 restarted:
-                  description: Why the campaign started again from round 1. Absent unless it was restored before it ended.
+                  description: Why the campaign restarted from round 1. Set only if it was restored before it ended.
                   type: string
                   maxLength: 256
                 phase:
-                  description: One word for people, derived from the conditions.
+                  description: One-word summary of the conditions.
                   type: string
                   maxLength: 32
                 round:
-                  description: The round that runs or ran last; 0 before the first.
+                  description: Current or last round; 0 before the first.
                   type: integer
                   minimum: 0
                 rounds:
@@ -1783,7 +1783,7 @@ spec:
                   type: integer
                   minimum: 0
                 roundProgress:
-                  description: "Column ROUND: done or running of wanted."
+                  description: "ROUND column: current and total rounds."
                   type: string
                   maxLength: 32
                 updates:
@@ -1797,19 +1797,19 @@ spec:
                     wanted:
                       type: integer
                       minimum: 0
-                      description: Nodes asked in the current round; with FedBuff, the buffer size.
+                      description: Nodes selected for the current round; with FedBuff, the buffer size.
                     late:
-                      description: Late updates; absent when there are none.
+                      description: Late updates. Omitted if there are none.
                       type: object
                       properties:
                         counted:
                           type: integer
                           minimum: 0
-                          description: Updates of the round that were trained from the parameters of an earlier one.
+                          description: Updates in this round that were trained from the parameters of an earlier round.
                         dropped:
                           type: integer
                           minimum: 0
-                          description: Nodes that came with an update to the round, or were still training for it, when it could not count any more.
+                          description: Nodes that submitted an update, or were still training, after it could no longer count.
                       required:
                         - counted
                         - dropped
@@ -1817,7 +1817,7 @@ spec:
                     - received
                     - wanted
                 updatesProgress:
-                  description: "Column UPDATES: received of wanted."
+                  description: "UPDATES column: received and expected."
                   type: string
                   maxLength: 32
                 attempt:
@@ -1825,23 +1825,23 @@ spec:
                   type: integer
                   minimum: 0
                 waitingSince:
-                  description: Since when the campaign waits for its model or for nodes; absent while it does not.
+                  description: Time since which the campaign has been waiting for its model or for nodes, if it is.
                   type: string
                   format: date-time
                 roundDeadline:
-                  description: When the current round closes at the latest.
+                  description: Deadline of the current round.
                   type: string
                   format: date-time
                 metric:
-                  description: "Column METRIC: the metric of the last finished round."
+                  description: "METRIC column: metric of the last finished round."
                   type: string
                   maxLength: 32
                 metricName:
-                  description: Which metric the METRIC column shows.
+                  description: Name of the metric in the METRIC column.
                   type: string
                   maxLength: 63
                 modelVersion:
-                  description: "Column MODEL: version published last by this campaign."
+                  description: "MODEL column: last version published by this campaign."
                   type: string
                   maxLength: 16
                 baseVersion:
@@ -1858,15 +1858,15 @@ spec:
                       round:
                         type: integer
                         minimum: 1
-                        description: Number of the round, from 1.
+                        description: Round number, from 1.
                       updates:
                         type: integer
                         minimum: 0
-                        description: Updates that were merged.
+                        description: Number of merged updates.
                       wanted:
                         type: integer
                         minimum: 0
-                        description: Nodes that were asked; with FedBuff, the buffer size.
+                        description: Selected nodes; with FedBuff, the buffer size.
                       samples:
                         type: integer
                         minimum: 0
@@ -1882,24 +1882,24 @@ spec:
                         maxProperties: 16
                         description: Metrics of the merged model, weighted by held-out samples.
                       late:
-                        description: Late updates; absent when there are none.
+                        description: Late updates. Omitted if there are none.
                         type: object
                         properties:
                           counted:
                             type: integer
                             minimum: 0
-                            description: Updates of the round that were trained from the parameters of an earlier one.
+                            description: Updates in this round that were trained from the parameters of an earlier round.
                           dropped:
                             type: integer
                             minimum: 0
-                            description: Nodes that came with an update to the round, or were still training for it, when it could not count any more.
+                            description: Nodes that submitted an update, or were still training, after it could no longer count.
                         required:
                           - counted
                           - dropped
                       completedAt:
                         type: string
                         format: date-time
-                        description: When the round was done.
+                        description: Time the round completed.
                     required:
                       - round
                       - updates
@@ -1909,7 +1909,7 @@ spec:
                       - metrics
                       - completedAt
                 participants:
-                  description: "Nodes that need attention, with the reason: those that cannot train, and those of the current round."
+                  description: "Nodes that need attention, with reasons: ineligible nodes, and participants of the current round."
                   maxItems: 50
                   type: array
                   items:
@@ -1926,7 +1926,7 @@ spec:
                       message:
                         type: string
                         maxLength: 512
-                        description: A sentence for people.
+                        description: Human-readable details.
                     required:
                       - node
                       - reason
@@ -1937,11 +1937,11 @@ spec:
                     nodes:
                       type: integer
                       minimum: 0
-                      description: Nodes that told of their data.
+                      description: Nodes that reported statistics.
                     samples:
                       type: integer
                       minimum: 0
-                      description: Their training samples.
+                      description: Total training samples.
                     columns:
                       maxItems: 100
                       type: array
@@ -1957,11 +1957,11 @@ spec:
                             description: Mean of all values.
                           deviation:
                             type: number
-                            description: "Standard deviation of all values: two thirds lie about so near to the mean."
+                            description: Standard deviation of all values.
                           missing:
                             type: string
                             maxLength: 8
-                            description: How many of the values are missing, in percent.
+                            description: Percentage of missing values.
                         required:
                           - name
                           - mean
@@ -1982,7 +1982,7 @@ spec:
                           samples:
                             type: integer
                             minimum: 0
-                            description: Training samples of it.
+                            description: Training samples in the class.
                         required:
                           - name
                           - samples
@@ -1990,24 +1990,24 @@ spec:
                     - nodes
                     - samples
                     - columns
-                  description: What the data of all nodes look like together; absent where nobody was asked.
+                  description: Statistics of the data on all nodes. Omitted if no survey ran.
                 data:
                   type: object
                   properties:
                     nodes:
                       type: integer
                       minimum: 1
-                      description: Nodes that reported.
+                      description: Number of reporting nodes.
                     rows:
                       type: integer
                       minimum: 0
-                      description: Rows that they read.
+                      description: Number of rows read.
                     samples:
                       type: integer
                       minimum: 0
-                      description: Samples made from these rows, held-out ones included.
+                      description: Samples built from these rows, including held-out ones.
                     skipped:
-                      description: Lines, rows, samples and files that were skipped, by reason. docs/data.md lists the reasons.
+                      description: Skipped lines, rows, samples and files, by reason. docs/data.md lists the reasons.
                       type: object
                       additionalProperties:
                         type: integer
@@ -2023,7 +2023,7 @@ spec:
                           message:
                             type: string
                             maxLength: 512
-                            description: What a reader guessed or doubts.
+                            description: A guess or warning from the reader.
                           count:
                             type: integer
                             minimum: 1
@@ -2031,7 +2031,7 @@ spec:
                           node:
                             type: string
                             maxLength: 253
-                            description: The first of them by name.
+                            description: First such node, by name.
                         required:
                           - message
                           - count
@@ -2041,7 +2041,7 @@ spec:
                       type: integer
                       minimum: 1
                     dropping:
-                      description: The first 50 of them by name.
+                      description: The first 50 such nodes, by name.
                       maxItems: 50
                       type: array
                       items:
@@ -2054,7 +2054,7 @@ spec:
                           message:
                             type: string
                             maxLength: 512
-                            description: The share, and the counts by reason.
+                            description: Dropped share, and counts by reason.
                         required:
                           - node
                           - message
@@ -2062,9 +2062,9 @@ spec:
                     - nodes
                     - rows
                     - samples
-                  description: What the nodes of the last rounds read of their data, summed. Nodes report it with each evaluation.
+                  description: Data statistics summed over the nodes of recent rounds, reported with each evaluation.
                 trainedOn:
-                  description: Which nodes of the last rounds trained on what. Absent unless training.device is GPU or Auto.
+                  description: Accelerators that nodes used in recent rounds. Set only if training.device is GPU or Auto.
                   maxItems: 8
                   type: array
                   items:
@@ -2077,22 +2077,22 @@ spec:
                       reason:
                         type: string
                         maxLength: 63
-                        description: "Requested: training.device says so. Faster: it won the trial. NoGpu: the pod finds none. GpuFailed: its GPU fails with this model."
+                        description: "Requested: set by training.device. Faster: it won the benchmark. NoGpu: the pod has no GPU. GpuFailed: the GPU fails with this model."
                       count:
                         type: integer
                         minimum: 1
-                        description: Number of these nodes.
+                        description: Number of such nodes.
                       nodes:
                         maxItems: 50
                         type: array
                         items:
                           type: string
                           maxLength: 253
-                        description: The first 50 by name.
+                        description: The first 50, by name.
                       message:
                         type: string
                         maxLength: 512
-                        description: "What the first says: the time of a step and operators that its GPU lacks, or what is wrong."
+                        description: "Report of the first node: step time and operators that its GPU lacks, or the error."
                     required:
                       - device
                       - reason
@@ -2100,11 +2100,11 @@ spec:
                       - nodes
                       - message
                 zonesProgress:
-                  description: "Column ZONES: zones whose edge controller takes updates, of those that have work."
+                  description: "ZONES column: zones whose edge controller accepts updates, out of those with work."
                   type: string
                   maxLength: 32
                 tiers:
-                  description: Zones and their edge controllers; absent when spec.hierarchy is Flat.
+                  description: Zones and their edge controllers. Omitted if spec.hierarchy is Flat.
                   maxItems: 100
                   type: array
                   items:
@@ -2113,27 +2113,27 @@ spec:
                       zone:
                         type: string
                         maxLength: 63
-                        description: "The zone: value of the node label."
+                        description: "Zone name: the value of the node label."
                       state:
                         type: string
                         maxLength: 64
-                        description: What its edge controller is doing, or what is wrong with it, in CamelCase; docs/api.md lists them.
+                        description: State of the edge controller, in CamelCase; docs/api.md lists the states.
                       node:
                         type: string
                         maxLength: 253
-                        description: Node that the controller runs on; empty when there is none.
+                        description: Node that runs the controller; empty if there is none.
                       pod:
                         type: string
                         maxLength: 253
-                        description: The controller's pod; empty when there is none.
+                        description: The controller's pod; empty if there is none.
                       podUid:
-                        description: UID of the pod, once it was seen, until the campaign has ended.
+                        description: UID of the pod. Set from when it is observed until the campaign ends.
                         type: string
                         maxLength: 64
                       epoch:
                         type: integer
                         minimum: 0
-                        description: How often the zone was given a controller. A controller of an earlier epoch is not heard any more.
+                        description: Number of controller placements in this zone. Controllers of earlier epochs are ignored.
                       placedAt:
                         description: When the controller of this epoch was placed.
                         type: string
@@ -2145,9 +2145,9 @@ spec:
                       wanted:
                         type: integer
                         minimum: 0
-                        description: Nodes of the zone that were asked in the current round.
+                        description: Nodes of the zone selected for the current round.
                       message:
-                        description: A sentence for people, when something is wrong.
+                        description: Human-readable details of a problem.
                         type: string
                         maxLength: 512
                     required:
@@ -2162,7 +2162,7 @@ spec:
                   x-kubernetes-list-map-keys:
                     - zone
                 refusedUpdates:
-                  description: "Nodes that sent other bytes after their update to a round was accepted, newest first: each once a round."
+                  description: Nodes that sent a different update after one was accepted, newest first, at most once per round.
                   maxItems: 10
                   type: array
                   items:
@@ -2179,11 +2179,11 @@ spec:
                       acceptedDigest:
                         type: string
                         maxLength: 80
-                        description: SHA-256 of the bytes that count.
+                        description: SHA-256 of the accepted update.
                       refusedDigest:
                         type: string
                         maxLength: 80
-                        description: SHA-256 of the bytes that were refused.
+                        description: SHA-256 of the rejected update.
                     required:
                       - round
                       - node
@@ -2223,7 +2223,7 @@ spec:
                       message:
                         type: string
                         maxLength: 32768
-                        description: A sentence for people.
+                        description: Human-readable details.
                     required:
                       - type
                       - status
@@ -2233,7 +2233,7 @@ spec:
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - type
-              description: What was seen.
+              description: Observed state.
               default:
                 observedGeneration: -1
 {{- end }}
