@@ -1,4 +1,4 @@
-// Node.js runs TypeScript, but not below node_modules. There this module does the same, for every thread that loads it first.
+// Node.js does not strip TypeScript types under node_modules. This hook does, in every thread that preloads it.
 import { readFileSync } from 'node:fs'
 import { registerHooks, stripTypeScriptTypes } from 'node:module'
 import process from 'node:process'
@@ -15,7 +15,7 @@ registerHooks({
       : next(url, context),
 })
 
-// Processes that this one starts need it as well.
+// Child processes need the hook too.
 const own = `--import=${import.meta.url}`
 const options = process.env.NODE_OPTIONS ?? ''
 if (!options.includes(own))

@@ -1,7 +1,7 @@
 #!/usr/bin/env node
-// Starts `tributary`: the bundle of a package where there is one, otherwise the sources. Old versions of Node.js can read this
-// file, and say what is missing.
-/* global process, URL -- static imports would be read before the version is looked at */
+// Starts `tributary` from the package's bundle if there is one, otherwise from the sources. Uses only syntax that old
+// Node.js versions can parse, so that they print the version error.
+/* global process, URL -- static imports would load before the version check */
 const major = Number(process.versions.node.split('.')[0])
 const bundle = new URL('../program/main.mjs', import.meta.url)
 
@@ -12,7 +12,7 @@ if (major < 24) {
   import('node:fs').then(({ existsSync }) => (existsSync(bundle) ? import(bundle.href) : runSources()))
 }
 
-/** In place of this process: signals, exit status and the parent stay as they are. */
+/** Replaces this process (execve), which preserves signal handling, the exit status and the parent process. */
 function runSources() {
   const file = (path) => decodeURIComponent(new URL(path, import.meta.url).pathname)
   const types = [

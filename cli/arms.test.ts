@@ -5,7 +5,7 @@ import { openCampaign } from './arms.ts'
 
 const MODEL = readFileSync(new URL('../training/testdata/mlp.onnx', import.meta.url))
 
-it('a campaign whose classes are balanced trains here without the survey that counts them', async () => {
+it('compiles a campaign with balanced class weights without running the survey', async () => {
   const training = {
     loss: { type: 'SoftmaxCrossEntropy' },
     optimizer: { type: 'SGD', learningRate: 0.1 },

@@ -1,6 +1,6 @@
 /*
- * Trains on this machine by the product's own engine, with the settings of a campaign's manifest: every arm sees its samples for the
- * same number of rounds and epochs, and only the samples differ.
+ * Trains baselines in-process with the product's trainer and a campaign's settings. Every baseline runs the same number
+ * of rounds and epochs; only the samples differ.
  */
 import type { FederatedRoundSpec } from '#crds/federated-round.ts'
 import { toSamples } from '#edge-agent/train/dataset.ts'
@@ -32,10 +32,10 @@ export interface Campaign {
   readonly columns: Columns
 }
 
-/** What of a table the model learns from. */
+/** The table columns that the model trains on. */
 export type Columns = Omit<DatasetPart, 'hostPath'>
 
-/** One way to train: each part is what one place has; the parts' parameters are averaged after each round. */
+/** A training setup. Each part holds one participant's samples; their parameters are averaged after each round. */
 export interface Arm {
   readonly name: string
   readonly parts: ReadonlyMap<string, Samples>
@@ -43,7 +43,7 @@ export interface Arm {
 
 export interface ArmResult {
   readonly name: string
-  /** The metric on the common test set after each round. */
+  /** The metric on the shared test set after each round. */
   readonly metrics: number[]
   readonly parameters: Float32Array
 }
@@ -61,7 +61,7 @@ export async function openCampaign(
 }
 
 export async function compileCampaign(spec: FederatedRoundSpec, model: Uint8Array): Promise<CompiledModel> {
-  // What a strategy adds to the loss holds a node to the others' model; here there is none. Nor is there a survey that counts classes.
+  // Baselines have no global model for a strategy's loss term to pull toward, and no survey to count classes.
   const {
     objective: _ofStrategy,
     classWeights: _ofSurvey,
@@ -86,7 +86,7 @@ export async function readColumns(path: string, { labelColumns, ...model }: Colu
   return await readTable(path, labelColumns, { ...TABLE_LIMITS, ...model })
 }
 
-/** What each place has, by its name. */
+/** Reads each participant's table, keyed by participant name. */
 export async function readTables(
   files: ReadonlyMap<string, string>,
   columns: Columns,
@@ -101,7 +101,7 @@ export function holdoutOf({ evaluation }: FederatedRoundSpec): { fraction: numbe
   return { fraction: evaluation.holdoutFraction, kind }
 }
 
-/** What each place trains on: what the manifest holds out is left out, as it is on a node. */
+/** Returns each participant's training samples, excluding the holdout split as a node does. */
 export function trainingParts(
   { spec, compiled }: Campaign,
   tables: ReadonlyMap<string, Table>,
@@ -156,7 +156,7 @@ async function runRound(
   await mergeUpdates({
     strategy: strategyOf({ type: 'FedAvg' }),
     updates: updates.map((update) => ({ ...update, open: inMemory(update.parameters) })),
-    // Whole parameter vectors are differences to zeros.
+    // A full parameter vector is a delta from a zero vector.
     base: zeros(parameters.length),
     parameterCount: parameters.length,
     trainableCount: parameters.length,
@@ -171,7 +171,7 @@ async function runRound(
   return merged
 }
 
-/** The trained model as anybody's ONNX file. */
+/** Exports the trained parameters as a standalone ONNX model. */
 export async function asModel(campaign: Campaign, parameters: Float32Array): Promise<Uint8Array> {
   const { buffer, byteOffset, byteLength } = parameters
   return await publishModel(

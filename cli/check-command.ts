@@ -1,13 +1,13 @@
-// `tributary check` and its arguments.
+// Defines the arguments of `tributary check`.
 import { Command } from 'commander'
 import { orFailure } from './failure.ts'
 
 export function checkCommand(): Command {
   return new Command('check')
     .description(
-      'say what an API server would refuse of the manifests in these files (then with exit status 2), and warn of what cannot work',
+      'validate manifests as the API server would (exit status 2 on errors) and warn about settings that cannot work',
     )
-    .argument('<file...>', 'YAML or JSON; objects of other API groups are not looked at')
+    .argument('<file...>', 'YAML or JSON files; objects of other API groups are skipped')
     .option('--json', 'print the counts, errors and warnings as one JSON object')
     .action((files: string[], options: { json?: boolean }) =>
       orFailure(async () => (await import('./check.ts')).checkFiles(files, options)),

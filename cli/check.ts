@@ -1,4 +1,4 @@
-// `tributary check`: prints what an API server would refuse of manifests, what it would accept although it cannot work, and how many are right.
+// `tributary check`: prints validation errors, warnings about valid manifests that cannot work, and a summary.
 import { readJudged } from '#local/folder/manifests.ts'
 
 export async function checkFiles(files: string[], { json = false }: { json?: boolean }): Promise<void> {

@@ -1,6 +1,6 @@
 /*
- * `tributary model compile`: from flags and a configuration file to the files that training runs on. The configuration
- * is the one that the compiler reads; flags stand above the file.
+ * `tributary model compile`: builds the compiler configuration and writes the compiled training files. Flags override
+ * the configuration file.
  */
 import { mkdir, writeFile } from 'node:fs/promises'
 import path from 'node:path'
@@ -31,7 +31,7 @@ export interface CompileFlags {
 
 const CONFIGURATION_LIMIT = 2 ** 20
 
-/** Writes the files and returns the report. */
+/** Compiles the model, writes the output files and returns the report. */
 export async function compileInto(folder: string, model: Model, flags: CompileFlags): Promise<CompileReport> {
   const compiled = await compileTraining(model, await configurationFrom(flags))
   await attempt(folder, 'write', () => mkdir(folder, { recursive: true }))
@@ -54,7 +54,7 @@ function filesOf(compiled: CompiledModel): Record<string, Uint8Array | string> {
   }
 }
 
-/** What is not right in it, the compiler's schema says. */
+/** Merges the configuration file and the flags. The compiler's schema validates the result. */
 async function configurationFrom(flags: CompileFlags): Promise<TrainingConfigurationInput> {
   const { loss, optimizer, batchSize, evaluationBatchSize, frozen, output, memoryLimit, threads } = flags
   const given = {
@@ -75,7 +75,7 @@ async function configurationFrom(flags: CompileFlags): Promise<TrainingConfigura
 
 function wholeNumber(flag: string, text: string): number {
   if (/^[1-9][0-9]*$/.test(text)) return Number(text)
-  throw new ModelError(`${flag} is ${JSON.stringify(text)}, expected a whole number of 1 or more`)
+  throw new ModelError(`${flag} is ${JSON.stringify(text)}, expected a positive integer`)
 }
 
 const UNITS: Readonly<Record<string, number>> = {
@@ -92,7 +92,7 @@ function bytes(flag: string, text: string): number {
   const [, count, unit = ''] = /^([1-9][0-9]*)(k|M|G|Ki|Mi|Gi)?$/.exec(text) ?? []
   if (count !== undefined) return Number(count) * (UNITS[unit] ?? 1)
   throw new ModelError(
-    `${flag} is ${JSON.stringify(text)}, expected a whole number of bytes, or of k, M, G, Ki, Mi or Gi`,
+    `${flag} is ${JSON.stringify(text)}, expected an integer number of bytes with an optional suffix k, M, G, Ki, Mi or Gi`,
   )
 }
 

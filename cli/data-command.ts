@@ -1,4 +1,4 @@
-// `tributary data` and its flags.
+// Defines the arguments of `tributary data`.
 import { Command, InvalidArgumentError } from 'commander'
 import type { InspectFlags } from './data/inspect-folder.ts'
 
@@ -6,15 +6,18 @@ const DEFAULT_SAMPLES = 5
 const MAX_SAMPLES = 1_000_000
 
 export function dataCommand(): Command {
-  const data = new Command('data').description("look into the devices' data")
+  const data = new Command('data').description('inspect device data')
   data
     .command('inspect')
     .description(
-      "read each device's data as a training pod would, and show the result (exit status 1 if any are rejected)",
+      "read each device's data as a training pod would and show the result (exit status 1 if any data is rejected)",
     )
-    .argument('<folder>', 'with manifests and data/<device>/; the model and a FederatedRound are optional')
-    .option('--device <name>', 'only this device')
-    .option('--samples <count>', 'how many samples to show', parseCount, DEFAULT_SAMPLES)
+    .argument(
+      '<folder>',
+      'folder with manifests and data/<device>/; the model and a FederatedRound are optional',
+    )
+    .option('--device <name>', 'inspect only this device')
+    .option('--samples <count>', 'number of samples to show', parseCount, DEFAULT_SAMPLES)
     .option('--json', 'print JSON')
     .action(async (folder: string, flags: InspectFlags) => {
       const { inspectFolder } = await import('./data/inspect-folder.ts')
@@ -25,5 +28,5 @@ export function dataCommand(): Command {
 
 function parseCount(text: string): number {
   if (/^\d+$/.test(text) && Number(text) <= MAX_SAMPLES) return Number(text)
-  throw new InvalidArgumentError(`Expected a whole number from 0 to ${MAX_SAMPLES}.`)
+  throw new InvalidArgumentError(`Expected an integer from 0 to ${MAX_SAMPLES}.`)
 }

@@ -1,4 +1,4 @@
-// The tool's one file in all roles of the edge, as a local campaign starts it: by a parent that may be killed.
+// Runs the CLI entry file in its edge roles as a local campaign does: as the child of a process that may be killed.
 import { readFileSync } from 'node:fs'
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -20,7 +20,7 @@ const program = [fileURLToPath(PARENT), fileURLToPath(TOOL), 'edge']
 
 let folder: string
 let parent: EdgeProcess
-/** With all that it had started. */
+/** Whether the parent and all its child processes have exited. */
 let ended: boolean
 beforeEach(async () => {
   folder = await mkdtemp(join(tmpdir(), 'tool-'))
@@ -32,7 +32,7 @@ afterEach(async () => {
   await rm(folder, { recursive: true })
 })
 
-it('waits without ONNX Runtime, trains with several threads, and ends with its parent while it does', async () => {
+it('loads ONNX Runtime only to train, and exits during multithreaded training when its parent is killed', async () => {
   const campaign = await ScriptedCampaign.start({ type: 'Plain' }, undefined, undefined, 2)
   try {
     await writeFile(join(folder, 'rows.csv'), rowsAsCsv(40))
@@ -52,13 +52,13 @@ it('waits without ONNX Runtime, trains with several threads, and ends with its p
     expect(await parent.kill('SIGKILL')).toBe('SIGKILL')
     await parent.silent
     ended = true
-    expect(parent.log()).toContain('the process that started this one has ended')
+    expect(parent.log()).toContain('the parent process exited')
   } finally {
     campaign.hub.close()
   }
 })
 
-it('serves at the address that it is given alone, and ends with its parent', async () => {
+it('serves only on the given address and exits when its parent is killed', async () => {
   const distribution = await ScriptedDistribution.start()
   try {
     const port = await lastingPort()
@@ -81,7 +81,7 @@ function librariesOf(parent: EdgeProcess): string {
   return readFileSync(`/proc/${numberOf(parent)}/maps`, 'utf8')
 }
 
-/** Of the edge program's process, which writes the log. */
+/** Reads the PID of the edge process from its log. */
 function numberOf({ log }: EdgeProcess): number {
   return Number(/"pid":(\d+)/.exec(log())?.[1])
 }

@@ -1,5 +1,5 @@
-// What `tributary new` can write. A file of its own, as the command's help needs no more.
+// The examples of `tributary new`. Kept in a separate file so that printing the help loads no example code.
 export const EXAMPLES = ['traffic', 'digits'] as const
 export type Example = (typeof EXAMPLES)[number]
-/** `traffic` has a district for each. */
+/** Default device names. The `traffic` example assigns one district to each. */
 export const DEVICES = ['device-1', 'device-2', 'device-3', 'device-4']

@@ -1,6 +1,6 @@
-// How a command of the tool fails: with one line on standard error, and exit status 1.
+// Error handling for CLI commands.
 
-/** For what a command does. */
+/** Runs a command. On error, prints one line to stderr and sets exit status 1. */
 export async function orFailure(work: () => Promise<void>): Promise<void> {
   try {
     await work()
@@ -11,7 +11,7 @@ export async function orFailure(work: () => Promise<void>): Promise<void> {
   }
 }
 
-/** A schema's complaints come a line each. */
+/** Joins a multi-line message, such as a schema error with one issue per line. */
 function onOneLine(message: string): string {
   return message
     .replace('✖ ', '')

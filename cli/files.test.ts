@@ -1,6 +1,4 @@
-/*
- * Models whose weights lie in other files, as PyTorch exports them by default. Only files of the model's own folder are read.
- */
+/* Models with external weights, PyTorch's default export format. Only files in the model's directory may be read. */
 import { copyFile, mkdir, mkdtemp, readFile, rm, symlink, truncate, writeFile } from 'node:fs/promises'
 import os from 'node:os'
 import path from 'node:path'
@@ -16,7 +14,7 @@ import { readModelFile } from './files.ts'
 const exported = (name: string): string =>
   fileURLToPath(new URL(`../training/zoo/torch/${name}`, import.meta.url))
 
-describe('a model whose weights lie beside it', () => {
+describe('readModelFile with external data', () => {
   let parent: string
   let model: string
   let data: string
@@ -34,7 +32,7 @@ describe('a model whose weights lie beside it', () => {
     await rm(parent, { recursive: true })
   })
 
-  /** Says something else of where the first weight lies. */
+  /** Overwrites the external data entries of the first external tensor. */
   async function describedAs(entries: Record<string, string>): Promise<void> {
     const proto = fromBinary(ModelProtoSchema, await readFile(model))
     const tensor = proto.graph?.initializer.find(({ externalData }) => externalData.length > 0)
@@ -48,21 +46,21 @@ describe('a model whose weights lie beside it', () => {
     await writeFile(model, toBinary(ModelProtoSchema, proto))
   }
 
-  it('is the model that a single file would hold', async () => {
+  it('reads the same weights as from a single-file export', async () => {
     const single = readModel(await readFile(exported('mlp-optimized.onnx')))
     expect((await readModelFile(model)).initializers).toEqual(single.initializers)
   })
 
   it.each([
-    { name: 'a file above the folder', location: '../secret' },
-    { name: 'a path that leads there by a link', location: 'link' },
-    { name: 'the folder itself', location: '.' },
-  ])('may not name $name', async ({ location }) => {
+    { name: 'a file in the parent directory', location: '../secret' },
+    { name: 'a symlink to a file in the parent directory', location: 'link' },
+    { name: 'the directory itself', location: '.' },
+  ])('rejects a location that is $name', async ({ location }) => {
     await copyFile(data, path.join(parent, 'secret'))
     await symlink('../secret', path.join(parent, 'folder/link'))
     await describedAs({ location })
     await expect(readModelFile(model)).rejects.toThrow(
-      `the model's external data are in "${location}", outside of its folder`,
+      `the model's external data file "${location}" is outside the model's directory`,
     )
   })
 
@@ -72,24 +70,28 @@ describe('a model whose weights lie beside it', () => {
       entries: { location: '/etc/passwd' },
       want: /cannot read .*folder\/etc\/passwd/,
     },
-    { name: 'no file', entries: { location: '' }, want: /"0.weight": external data names no file/ },
-    { name: 'a folder', entries: { location: 'inner' }, want: /inner is not a file/ },
+    { name: 'an empty location', entries: { location: '' }, want: /"0.weight": external data names no file/ },
+    { name: 'a directory as location', entries: { location: 'inner' }, want: /inner is not a file/ },
     {
       name: 'a negative offset',
       entries: { offset: '-4' },
-      want: /the offset "-4", expected a whole number/,
+      want: /the offset "-4", expected a non-negative integer/,
     },
-    { name: 'too few bytes', entries: { length: '8' }, want: /has 8 bytes, but type and shape need 288/ },
-  ])('is refused with $name', async ({ entries, want }) => {
+    {
+      name: 'a length that is too short',
+      entries: { length: '8' },
+      want: /has 8 bytes, but type and shape need 288/,
+    },
+  ])('rejects external data with $name', async ({ entries, want }) => {
     await mkdir(path.join(parent, 'folder/inner'))
     await describedAs(entries)
     await expect(readModelFile(model)).rejects.toThrow(want)
   })
 
-  it('is refused where its data are cut short or missing', async () => {
+  it('rejects a truncated or missing data file', async () => {
     await truncate(data, 600)
     await expect(readModelFile(model)).rejects.toThrow(/has 600 bytes; the model needs 672/)
     await rm(data)
-    await expect(readModelFile(model)).rejects.toThrow(/cannot read .*\.data: there is no such file/)
+    await expect(readModelFile(model)).rejects.toThrow(/cannot read .*\.data: no such file or directory/)
   })
 })

@@ -1,6 +1,4 @@
-/*
- * Models that people name on a command line, with the files that lie beside them.
- */
+/* Reads an ONNX model named on the command line, including its external data files. */
 import { createReadStream } from 'node:fs'
 import { realpath, stat } from 'node:fs/promises'
 import path from 'node:path'
@@ -15,12 +13,12 @@ export async function readModelFile(file: string): Promise<Model> {
   return readModel(await readModelBytes(file))
 }
 
-/** A model as one file, with what lies in files beside it. */
+/** Returns the model as a single file, with its external data inlined. */
 export async function readModelBytes(file: string): Promise<Uint8Array> {
   return selfContained(await readBounded(file, DEFAULT_LIMITS.bytes), (place) => readData(file, place))
 }
 
-/** The model may come from anybody: what it names is read only if it is a file of the model's own folder. */
+/** The model is untrusted, so external data is read only from regular files inside the model's directory. */
 async function readData(
   model: string,
   { location, offset, length }: DataPlace,
@@ -31,7 +29,7 @@ async function readData(
   )
   if (!real.startsWith(path.join(folder, path.sep))) {
     throw new ModelError(
-      `the model's external data are in ${JSON.stringify(location)}, outside of its folder`,
+      `the model's external data file ${JSON.stringify(location)} is outside the model's directory`,
     )
   }
   const found = await attempt(file, 'read', () => stat(real))

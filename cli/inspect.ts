@@ -1,6 +1,6 @@
 /*
- * What can be said of a model without a configuration: its interface, its operators, what would learn, and
- * everything that would refuse it.
+ * Inspects a model without a training configuration: its inputs and outputs, operators, trainable parameters, and any
+ * problems that prevent training.
  */
 import type { ValueInfo } from '#training/model/graph.ts'
 import { examine } from '#training/compiler/examination.ts'
@@ -12,32 +12,32 @@ import { type FoundParameters, frameworkNamesOf, type ModelParameter } from '#tr
 import { parametersOf, withOutput } from '#training/compiler/prepare.ts'
 import { countsOf } from '#training/compiler/report.ts'
 
-/** yes: has a gradient. constants: only where it depends on neither the input nor a parameter. */
+/** yes: differentiable. constants: allowed only where it depends on neither the input nor a parameter. */
 export type Gradient = 'yes' | 'constants' | 'no'
 
-/** learns: by gradient. state: changes without one. constant: keeps its value. */
+/** learns: updated by gradient. state: updated without a gradient. constant: never updated. */
 export type Part = 'learns' | 'state' | 'constant'
 
 export interface Inspection {
   trainable: boolean
-  /** Everything that stands in the way, a sentence each. */
+  /** Problems that prevent training, one sentence each. */
   problems: string[]
   opset: number
   nodes: number
   inputs: ValueInfo[]
-  /** Outputs may leave type and shape open. */
+  /** An output's type and shape may be unspecified. */
   outputs: (ValueInfo | { name: string })[]
   operators: { operator: string; count: number; gradient: Gradient }[]
-  /** Float32 initializers, and parameters that were separated from them. */
+  /** Float32 initializers, and parameters that were split out of them. */
   parameters: { name: string; knownAs?: string; shape: number[]; part: Part }[]
   elements: Record<Part, number>
-  /** What each pattern of `frozen` froze. */
+  /** The parameters that each `frozen` pattern matched. */
   frozen: Freezing[]
-  /** What may be worth another export, a sentence each. */
+  /** Suggestions for re-exporting the model, one sentence each. */
   hints: string[]
 }
 
-/** What training is told beside the model. */
+/** Training settings that affect the inspection. */
 interface Choices {
   readonly frozen?: readonly string[]
   readonly output?: string

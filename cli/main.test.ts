@@ -1,6 +1,4 @@
-/*
- * The tool as people run it: as a process, on files.
- */
+/* Runs the CLI as a child process on real files. */
 import { execFile } from 'node:child_process'
 import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import os from 'node:os'
@@ -58,7 +56,7 @@ describe('tributary model', () => {
     await rm(folder, { recursive: true })
   })
 
-  it('inspect describes a model that can be trained', async () => {
+  it('inspect describes a trainable model', async () => {
     const { status, stdout, stderr } = await tributary('model', 'inspect', cnn)
     expect(stderr).toBe('')
     expect(status).toBe(0)
@@ -68,11 +66,11 @@ describe('tributary model', () => {
     expect(lines).toContain('Constant 2 constants')
     expect(lines).toContain('4.weight [10, 6, 3, 3] 540 learns')
     expect(lines).toContain('5.running_var [10] 10 state')
-    expect(lines).toContain('806 elements learn, 32 are running state, 0 keep their value')
+    expect(lines).toContain('elements: 806 trainable, 32 running state, 0 constant')
     expect(lines.at(-2)).toBe('can be trained')
   })
 
-  it('inspect tells machines the same, with what is frozen', async () => {
+  it('inspect --json prints the result as JSON and applies --frozen', async () => {
     const { stdout } = await tributary('model', 'inspect', cnn, '--json', '--frozen', '0.*', '4.bias')
     expect(JSON.parse(stdout)).toMatchObject({
       trainable: true,
@@ -81,27 +79,27 @@ describe('tributary model', () => {
     })
   })
 
-  it('inspect says that one of several outputs must be named, and takes its name', async () => {
+  it('inspect requires --output for a model with several outputs', async () => {
     const unnamed = await tributary('model', 'inspect', classifier)
     expect(unnamed.status).toBe(1)
     expect(unnamed.stdout).toContain('the model has 2 outputs ("label", "probabilities"); `output` must name')
     const named = await tributary('model', 'inspect', classifier, '--output', 'probabilities')
     expect(named.status).toBe(0)
     expect(named.stdout).toMatch(/^ai\.onnx\.ml\.ArrayFeatureExtractor +1 +no$/m)
-    expect(named.stdout).toMatch(/^83 elements learn/m)
+    expect(named.stdout).toMatch(/^elements: 83 trainable/m)
   })
 
-  it('inspect names everything that is in the way, and ends with status 1', async () => {
+  it('inspect lists every problem of an untrainable model and exits with 1', async () => {
     const { status, stdout, stderr } = await tributary('model', 'inspect', inFolder('untrainable.onnx'))
     expect(status).toBe(1)
     expect(stderr).toBe('')
     expect(stdout).toMatch(/^Det +1 +no$/m)
     const problems = stdout.slice(stdout.indexOf('cannot be trained:'))
     expect(problems).toMatch(/\n {2}- input "x": dimension 1 is "length"/)
-    expect(problems).toMatch(/\n {2}- operator without a gradient: Det "h" \(output "h"\); leave it out/)
+    expect(problems).toMatch(/\n {2}- operator without a gradient: Det "h" \(output "h"\); remove it/)
   })
 
-  it('compile writes the files that training runs on', async () => {
+  it('compile writes the training graphs, manifest, parameters and report', async () => {
     const out = inFolder('deep/compiled')
     const flags = [
       '--loss',
@@ -119,8 +117,8 @@ describe('tributary model', () => {
     expect(stderr).toBe('')
     expect(status).toBe(0)
     expect(stdout).toMatch(/^batch +5 rows in training, 5 in evaluation$/m)
-    expect(stdout).toMatch(/^threads +2, which share out the single operators$/m)
-    expect(stdout).toMatch(/^plan +limit 64\.0 MiB: the batch at once, activations kept$/m)
+    expect(stdout).toMatch(/^threads +2, used within each operator$/m)
+    expect(stdout).toMatch(/^plan +limit 64\.0 MiB: full batch, no recomputation$/m)
     expect((await readdir(out)).sort()).toEqual([
       'evaluation.onnx',
       'manifest.json',
@@ -137,7 +135,7 @@ describe('tributary model', () => {
     expect(report.stepsPerCall).toBe(4)
   })
 
-  it('pack makes a model that trains of a linear one', async () => {
+  it('pack converts a scikit-learn linear model into a trainable one', async () => {
     const out = inFolder('packed-linear.onnx')
     expect(await tributary('model', 'pack', linear, '--out', out)).toMatchObject({ status: 0, stderr: '' })
     expect((await tributary('model', 'inspect', out, '--output', 'output_probability')).stdout).toContain(
@@ -145,7 +143,7 @@ describe('tributary model', () => {
     )
   })
 
-  it('pack fixes sizes that vary', async () => {
+  it('pack --size fixes dynamic dimensions', async () => {
     const [out, file] = [inFolder('packed-sizes.onnx'), inFolder('varying.onnx')]
     const packed = await tributary(
       'model',
@@ -162,7 +160,7 @@ describe('tributary model', () => {
     expect((await readModelFile(out)).inputs).toEqual([x(3, 3)])
   })
 
-  it('pack makes one file of a model whose weights lie beside it', async () => {
+  it('pack inlines external weights into a single file', async () => {
     const out = inFolder('packed.onnx')
     const { status, stdout, stderr } = await tributary('model', 'pack', inTwoFiles, '--out', out)
     expect(stderr).toBe('')
@@ -173,14 +171,14 @@ describe('tributary model', () => {
 
   const refused: { name: string; args: () => string[]; want: RegExp }[] = [
     {
-      name: 'a file that is not there',
+      name: 'a missing file',
       args: () => ['inspect', inFolder('nothing.onnx')],
-      want: /cannot read .*nothing\.onnx: there is no such file or folder/,
+      want: /cannot read .*nothing\.onnx: no such file or directory/,
     },
     {
-      name: 'a folder',
+      name: 'a directory',
       args: () => ['inspect', folder],
-      want: /cannot read .*: it is a folder, not a file/,
+      want: /cannot read .*: it is a directory, not a file/,
     },
     {
       name: 'a file that is not a model',
@@ -188,28 +186,28 @@ describe('tributary model', () => {
       want: /the bytes are not an ONNX model/,
     },
     {
-      name: 'to compile a model that cannot be trained',
+      name: 'compiling an untrainable model',
       args: () =>
         compile(inFolder('untrainable.onnx'), '--loss', 'Huber', '--optimizer', 'SGD', '--batch-size', '2'),
       want: /the model cannot be trained: input "x": dimension 1.*without a gradient: Det "h"/,
     },
     {
-      name: 'a loss that does not exist, and a missing batch size',
+      name: 'an unknown loss and a missing batch size',
       args: () => compile(cnn, '--loss', 'Hinge', '--optimizer', 'SGD'),
       want: /training configuration: .*batchSize.*; .*SoftmaxCrossEntropy.*loss\.type/,
     },
     {
-      name: 'a batch size that is no number',
+      name: 'a non-numeric batch size',
       args: () => compile(cnn, '--loss', 'SoftmaxCrossEntropy', '--optimizer', 'SGD', '--batch-size', '2e'),
-      want: /--batch-size is "2e", expected a whole number of 1 or more/,
+      want: /--batch-size is "2e", expected a positive integer/,
     },
     {
-      name: 'a memory limit with a unit that does not exist',
+      name: 'a memory limit with an unknown unit',
       args: () => compile(cnn, '--configuration', inFolder('settings.json'), '--memory-limit', '64MB'),
-      want: /--memory-limit is "64MB", expected a whole number of bytes, or of k, M, G, Ki, Mi or Gi/,
+      want: /--memory-limit is "64MB", expected an integer number of bytes with an optional suffix k, M, G, Ki, Mi or Gi/,
     },
     {
-      name: 'a model that needs more memory than it may take',
+      name: 'a model that exceeds the memory limit',
       args: () =>
         compile(cnn, ...['--configuration', inFolder('settings.json'), '--memory-limit', '1k']).concat(
           ...['--loss', 'SoftmaxCrossEntropy'],
@@ -217,29 +215,29 @@ describe('tributary model', () => {
       want: /memoryLimit is 1000 bytes; training needs about \d+ at least/,
     },
     {
-      name: 'a configuration that is no object',
+      name: 'a configuration that is not a JSON object',
       args: () => compile(cnn, '--configuration', inFolder('list.json')),
       want: /list\.json is not a training configuration: expected a JSON object/,
     },
     {
-      name: 'a configuration without an end',
+      name: 'a configuration file of unbounded size',
       args: () => compile(cnn, '--configuration', '/dev/zero'),
-      want: /\/dev\/zero has more than \d+ bytes, the limit/,
+      want: /\/dev\/zero exceeds the limit of \d+ bytes/,
     },
     {
-      name: 'to write where a file is',
+      name: 'an output path below a regular file',
       args: () => [
         ...['compile', cnn, '--out', path.join(inFolder('list.json'), 'out')],
         ...['--loss', 'SoftmaxCrossEntropy', '--optimizer', 'SGD', '--batch-size', '2'],
       ],
-      want: /cannot write .*list\.json.*: a part of the path is a file, not a folder/,
+      want: /cannot write .*list\.json.*: a path component is not a directory/,
     },
   ]
   const compile = (file: string, ...flags: string[]): string[] => [
     ...['compile', file, '--out', inFolder('out')],
     ...flags,
   ]
-  it.each(refused)('refuses $name in one line', async ({ args, want }) => {
+  it.each(refused)('rejects $name with a one-line error', async ({ args, want }) => {
     const { status, stdout, stderr } = await tributary('model', ...args())
     expect(status).toBe(1)
     expect(stdout).toBe('')
@@ -261,7 +259,7 @@ describe('tributary check', () => {
     await rm(folder, { recursive: true })
   })
 
-  it('takes right manifests and passes over other kinds', async () => {
+  it('accepts valid manifests and skips other API groups', async () => {
     await writeFile(inFolder('pod.yaml'), 'apiVersion: v1\nkind: Pod\nspec: 7\n')
     const names = await readdir(digits)
     const files = names.map((name) => path.join(digits, name))
@@ -270,7 +268,7 @@ describe('tributary check', () => {
     expect(status).toBe(0)
   })
 
-  it('names the field of each wrong one, whatever else is in the files', async () => {
+  it('reports the invalid field of each manifest, even if another file cannot be parsed', async () => {
     const model = (name: string, uri: string): string =>
       `apiVersion: tributary.dev/v1alpha1\nkind: EdgeModel\nmetadata: { name: ${name} }\nspec: { source: { storageUri: "${uri}" } }\n`
     const file = inFolder('models.yaml')
@@ -285,7 +283,7 @@ describe('tributary check', () => {
     expect(status).toBe(2)
   })
 
-  it('loads nothing of the hub, the edge program or ONNX Runtime', async () => {
+  it('does not load the hub, the edge program or ONNX Runtime', async () => {
     const hook =
       "import { registerHooks } from 'node:module'\n" +
       'registerHooks({ load: (url, ...rest) => (console.error(url), rest[1](url, rest[0])) })'
@@ -296,11 +294,9 @@ describe('tributary check', () => {
     expect(stderr).not.toMatch(/onnxruntime|\/operator\/(hub|kube)\/|\/edge-agent\/(agent|train|program)/)
   })
 
-  it('fails for a file that is not there', async () => {
+  it('fails if a file does not exist', async () => {
     const { status, stderr } = await tributary('check', inFolder('nowhere.yaml'))
-    expect(stderr).toBe(
-      `tributary: cannot read ${inFolder('nowhere.yaml')}: there is no such file or folder\n`,
-    )
+    expect(stderr).toBe(`tributary: cannot read ${inFolder('nowhere.yaml')}: no such file or directory\n`)
     expect(status).toBe(1)
   })
 })

@@ -1,6 +1,6 @@
 #!/usr/bin/env node
-// `tributary`, the command-line tool. All roles of Tributary start from this file, too, so that one bundle holds them: the first argument
-// `edge` runs the edge program. What a command needs is loaded when that command runs.
+// Entry point of the `tributary` CLI. Worker roles and the edge program (first argument `edge`) also start here, so
+// that one bundle contains them all. Each command loads its implementation lazily.
 import { Command } from 'commander'
 import { EDGE_ROLES } from '#edge-agent/roles.ts'
 import { runOwnRole } from '#federation/process/role.ts'
@@ -26,7 +26,7 @@ const surroundings: Surroundings = {
 
 async function runTool(): Promise<void> {
   const program = new Command('tributary')
-    .description('Federated learning as a Kubernetes resource, on this machine and on a cluster')
+    .description('Federated learning as a Kubernetes resource, locally or on a cluster')
     .version(packageDescription.version)
   program.addCommand(newCommand())
   program.addCommand(runCommand(surroundings))

@@ -1,4 +1,4 @@
-// The commands of `tributary model` and their flags. What does the work is loaded when one of them runs.
+// Defines the subcommands and flags of `tributary model`. Their implementations are loaded lazily.
 import { Command } from 'commander'
 import { typesIn } from '#training/choice.ts'
 import { LOSSES, OPTIMIZERS } from '#training/configuration.ts'
@@ -7,19 +7,16 @@ import { orFailure } from './failure.ts'
 import type { InspectFlags, PackFlags } from './model.ts'
 
 export function modelCommand(): Command {
-  const model = new Command('model').description('look into a model, or compile it for training')
+  const model = new Command('model').description('inspect, compile or pack an ONNX model')
   model
     .command('inspect')
     .description(
-      'say what of a model would learn, and everything that would refuse it (then with exit status 1)',
+      "list a model's trainable parameters and any problems that prevent training (exit status 1 if there are problems)",
     )
     .argument('<file>', 'an ONNX file')
-    .option('--output <name>', 'the output that is trained; may be left out where there is one')
-    .option(
-      '--frozen <pattern...>',
-      'parameters that keep their value, such as body.*; * stands for any characters',
-    )
-    .option('--json', 'answer in JSON')
+    .option('--output <name>', 'output to train; optional if the model has only one')
+    .option('--frozen <pattern...>', 'parameters to freeze, such as body.*; * matches any characters')
+    .option('--json', 'print JSON')
     .action((file: string, flags: InspectFlags) =>
       orFailure(async () => (await import('./model.ts')).inspectFile(file, flags)),
     )
@@ -30,7 +27,7 @@ export function modelCommand(): Command {
       .description('write training-step.onnx, evaluation.onnx, manifest.json, parameters.bin and report.json')
       .argument('<file>', 'an ONNX file'),
   )
-    .option('--json', 'print the report in JSON')
+    .option('--json', 'print the report as JSON')
     .action((file: string, flags: CompileFlags) =>
       orFailure(async () => (await import('./model.ts')).compileFile(file, flags)),
     )
@@ -38,14 +35,14 @@ export function modelCommand(): Command {
   model
     .command('pack')
     .description(
-      'write a model as one file for an EdgeModel: with the weights that lie beside it, as PyTorch exports them by default, and ' +
-        "linear models of scikit-learn's converter in operators that can be trained",
+      "write a model as a single file for an EdgeModel: inline external weights (PyTorch's default export) and convert " +
+        'scikit-learn linear models to trainable operators',
     )
     .argument('<file>', 'an ONNX file')
-    .requiredOption('--out <file>', 'the file to write')
+    .requiredOption('--out <file>', 'output file')
     .option(
       '--size <dimension=size...>',
-      'the size of a dimension that varies, by its name or as input:axis, for example sequence=128; may be repeated',
+      'fix the size of a dynamic dimension, given by name or as input:axis, for example sequence=128; can be repeated',
     )
     .action((file: string, flags: PackFlags) =>
       orFailure(async () => (await import('./model.ts')).packFile(file, flags)),
@@ -55,20 +52,14 @@ export function modelCommand(): Command {
 
 function compileFlags(command: Command): Command {
   return command
-    .requiredOption('--out <folder>', 'where the files go; made where it is missing')
+    .requiredOption('--out <folder>', 'output directory; created if missing')
     .option('--loss <type>', typesIn(LOSSES).join(', '))
     .option('--optimizer <type>', typesIn(OPTIMIZERS).join(', '))
-    .option('--batch-size <rows>', 'rows of a training batch')
-    .option(
-      '--evaluation-batch-size <rows>',
-      'rows of an evaluation batch; as many as in training when absent',
-    )
-    .option('--memory-limit <bytes>', 'what training may take beside the samples, for example 64Mi')
-    .option('--threads <number>', 'processor threads that training computes with; 1 when absent')
-    .option('--output <name>', 'the output that is trained; may be left out where there is one')
-    .option(
-      '--frozen <pattern...>',
-      'parameters that keep their value, such as body.*; * stands for any characters',
-    )
-    .option('--configuration <file>', 'JSON with these and all other settings; flags stand above it')
+    .option('--batch-size <rows>', 'rows per training batch')
+    .option('--evaluation-batch-size <rows>', 'rows per evaluation batch (default: the training batch size)')
+    .option('--memory-limit <bytes>', 'memory limit for training, excluding the samples, for example 64Mi')
+    .option('--threads <number>', 'CPU threads for training (default: 1)')
+    .option('--output <name>', 'output to train; optional if the model has only one')
+    .option('--frozen <pattern...>', 'parameters to freeze, such as body.*; * matches any characters')
+    .option('--configuration <file>', 'JSON file with the full training configuration; flags override it')
 }

@@ -1,4 +1,4 @@
-// `tributary model`: looks into a model, compiles it, or packs it, and prints what it found.
+// Implements `tributary model inspect`, `compile` and `pack`.
 import { writeFile } from 'node:fs/promises'
 
 import { compileInto, type CompileFlags } from './compile.ts'

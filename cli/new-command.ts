@@ -1,4 +1,4 @@
-// `tributary new` and its arguments.
+// Defines the arguments of `tributary new`.
 import { Argument, Command } from 'commander'
 import { DEVICES, EXAMPLES, type Example } from './examples.ts'
 import { orFailure } from './failure.ts'
@@ -9,10 +9,10 @@ interface Flags {
 
 export function newCommand(): Command {
   return new Command('new')
-    .description('write an example into a folder: manifests, the model, and data for each device')
-    .addArgument(new Argument('<example>', 'what to start from').choices(EXAMPLES))
-    .argument('[folder]', "to be made; the example's name unless given")
-    .option('--devices <name...>', 'names of the devices', DEVICES)
+    .description('create an example campaign folder with manifests, a model and data for each device')
+    .addArgument(new Argument('<example>', 'example to start from').choices(EXAMPLES))
+    .argument('[folder]', 'folder to create (default: the example name)')
+    .option('--devices <name...>', 'device names', DEVICES)
     .action((example: Example, folder: string = example, { devices }: Flags) =>
       orFailure(async () => {
         const { writeExample } = await import('./new.ts')

@@ -12,7 +12,7 @@ beforeEach(() => {
 })
 afterEach(() => rmSync(parent, { recursive: true }))
 
-it.each(EXAMPLES)('an example, %s, is a folder that runs', async (example) => {
+it.each(EXAMPLES)('writes the %s example as a valid campaign folder', async (example) => {
   const folder = join(parent, example)
   writeExample({ example, folder, devices: DEVICES, seed: 1 })
   const campaign = await readCampaignFolder(folder)
@@ -20,8 +20,8 @@ it.each(EXAMPLES)('an example, %s, is a folder that runs', async (example) => {
   expect(campaign.rounds).toHaveLength(1)
 })
 
-it('nothing is written over', () => {
+it('rejects a directory that is not empty', () => {
   writeFileSync(join(parent, 'mine'), '')
   const request = { example: 'digits' as const, folder: parent, devices: DEVICES, seed: 1 }
-  expect(() => writeExample(request)).toThrow('is not empty: give another folder')
+  expect(() => writeExample(request)).toThrow('is not empty; pass another folder')
 })

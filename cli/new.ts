@@ -1,4 +1,4 @@
-// `tributary new`: an example as a folder of one's own, with manifests, the model and what each device has.
+// `tributary new`: writes an example campaign folder with manifests, the model and each device's data.
 import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { prepare as prepareDigits } from '../examples/digits/samples.ts'
@@ -13,16 +13,16 @@ const PREPARE: Readonly<Record<Example, (request: PrepareRequest) => PreparedDat
 
 export interface NewRequest {
   readonly example: Example
-  /** To be made. */
+  /** Created if missing. */
   readonly folder: string
   readonly devices: readonly string[]
   readonly seed: number
 }
 
-/** Throws, having written nothing, for a folder that holds something already. */
+/** Throws before writing anything if the directory is not empty. */
 export function writeExample({ example, folder, devices, seed }: NewRequest): PreparedData {
   if (existsSync(folder) && readdirSync(folder).length > 0)
-    throw new Error(`${folder} is not empty: give another folder after the example's name`)
+    throw new Error(`${folder} is not empty; pass another folder after the example name`)
   const prepared = PREPARE[example]({ nodes: devices, outDir: join(folder, 'data'), seed })
   renameSync(prepared.test.path, join(folder, 'test.csv'))
   writeManifests(example, folder)
@@ -35,9 +35,9 @@ function writeManifests(example: string, folder: string): void {
   mkdirSync(join(folder, 'manifests'), { recursive: true })
   for (const name of readdirSync(from)) {
     const text = readFileSync(join(from, name), 'utf8')
-      // Their comments say where the model lies.
+      // Comments in the manifests mention the model's path.
       .replaceAll(`examples/${example}/`, `${folder}/`)
-      // People put a model of their own into its place.
+      // Drop the digest so that users can swap in their own model.
       .replace(/^ *digest: .*\n/m, '')
     writeFileSync(join(folder, 'manifests', name), text)
   }

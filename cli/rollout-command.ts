@@ -1,4 +1,4 @@
-// `tributary rollout` and its arguments, which kubectl passes on when it is called as `kubectl tributary rollout`.
+// Defines the arguments of `tributary rollout`, which also runs as the plugin `kubectl tributary rollout`.
 import { Command, InvalidArgumentError } from 'commander'
 import { orFailure } from './failure.ts'
 import type { Action } from './rollout-patch.ts'
@@ -8,16 +8,16 @@ const UNIT_SECONDS: Record<string, number> = { s: 1, m: 60, h: 3600 }
 
 export function rolloutCommand(): Command {
   const rollout = new Command('rollout').description(
-    'follow or control the rollout of an EdgeModel of a cluster',
+    'watch or control the rollout of an EdgeModel on a cluster',
   )
   const add = (name: string, description: string): Command =>
     rollout
       .command(name)
       .description(description)
-      .argument('<name>', 'of the EdgeModel')
-      .option('-n, --namespace <name>', "its namespace; the context's unless given", withoutEquals)
-      .option('--context <name>', 'context of the kubeconfig')
-      .option('--kubeconfig <file>', 'instead of KUBECONFIG and ~/.kube/config')
+      .argument('<name>', 'name of the EdgeModel')
+      .option('-n, --namespace <name>', "namespace (default: the context's namespace)", withoutEquals)
+      .option('--context <name>', 'kubeconfig context to use')
+      .option('--kubeconfig <file>', 'kubeconfig file to use instead of KUBECONFIG or ~/.kube/config')
       .option('--as <user>', 'user or service account to impersonate')
       .option('--as-group <group>', 'group to impersonate, with --as; can be repeated', collect)
   const addChange = (action: Action, description: string): Command =>
@@ -27,31 +27,36 @@ export function rolloutCommand(): Command {
 
   add(
     'status',
-    'follow the rollout until it ends; exit status 1 if it was rolled back, is stalled or times out',
+    'watch the rollout until it finishes; exit status 1 if it is rolled back, stalls or times out',
   )
-    .option('-w, --watch [boolean]', 'false: print the status once', parseBoolean, true)
-    .option('-t, --timeout <duration>', 'such as 90s, 10m or 2h; 0 waits without limit', parseDuration, 0)
+    .option('-w, --watch [boolean]', 'set to false to print the status once', parseBoolean, true)
+    .option(
+      '-t, --timeout <duration>',
+      'how long to wait, such as 90s, 10m or 2h; 0 waits forever',
+      parseDuration,
+      0,
+    )
     .action((name: string, flags: StatusFlags) =>
       orFailure(async () => (await import('./rollout.ts')).showStatus(name, flags)),
     )
   addChange('abort', 'stop the current rollout and roll its nodes back')
-  addChange('reject', 'reject a version, even the stable one or one that waits').requiredOption(
+  addChange('reject', 'reject a version, including the stable version or a queued one').requiredOption(
     '--revision <version>',
-    'the version',
+    'version to reject',
     parseVersion,
   )
   addChange('retry', 'roll out a rejected, aborted or skipped version from the first step').option(
     '--revision <version>',
-    'the newest rejected version unless given',
+    'version to retry (default: the newest rejected version)',
     parseVersion,
   )
-  addChange('promote', 'end the current step without its soak and gates, or resume a paused rollout').option(
+  addChange('promote', 'skip the soak time and gates of the current step, or resume a paused rollout').option(
     '--full',
     'skip all remaining steps',
   )
   addChange(
     'undo',
-    'abort the current rollout or, without one, roll back to the previous stable version',
+    'abort the current rollout, or roll back to the previous stable version if none is in progress',
   ).option('--to-revision <version>', 'pin this version instead', parseVersion)
   return rollout
 }

@@ -27,22 +27,25 @@ const COMMANDS: { action: Action; flag: keyof ActionFlags }[] = [
   { action: 'undo', flag: 'toRevision' },
 ]
 
-it.each(COMMANDS)('$action fails for a version that the status shows to be missing', ({ action, flag }) => {
+it.each(COMMANDS)('$action fails for a version that does not exist or was lost', ({ action, flag }) => {
   const plan = (versions: number[], version: number) => () =>
     planChange(action, modelWith(versions), { [flag]: version })
   expect(plan([], 2)).toThrow('the EdgeModel has no version yet')
-  expect(plan(FEW, 7)).toThrow('there is no version 7; the newest is 6')
-  expect(plan(FEW, 4)).toThrow('there is no version 4; the newest are 6, 5, 1')
-  expect(plan([6, 5], 4)).toThrow('there is no version 4')
-  expect(plan(MANY, 15)).toThrow('there is no version 15')
+  expect(plan(FEW, 7)).toThrow('version 7 does not exist; the newest is 6')
+  expect(plan(FEW, 4)).toThrow('version 4 does not exist; the newest are 6, 5, 1')
+  expect(plan([6, 5], 4)).toThrow('version 4 does not exist')
+  expect(plan(MANY, 15)).toThrow('version 15 does not exist')
   expect(plan(FEW, 3)).toThrow('the hub has lost version 3')
   expect(plan(MANY, 3)).toThrow('the hub has lost version 3')
 })
 
-it.each(COMMANDS)('$action accepts a version that is listed, or too old to be', ({ action, flag }) => {
-  expect(planChange(action, modelWith(FEW), { [flag]: 5 }).summary).toContain('version 5')
-  expect(planChange(action, modelWith(MANY), { [flag]: 4 }).summary).toContain('version 4')
-})
+it.each(COMMANDS)(
+  '$action accepts a version that is listed in the status or older than the list',
+  ({ action, flag }) => {
+    expect(planChange(action, modelWith(FEW), { [flag]: 5 }).summary).toContain('version 5')
+    expect(planChange(action, modelWith(MANY), { [flag]: 4 }).summary).toContain('version 4')
+  },
+)
 
 it('retry without a revision fails if the rejected version was lost', () => {
   const model = modelWith(FEW, { rollout: { stableVersion: 1, refusedVersions: [3], heldNodes: 0 } })

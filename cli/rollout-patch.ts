@@ -1,4 +1,5 @@
-// Turns a rollout command into a merge patch of spec.rollout. Pure. Throws if the command does not fit the state of the rollout.
+// Turns a rollout command into a merge patch of spec.rollout. Pure. Throws if the rollout's state does not allow the
+// command.
 import type { EdgeModelStatus } from '#crds/edge-model.ts'
 import type { Rollout } from '#crds/rollout.ts'
 import { RECOVERY_REASONS } from '#crds/recovery.ts'
@@ -13,7 +14,7 @@ export interface ActionFlags {
 }
 
 interface Change {
-  /** Null removes a field. */
+  /** A null value removes the field. */
   readonly patch: object
   readonly summary: string
 }
@@ -22,13 +23,13 @@ interface Current {
   readonly spec: Rollout
   readonly status: NonNullable<EdgeModelStatus['rollout']>
   readonly model: EdgeModelResource
-  /** Differs from the id of every earlier request. */
+  /** Request ID, different from that of every earlier retry or promotion. */
   readonly id: number
 }
 
-/** The limit of spec.rollout.reject.versions. */
+/** Maximum length of spec.rollout.reject.versions. */
 const MAXIMUM_REJECTED = 64
-/** The limit of status.versions. */
+/** Maximum length of status.versions. */
 const MAXIMUM_LISTED = 10
 
 export function planChange(action: Action, model: EdgeModelResource, flags: ActionFlags): Change {
@@ -46,10 +47,11 @@ export function planChange(action: Action, model: EdgeModelResource, flags: Acti
 function readCurrent(model: EdgeModelResource): Current {
   const { metadata, status } = model
   const spec = model.spec.rollout
-  if (!spec) throw new Error('the EdgeModel has no spec.rollout; `rollout undo --to-revision` pins a version')
+  if (!spec)
+    throw new Error('the EdgeModel has no spec.rollout; use `rollout undo --to-revision` to pin a version')
   if (!status?.rollout) throw new Error('the EdgeModel has no rollout status yet; see `kubectl describe`')
   const { generation = 0 } = metadata
-  // A restored object starts again at generation 1.
+  // The generation alone is not unique: it restarts at 1 when the object is restored from a backup.
   const id = Math.max(generation, spec.retry?.id ?? 0, spec.promote?.id ?? 0) + 1
   return { spec, status: status.rollout, model, id }
 }
@@ -61,18 +63,23 @@ function requireVersion({ status = {} }: EdgeModelResource, version: number): vo
   const known = `the newest are ${listed.join(', ')}`
   if (status.history?.lostVersions?.includes(version))
     throw new Error(`the hub has lost version ${version}, and no node has uploaded it; ${known}`)
-  // Only the hub knows the versions that are too old for the status.
+  // The version may be too old to be listed in the status; only the hub can check it.
   if (listed.length === MAXIMUM_LISTED && version < Math.min(...listed)) return
   const newest = Math.max(...listed)
-  throw new Error(`there is no version ${version}; ${version > newest ? `the newest is ${newest}` : known}`)
+  throw new Error(
+    `version ${version} does not exist; ${version > newest ? `the newest is ${newest}` : known}`,
+  )
 }
 
-/** The status is frozen during a recovery, and a hub that restores its rollout discards any retry or promotion in the spec. */
+/**
+ * During a recovery the status is frozen, and the hub discards any retry or promotion in the spec when it restores the
+ * rollout.
+ */
 function requireNoRecovery({ status }: EdgeModelResource): void {
   const found = status?.conditions?.find(({ reason }) => RECOVERY_REASONS.some((each) => each === reason))
   if (found)
     throw new Error(
-      `the EdgeModel is stalled with ${found.reason}; try again after its recovery: ${found.message}`,
+      `the EdgeModel is stalled with ${found.reason}; retry after it has recovered: ${found.message}`,
     )
 }
 
@@ -114,12 +121,12 @@ function abort(current: Current): Change {
 function reject(current: Current, { revision: version = 0 }: ActionFlags): Change {
   const { spec, status, model } = current
   requireVersion(model, version)
-  if (spec.version === version) requireNoPin(current, 'pin another one with `rollout undo --to-revision`')
+  if (spec.version === version) requireNoPin(current, 'pin another version with `rollout undo --to-revision`')
   if (version === status.stableVersion && status.previousVersion === undefined)
     throw new Error(
       `no stable version before ${version} is known; pin one with \`rollout undo --to-revision\``,
     )
-  // The hub keeps older entries rejected after they leave the list.
+  // Truncating is safe: the hub remembers rejected versions after they leave the list.
   const versions = [...new Set([...(spec.reject?.versions ?? []), version])].slice(-MAXIMUM_REJECTED)
   return {
     patch: { ...withdraw(spec, version), reject: { versions } },
@@ -133,11 +140,11 @@ function retry(current: Current, { revision }: ActionFlags): Change {
   const { stableVersion = 0, refusedVersions = [] } = status
   const version = revision ?? refusedVersions.findLast((each) => each > stableVersion)
   if (version === undefined)
-    throw new Error(`no version above the stable version ${stableVersion} was rejected`)
+    throw new Error(`no version newer than the stable version ${stableVersion} was rejected`)
   requireVersion(model, version)
   requireNoPin(current, 'remove the field first')
   if (version <= stableVersion)
-    throw new Error(`version ${version} is not above the stable version ${stableVersion}`)
+    throw new Error(`version ${version} is not newer than the stable version ${stableVersion}`)
   if (status.candidateVersion !== undefined)
     throw new Error(`the rollout of version ${status.candidateVersion} is in progress; abort it first`)
   const patch = { ...withdraw(spec, version), ...unblock(spec, version), retry: { version, id } }

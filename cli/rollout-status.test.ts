@@ -15,7 +15,7 @@ function linesOf(message: string, rollout: object): string[] {
 it.each([
   { message: 'undecided: accuracy', want: [`last rejection: ${CAUSE}`] },
   { message: `${CAUSE}; 2 of 2 nodes`, want: [] },
-])('shows the last rejection once: $message', ({ message, want }) => {
+])('shows the last rejection only once when the condition message is $message', ({ message, want }) => {
   expect(linesOf(message, { lastRejection: CAUSE })).toEqual(want)
 })
 
@@ -23,15 +23,20 @@ it.each([
   { metric: 'accuracy', verdict: 'Undecided', value: 0.79, range: ' (the true value may be 0.75 to 0.82)' },
   { metric: 'errorRate', verdict: 'Undecided', value: 0.21, range: ' (the true value may be 0.18 to 0.25)' },
   { metric: 'accuracy', verdict: 'Passed', value: 0.79, range: '' },
-])('shows the range of $metric in its own unit only while it is open: $verdict', ({ range, ...gate }) => {
-  expect(
-    linesOf('', { gates: [{ ...gate, low: 0.18, high: 0.25, count: 1880, limit: 'the limit' }] }),
-  ).toEqual([
-    `gate ${gate.metric}: ${gate.verdict}; measured ${gate.value} over 1880 answers${range}, required the limit`,
-  ])
-})
+])(
+  'shows the confidence interval of $metric only for an undecided gate (verdict $verdict)',
+  ({ range, ...gate }) => {
+    expect(
+      linesOf('', { gates: [{ ...gate, low: 0.18, high: 0.25, count: 1880, limit: 'the limit' }] }),
+    ).toEqual([
+      `gate ${gate.metric}: ${gate.verdict}; measured ${gate.value} over 1880 predictions${range}, required the limit`,
+    ])
+  },
+)
 
-it('does not show the share of fast requests as if it were seconds', () => {
+it('labels the value of a latency gate as a share of requests, not as seconds', () => {
   const gate = { metric: 'latencyP95Seconds', verdict: 'Failed', value: 0, low: 0.7, high: 1, count: 8 }
-  expect(linesOf('', { gates: [gate] })[0]).toContain('measured a share of 0 within the limit over 8 answers')
+  expect(linesOf('', { gates: [gate] })[0]).toContain(
+    'measured a share of 0 within the limit over 8 predictions',
+  )
 })

@@ -1,4 +1,4 @@
-// Describes the rollout of an EdgeModel, and whether it has ended. Pure.
+// Describes the rollout of an EdgeModel and reports whether it has finished. Pure.
 import type { EdgeModelStatus } from '#crds/edge-model.ts'
 import { describeGateValue } from '#operator/gate-value.ts'
 import type { EdgeModelResource } from '#operator/resources.ts'
@@ -43,12 +43,12 @@ function describeDetails(rollout: EdgeModelStatus['rollout']): string[] {
 }
 
 function describeGate({ metric, verdict, value, count = 0, limit = 'unknown', low, high }: Gate): string {
-  // `low` and `high` are shares of bad answers.
+  // `low` and `high` bound the fraction of bad predictions.
   const range = metric === 'errorRate' ? [low, high] : [1 - high, 1 - low]
   const [least, most] = range.map((share) => Number(share.toFixed(6)))
   const doubt = verdict === 'Undecided' && count > 0 ? ` (the true value may be ${least} to ${most})` : ''
   const measured = value === undefined ? 'nothing' : describeGateValue(metric, value)
-  return `gate ${metric}: ${verdict}; measured ${measured} over ${count} answers${doubt}, required ${limit}`
+  return `gate ${metric}: ${verdict}; measured ${measured} over ${count} predictions${doubt}, required ${limit}`
 }
 
 function describeRejection(rollout: EdgeModelStatus['rollout'], alreadyShown: string): string[] {

@@ -1,4 +1,4 @@
-// The rollout commands against a real API server. The hub's real planner evaluates the spec that they write.
+// Runs the rollout commands against a real API server. The hub's real planner evaluates the spec that they write.
 import { fileURLToPath } from 'node:url'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { installKinds, kubectlOf, type Kubectl } from '#crds/testing/cluster.ts'
@@ -28,7 +28,7 @@ beforeAll(async () => {
 }, 300_000)
 afterAll(() => server.stop())
 
-/** Plans with the stored spec, lets the agents follow, and writes the status. Returns the nodes' versions, sorted. */
+/** Plans from the stored spec, updates the agents and writes the status. Returns the nodes' versions, sorted. */
 async function reconcile(): Promise<string> {
   const model = JSON.parse(await kubectl(['get', 'edgemodel', name, '--output=json'])) as EdgeModelResource
   hub.apply(model.spec.rollout ?? {})
@@ -58,13 +58,13 @@ async function run(command: string, ...flags: string[]): Promise<string> {
   return `${status} ${tool.output}${tool.errors}`
 }
 
-it('abort, retry, promote and undo move the fleet, and status reports the outcome', async () => {
+it('abort, retry, promote and undo change the served versions, and status reports the outcome', async () => {
   hub.publish()
   await reconcile()
   hub.publish()
   expect(await reconcile()).toBe('112')
   expect(await run('status', '--timeout=1s')).toMatch(
-    /^1 Soaking: .*\n {2}step 1\/3: \w \(Serving\)\n.*has not ended/,
+    /^1 Soaking: .*\n {2}step 1\/3: \w \(Serving\)\n.*timed out after 1 s/,
   )
   expect(await run('status', '-w=false', '-t=1m', '-n=default')).toMatch(/^0 Soaking: /)
 
@@ -84,10 +84,10 @@ it('abort, retry, promote and undo move the fleet, and status reports the outcom
   expect(await reconcile()).toBe('111')
   await run('undo', '--to-revision=2')
   expect(await reconcile()).toBe('222')
-  expect(await run('reject', '--revision=9')).toBe('1 tributary: there is no version 9; the newest is 2\n')
+  expect(await run('reject', '--revision=9')).toBe('1 tributary: version 9 does not exist; the newest is 2\n')
 }, 600_000)
 
-it('--as and --as-group use the rights of that user and those groups', async () => {
+it('--as and --as-group impersonate the given user and groups', async () => {
   await kubectl(['create', 'role', 'reader', '--verb=get', '--resource=edgemodels'])
   await kubectl(['create', 'rolebinding', 'reader', '--role=reader', '--group=readers'])
   hub.publish()

@@ -1,4 +1,5 @@
-// Follows and controls the rollout of an EdgeModel. A command only edits spec.rollout, so it needs no right beyond patching the object.
+// Watches and controls the rollout of an EdgeModel. Commands edit only spec.rollout, so they need no write permission
+// other than patch.
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Registry } from 'prom-client'
 import { createKubeClient } from '#operator/kube/client.ts'
@@ -19,18 +20,18 @@ export interface ChangeFlags extends ConnectionFlags, ActionFlags {}
 
 export interface StatusFlags extends ConnectionFlags {
   watch: boolean
-  /** Seconds; 0: none. */
+  /** In seconds; 0 disables the timeout. */
   timeout: number
 }
 
 const POLL_MS = 1_000
 const MAXIMUM_ATTEMPTS = 5
 
-/** Adds the headers to every request. The Kubernetes client has no setting for groups. */
+/** Adds impersonation headers to every request, because the Kubernetes client cannot impersonate groups. */
 function impersonate(config: ReturnType<typeof loadUserKubeConfig>, { as, asGroup }: ConnectionFlags): void {
   if (as === undefined && !asGroup) return
-  // The API server ignores an empty user, and would grant the caller's own rights.
-  if (!as) throw new Error('--as must name a user, also with --as-group')
+  // The API server ignores an empty user and would apply the caller's own permissions.
+  if (!as) throw new Error('--as must name a user; --as-group also requires it')
   const headers = { 'Impersonate-User': as, ...(asGroup && { 'Impersonate-Group': asGroup }) }
   const applyCredentials = config.applyToHTTPSOptions.bind(config)
   config.applyToHTTPSOptions = async (options) => {
@@ -48,7 +49,7 @@ function connect(name: string, flags: ConnectionFlags) {
   const ref = { namespace: namespace ?? namespaceOf(config), name }
   const read = async (): Promise<EdgeModelResource> => {
     const model = await client.get(edgeModels, ref)
-    if (!model) throw new Error(`there is no EdgeModel ${name} in the namespace ${ref.namespace}`)
+    if (!model) throw new Error(`EdgeModel ${name} not found in namespace ${ref.namespace}`)
     return model
   }
   return { client, ref, read }
@@ -61,9 +62,9 @@ export async function changeRollout(action: Action, name: string, flags: ChangeF
     for (let attempt = 1; ; attempt++) {
       const model = await read()
       const { patch, summary } = planChange(action, model, flags)
-      // After a conflict the command must not hit a version or step that the user has not seen.
+      // A retry after a conflict must not act on a version or step that the user has not seen.
       if ((intended ??= summary) !== summary)
-        throw new Error('the rollout changed meanwhile; check its status')
+        throw new Error('the rollout changed while the command was running; check its status')
       const body = { metadata: { resourceVersion: model.metadata.resourceVersion }, spec: { rollout: patch } }
       const patched = await client.mergePatch(edgeModels, ref, body).catch((error: unknown) => {
         if (isConflict(error) && attempt < MAXIMUM_ATTEMPTS) return undefined
@@ -89,7 +90,7 @@ export async function showStatus(name: string, flags: StatusFlags): Promise<void
       if (outcome === 'failed') throw new Error(`the rollout of ${name} did not succeed`)
       if (outcome === 'succeeded' || !flags.watch) return
       if (performance.now() >= deadlineMs)
-        throw new Error(`the rollout of ${name} has not ended after ${flags.timeout} s`)
+        throw new Error(`timed out after ${flags.timeout} s waiting for the rollout of ${name}`)
       await sleep(POLL_MS)
     }
   } finally {

@@ -1,4 +1,4 @@
-// `tributary run` and its arguments.
+// Defines the arguments of `tributary run`.
 import { mkdtemp } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -9,14 +9,14 @@ import type { Surroundings } from './surroundings.ts'
 export function runCommand(surroundings: Surroundings): Command {
   return new Command('run')
     .description(
-      'run the campaign of a folder on this machine, without a cluster: hub, operator, and a process for the training and the agent of each device',
+      "run a campaign folder locally without a cluster: starts the hub, the operator, and each device's training and agent processes",
     )
     .argument(
       '<folder>',
-      'with manifests, the model, and data/<device>/ for each device, as `tributary new` writes it',
+      'folder with manifests, the model and data/<device>/, as created by `tributary new`',
     )
-    .option('--serve', 'keep the agents answering until Ctrl-C; a folder then needs no FederatedRound')
-    .option('--out <folder>', 'keep the merged model, its signed manifest and all objects there')
+    .option('--serve', 'keep serving predictions until Ctrl-C; makes the FederatedRound optional')
+    .option('--out <folder>', 'save the merged model, its signed manifest and all objects to this directory')
     .action(async (folder: string, flags: RunFlags) => {
       const root = await mkdtemp(join(tmpdir(), 'tributary-run-'))
       const { shareCompiledCode } = await import('./run/compiled-code.ts')

@@ -1,4 +1,4 @@
-// `training.device` and `training.adapters` from the manifest to the status, with real processes.
+// Tests `training.device` and `training.adapters` from manifest to status, with real processes.
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -47,20 +47,23 @@ async function statusAfter({ run, folder }: ReturnType<typeof start>): Promise<F
   return (found?.toJS() as { status: FederatedRoundStatus }).status
 }
 
-it.skipIf(LACKS_GPU_PROVIDER)('adapters learn the same on a GPU as where Auto finds none', async () => {
-  const gpu = await statusAfter(start('GPU'))
-  const cpu = await statusAfter(start('Auto', NO_DRIVER))
-  expect(gpu.trainedOn).toMatchObject([{ device: 'GPU', reason: 'Requested', nodes: ['a', 'b'] }])
-  expect(cpu.trainedOn).toMatchObject([{ device: 'CPU', reason: 'NoGpu', nodes: ['a', 'b'] }])
-  const [last = NaN, first = NaN] = cpu.history?.map(({ metrics }) => metrics['loss']) ?? []
-  expect(last).toBeLessThan(first)
-  expect(gpu.history?.[0]?.metrics['loss']).toBeCloseTo(last, 4)
-})
+it.skipIf(LACKS_GPU_PROVIDER)(
+  'trains adapters to the same loss on a GPU as on the CPU fallback of device Auto',
+  async () => {
+    const gpu = await statusAfter(start('GPU'))
+    const cpu = await statusAfter(start('Auto', NO_DRIVER))
+    expect(gpu.trainedOn).toMatchObject([{ device: 'GPU', reason: 'Requested', nodes: ['a', 'b'] }])
+    expect(cpu.trainedOn).toMatchObject([{ device: 'CPU', reason: 'NoGpu', nodes: ['a', 'b'] }])
+    const [last = NaN, first = NaN] = cpu.history?.map(({ metrics }) => metrics['loss']) ?? []
+    expect(last).toBeLessThan(first)
+    expect(gpu.history?.[0]?.metrics['loss']).toBeCloseTo(last, 4)
+  },
+)
 
-it('a campaign that needs a GPU and finds none says what to do', async () => {
+it('fails with a remedy if the campaign requires a GPU and none is available', async () => {
   const { run } = start('GPU', NO_DRIVER, { completion: { minUpdates: 2, maxAttempts: 1 } })
   expect(await run.ended, run.errors).toBe(1)
   expect(run.output).toMatch(
-    /GpuUnusable: training.device is GPU, but .*\(docs\/gpu.md\); with Auto the CPU takes over/,
+    /GpuUnusable: training.device is GPU, but .*\(docs\/gpu.md\); set it to Auto to fall back to the CPU/,
   )
 })

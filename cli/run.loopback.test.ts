@@ -1,4 +1,4 @@
-// `tributary run` as people start it: what it prints, how it ends, and that nothing of it stays.
+// Runs `tributary run` as a process and checks its output, exit status and cleanup.
 import { appendFileSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -12,7 +12,7 @@ import { writeCampaign } from './testing/campaign-folder.ts'
 import { ProcessGroup } from './testing/process-group.ts'
 
 const TOOL = fileURLToPath(startable(new URL('./main.ts', import.meta.url)))
-/** 127.0.0.1, as /proc/net/tcp has it. */
+/** 127.0.0.1 in the notation of /proc/net/tcp. */
 const LOOPBACK = '0100007F'
 
 let folder: string
@@ -28,8 +28,8 @@ afterEach(() => {
 const start = (...flags: string[]): ProcessGroup =>
   (run = new ProcessGroup([TOOL, 'run', join(folder, 'campaign'), ...flags], folder, { TMPDIR: folder }))
 
-describe('a campaign on this machine', () => {
-  it('ends with answers of every agent, and keeps what it is told to', async () => {
+describe('tributary run', () => {
+  it('trains a campaign, queries every agent and saves the results to --out', async () => {
     writeCampaign(join(folder, 'campaign'))
     appendFileSync(join(folder, 'campaign/data/a/rows.csv'), '\n0.1,0.2,0.3,0.4,,\n')
     appendFileSync(join(folder, 'campaign/test.csv'), '\n0.1\n')
@@ -50,7 +50,7 @@ describe('a campaign on this machine', () => {
     expect(run?.addresses).toEqual([LOOPBACK])
   })
 
-  it('goes on answering until it is told to stop', async () => {
+  it('keeps serving with --serve until SIGINT', async () => {
     writeCampaign(join(folder, 'campaign'), { rounds: 1 })
     rmSync(join(folder, 'campaign/test.csv'))
     const rows = ['1.125,0,0,0,0,0', ...Array<string>(9).fill('2,0,0,0,0,0')]
@@ -66,7 +66,7 @@ describe('a campaign on this machine', () => {
     expect(await ended).toBe(130)
   })
 
-  it('serves a model that cannot be trained from a folder without campaign and data', async () => {
+  it('serves an untrainable model from a folder that has no campaign or data', async () => {
     writeCampaign(join(folder, 'campaign'))
     for (const name of ['data', 'manifests/FederatedRound.json', 'manifests/DeviceProfile.json'])
       rmSync(join(folder, 'campaign', name), { recursive: true })
@@ -82,7 +82,7 @@ describe('a campaign on this machine', () => {
     expect(await ended).toBe(130)
   })
 
-  it('that fails names each node and its reason last', async () => {
+  it('ends its output with each node and its failure reason when the campaign fails', async () => {
     writeCampaign(join(folder, 'campaign'), {
       completion: { minUpdates: 2, deadlineSeconds: 5, maxAttempts: 1 },
     })
@@ -99,8 +99,8 @@ describe('a campaign on this machine', () => {
 
   it.each([
     { spec: { rounds: 0 }, says: 'spec.rounds: Invalid value: 0' },
-    { spec: { suspend: true }, says: 'spec.suspend: true: nothing would train' },
-  ])('with $spec starts nothing', async ({ spec, says }) => {
+    { spec: { suspend: true }, says: 'spec.suspend: true would prevent training' },
+  ])('exits with 2 and starts nothing if the spec has $spec', async ({ spec, says }) => {
     writeCampaign(join(folder, 'campaign'), spec)
     const { ended } = start()
     expect(await ended).toBe(2)
@@ -111,7 +111,7 @@ describe('a campaign on this machine', () => {
   it.each([
     { signal: 'SIGINT' as const, status: 130 },
     { signal: 'SIGKILL' as const, status: 'SIGKILL' },
-  ])('that $signal ends leaves no process', async ({ signal, status }) => {
+  ])('leaves no process running after $signal', async ({ signal, status }) => {
     writeCampaign(join(folder, 'campaign'), { rounds: 100_000 })
     const { ended } = start()
     await expect.poll(() => run?.output).toMatch(/Training\s+\d+\/100000\s+\d\/2/)

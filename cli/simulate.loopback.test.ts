@@ -1,4 +1,4 @@
-// A simulation gives the bits that the real processes give: one folder, trained both ways.
+// Trains one folder by simulation and with real processes, and checks that the results are bit-identical.
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -34,7 +34,7 @@ async function trainedByProcesses(signal: AbortSignal): Promise<Record<string, s
   const { PATH = '', NODE_COMPILE_CACHE = '' } = process.env
   const campaign = await startLocalCampaign(await readCampaignFolder(folder), root, {
     ...{ clock, random: Math.random, log: pino({ level: 'silent' }), entry: ENTRY },
-    fetch: () => Promise.reject(new Error('nothing is fetched')),
+    fetch: () => Promise.reject(new Error('unexpected fetch')),
     program: [process.execPath, fileURLToPath(ENTRY), 'edge'],
     environment: { PATH, NODE_COMPILE_CACHE },
   })
@@ -42,7 +42,7 @@ async function trainedByProcesses(signal: AbortSignal): Promise<Record<string, s
     const outcome = await outcomeOf(campaign.caches, {
       signal,
       now: () => clock.now(),
-      onLook: () => undefined,
+      onPoll: () => undefined,
     })
     expect(outcome).toBe('completed')
     const digests = campaign.caches.campaigns.list().map(({ metadata: { name, uid = '' } }) => {
@@ -66,7 +66,7 @@ async function simulated(signal: AbortSignal): Promise<Record<string, string>> {
   return Object.fromEntries(arms.map(({ name, rounds }) => [name, rounds.at(-1)?.parameters ?? '']))
 }
 
-it('merges to the same digests as the processes of tributary run', async ({ signal }) => {
+it('produces the same parameter digests in a simulation as in tributary run', async ({ signal }) => {
   const common = { rounds: ROUNDS, participants: { profiles: ['gateway'] }, publish: 'Never' }
   writeTestFolder(folder, {
     rounds: {

@@ -1,4 +1,4 @@
-// `tributary simulate` as people start it: what it prints and writes, and how it ends.
+// Runs `tributary simulate` as a process and checks its output, files and exit status.
 import { appendFileSync, globSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -25,19 +25,19 @@ const start = (...flags: string[]): ProcessGroup =>
   (tool = new ProcessGroup([TOOL, 'simulate', folder, ...flags], folder))
 
 describe('tributary simulate', () => {
-  it('compares campaigns, and writes what it is told to', async () => {
+  it('compares campaigns and writes the --csv and --plot files', async () => {
     const scaffold = { aggregation: { strategy: { type: 'Scaffold' } } }
     writeTestFolder(folder, { rounds: { average: {}, scaffold }, data: { a: 30, b: 30 }, fleet: FLEET })
     const { ended } = start(`--csv=${join(folder, 'rounds.csv')}`, `--plot=${join(folder, 'rounds.svg')}`)
     expect(await ended, tool?.errors).toBe(0)
-    expect(tool?.output).toMatch(/^6 virtual devices for each of: average, scaffold\n/)
+    expect(tool?.output).toMatch(/^Simulating average, scaffold on 6 virtual devices\n/)
     expect(tool?.output).toMatch(/\naccuracy after round +average +scaffold\n1 +0\.\d{3} +0\.\d{3}\n/)
     expect(readFileSync(join(folder, 'rounds.csv'), 'utf8').trim().split('\n')).toHaveLength(1 + 2 * 3)
     expect(readFileSync(join(folder, 'rounds.svg'), 'utf8')).toMatch(/^<svg /)
     expect(tool?.addresses).toEqual([])
   })
 
-  it('ends with 1 for a campaign that fails, and says why last', async () => {
+  it('exits with 1 and prints the reason last when a campaign fails', async () => {
     const completion = { minUpdates: 2, deadlineSeconds: 5, maxAttempts: 1 }
     writeTestFolder(folder, {
       rounds: { short: { completion, participants: { profiles: ['gateway'] } } },
@@ -48,7 +48,7 @@ describe('tributary simulate', () => {
     expect(tool?.output.trimEnd().split('\n').at(-1)).toMatch(/^b: DatasetMismatch: /)
   })
 
-  it('names what is skipped, and why the data of a device are rejected', async () => {
+  it('warns about skipped rows and about a device whose data is rejected', async () => {
     const completion = { minUpdates: 1, deadlineSeconds: 5 }
     const participants = { profiles: ['gateway'] }
     writeTestFolder(folder, {
@@ -63,14 +63,14 @@ describe('tributary simulate', () => {
     expect(tool?.output).toContain('\nwarning: b: DatasetMismatch: ')
   })
 
-  it('ends with 2 for a fleet that is wrong, and starts nothing', async () => {
+  it('exits with 2 and starts nothing if fleet.yaml is invalid', async () => {
     writeTestFolder(folder, { rounds: { average: {} }, data: 60, fleet: 'devices: none' })
     expect(await start().ended).toBe(2)
-    expect(tool?.errors).toBe('fleet.yaml: devices is "none"; expected a whole number from 1 to 10000\n')
+    expect(tool?.errors).toBe('fleet.yaml: devices is "none"; expected an integer from 1 to 10000\n')
     expect(tool?.output).toBe('')
   })
 
-  it('ends with 130 after Ctrl-C, and leaves nothing', async () => {
+  it('exits with 130 on SIGINT and leaves no process running', async () => {
     writeTestFolder(folder, {
       rounds: { endless: { rounds: 100_000 } },
       data: { a: 9, b: 9, c: 9 },

@@ -1,5 +1,5 @@
-// Simulates a folder and prints what came of it. Exit status 0: every FederatedRound is completed; 1: one has failed, and says why;
-// 2: the folder is wrong, and nothing was started; 130: Ctrl-C.
+// Simulates a campaign folder and prints the results. Exit status 0: all FederatedRounds completed; 1: at least one
+// failed; 2: the folder is invalid and nothing was started; 130: interrupted.
 import { writeFile } from 'node:fs/promises'
 import { availableParallelism } from 'node:os'
 import { pino } from 'pino'
@@ -25,7 +25,7 @@ interface Options extends SimulateFlags {
   readonly entry: URL
 }
 
-/** More threads than that seldom have work at the same time, and each takes memory. */
+/** Additional threads would be mostly idle, and each one uses memory. */
 const MOST_THREADS = 16
 
 const SIGNALS = ['SIGINT', 'SIGTERM'] as const
@@ -47,7 +47,7 @@ export async function simulateFolder(folder: string, options: Options): Promise<
     for (const { round, events, endedMs } of failed) say(failureLines(round, events, endedMs))
     return failed.length === 0 ? 0 : 1
   } catch (error) {
-    // A reader may still be at work, and would keep the process alive.
+    // Exit explicitly: a file read may still be in progress and would keep the process alive.
     if (stop.signal.aborted) process.exit(130)
     process.stderr.write(`${error instanceof Error ? error.message : String(error)}\n`)
     return [FolderRefused, FleetError, FileError].some((kind) => error instanceof kind) ? 2 : 1
@@ -80,8 +80,8 @@ function openingLines({ campaign: { nodes, rounds, leftOut } }: Prepared): strin
   const names = rounds.map(({ metadata }) => metadata.name)
   const devices = `${nodes.length} virtual ${nodes.length === 1 ? 'device' : 'devices'}`
   return [
-    `${devices} for each of: ${names.join(', ')}`,
-    ...(leftOut.length > 0 ? [`not looked at: ${leftOut.join(', ')}`] : []),
+    `Simulating ${names.join(', ')} on ${devices}`,
+    ...(leftOut.length > 0 ? [`ignored manifests: ${leftOut.join(', ')}`] : []),
   ].join('\n')
 }
 

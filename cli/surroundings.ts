@@ -1,8 +1,8 @@
-/** What main.ts alone reads. */
+/** Process-level dependencies, which main.ts injects into the commands. */
 export interface Surroundings {
-  /** The module that every thread and process starts from. */
+  /** Entry module of every worker thread and child process. */
   readonly entry: URL
-  /** Child processes get it, with what is added. */
+  /** Environment variables. Child processes inherit changes to this object. */
   readonly environment: Record<string, string | undefined>
   readonly now: () => number
   /** Uniform in [0, 1). */

@@ -1,6 +1,4 @@
-/*
- * Inspections and reports as text for a terminal: plain lines and aligned columns, no colours.
- */
+/* Formats model inspections and compile reports as plain text with aligned columns and no colors. */
 import type { Fusion } from '#training/compiler/builder.ts'
 import { quoted, type ValueInfo } from '#training/model/graph.ts'
 import type { Freezing } from '#training/compiler/hints.ts'
@@ -26,7 +24,7 @@ export function inspectionText(inspection: Inspection): string {
       ...parameters.map((parameter) => [...sized(parameter), parameter.part]),
     ]),
     '',
-    `${elements.learns} elements learn, ${elements.state} are running state, ${elements.constant} keep their value`,
+    `elements: ${elements.learns} trainable, ${elements.state} running state, ${elements.constant} constant`,
     ...freezingLines(inspection.frozen),
     ...hintLines(inspection.hints),
     ...(problems.length === 0
@@ -53,18 +51,18 @@ export function reportText(report: CompileReport): string {
     ]),
     '',
     `elements     ${elements.trained} trained, ${elements.state} state, ${elements.frozen} frozen; ` +
-      `${elements.optimizerState} of the optimiser, ${elements.constants} of the objective`,
-    `folded       ${nodes.folded} of the model's ${nodes.model} nodes were computed once or are not used, ` +
-      `${nodes.foldedInStep} more of the training step's were computed`,
-    `left out     ${nodes.repeatedInStep} of the training step's nodes, which repeated or undid others`,
+      `${elements.optimizerState} optimizer state, ${elements.constants} objective constants`,
+    `folded       ${nodes.folded} of ${nodes.model} model nodes (constant or unused), ${nodes.foldedInStep} more in ` +
+      'the training step',
+    `removed      ${nodes.repeatedInStep} redundant nodes from the training step`,
     `fused        ${fusionsOf(report)}`,
     `batch        ${report.batchSize} rows in training, ${report.evaluationBatchSize} in evaluation`,
     `threads      ${threadsOf(report)}`,
     `calls        up to ${report.stepsPerCall} steps each`,
-    `memory       ${size(memory.parameters)} parameters, ${size(memory.optimizerState)} optimiser state, ` +
-      `${size(memory.values)} values of the model; training takes at most about ${size(memory.peak)}`,
+    `memory       ${size(memory.parameters)} parameters, ${size(memory.optimizerState)} optimizer state, ` +
+      `${size(memory.values)} activations; estimated training peak ${size(memory.peak)}`,
     `plan         ${planOf(report)}`,
-    `arithmetic   ${report.multiplyAddsPerSample} multiplications and additions a sample, forward`,
+    `arithmetic   ${report.multiplyAddsPerSample} multiply-adds per sample in the forward pass`,
     `files        training step ${size(files.trainingStep)}, evaluation ${size(files.evaluation)}`,
     ...freezingLines(report.frozen),
     ...hintLines(report.hints),
@@ -79,7 +77,7 @@ function freezingLines(frozen: readonly Freezing[]): string[] {
 }
 
 function hintLines(hints: readonly string[]): string[] {
-  return hints.length === 0 ? [] : ['worth knowing:', ...hints.map((text) => `  - ${text}`)]
+  return hints.length === 0 ? [] : ['hints:', ...hints.map((text) => `  - ${text}`)]
 }
 
 function fusionsOf({ fusions }: CompileReport): string {
@@ -90,7 +88,7 @@ function fusionsOf({ fusions }: CompileReport): string {
 const FUSIONS: Readonly<Record<Fusion, string>> = {
   ActivationInLoss: 'last activation into the loss',
   UpdateInProduct: 'update into a matrix product',
-  WinogradConvolution: "convolution by Winograd's filtering",
+  WinogradConvolution: 'Winograd convolution',
   ConvolutionAsProduct: 'convolution as a matrix product',
   ReluAfterPooling: 'Relu after MaxPool',
   LastStepAsState: 'last recurrent step from the state',
@@ -98,7 +96,7 @@ const FUSIONS: Readonly<Record<Fusion, string>> = {
 
 function threadsOf({ threads, shards }: CompileReport): string {
   if (threads === 1) return '1'
-  return `${threads}, ${shards > 1 ? `each batch in ${shards} shards` : 'which share out the single operators'}`
+  return `${threads}, ${shards > 1 ? `each batch in ${shards} shards` : 'used within each operator'}`
 }
 
 function planOf({ plan }: CompileReport): string {
@@ -125,12 +123,12 @@ function valueText(info: ValueInfo | { name: string }): string {
   return `${safe(info.name)} ${info.type} [${sizes.join(', ')}]`
 }
 
-/** Names come from the file: control characters are shown, not sent to the terminal. */
+/** Escapes control characters, because names come from an untrusted model file. */
 function safe(text: string): string {
   return quoted(text).slice(1, -1)
 }
 
-/** Columns as wide as their widest cell; numbers to the right. */
+/** Pads each column to its widest cell and right-aligns numbers. */
 function table(rows: readonly (readonly string[])[]): string[] {
   const widths = (rows[0] ?? []).map((_, column) => Math.max(...rows.map((row) => row[column]?.length ?? 0)))
   return rows.map((row, index) =>

@@ -1,4 +1,4 @@
-// `tributary watch` and its arguments, which kubectl passes on when it is called `kubectl tributary watch`.
+// Defines the arguments of `tributary watch`, which also runs as the plugin `kubectl tributary watch`.
 import { Command } from 'commander'
 import type { Surroundings } from './surroundings.ts'
 import type { WatchFlags } from './watch.ts'
@@ -6,12 +6,12 @@ import type { WatchFlags } from './watch.ts'
 export function watchCommand(surroundings: Surroundings): Command {
   return new Command('watch')
     .description(
-      'follow a FederatedRound of a cluster until it is over; the exit status is its outcome: 0 completed, 1 failed',
+      'watch a FederatedRound on a cluster until it finishes; exit status 0 if it completes, 1 if it fails',
     )
-    .argument('<name>', 'of the FederatedRound')
-    .option('-n, --namespace <name>', "its namespace; the context's unless given")
-    .option('--context <name>', 'context of the kubeconfig')
-    .option('--kubeconfig <file>', 'instead of KUBECONFIG and ~/.kube/config')
+    .argument('<name>', 'name of the FederatedRound')
+    .option('-n, --namespace <name>', "namespace (default: the context's namespace)")
+    .option('--context <name>', 'kubeconfig context to use')
+    .option('--kubeconfig <file>', 'kubeconfig file to use instead of KUBECONFIG or ~/.kube/config')
     .action(async (name: string, flags: WatchFlags) => {
       const { watchAndExit } = await import('./watch.ts')
       await watchAndExit(name, flags, surroundings)

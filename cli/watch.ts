@@ -1,4 +1,4 @@
-// Follows one campaign of a cluster, as `tributary run` follows its own.
+// Watches one campaign on a cluster and prints the same progress lines as `tributary run`.
 import { pino } from 'pino'
 import { Registry } from 'prom-client'
 import type { KubeClient } from '#operator/kube/api.ts'
@@ -23,7 +23,7 @@ export interface WatchFlags {
 
 const EXIT = { completed: 0, failed: 1, interrupted: 130 }
 
-/** Ends the process. */
+/** Exits the process when the campaign finishes. */
 export async function watchAndExit(
   name: string,
   flags: WatchFlags,
@@ -46,15 +46,14 @@ export async function watchAndExit(
   process.exit(EXIT.failed)
 }
 
-/** The campaign when it is over. */
+/** Prints progress until the campaign completes or fails, and returns its final state. */
 async function lastOf(
   client: KubeClient,
   ref: ObjectRef,
   { print, surroundings }: { print: (line: string) => void; surroundings: Surroundings },
 ): Promise<FederatedRoundResource> {
   const first = await client.get(federatedRounds, ref)
-  if (!first)
-    throw new Error(`there is no FederatedRound ${ref.name} in the namespace ${ref.namespace ?? ''}`)
+  if (!first) throw new Error(`FederatedRound ${ref.name} not found in namespace ${ref.namespace ?? ''}`)
   const progress = new Progress(print, [ref.name])
   const over = Promise.withResolvers<FederatedRoundResource>()
   const informer = startInformer({

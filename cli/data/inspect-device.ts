@@ -1,4 +1,5 @@
-// Reads one device's data with the code of a training pod. The result is the command's JSON, and has cells: it stays on this machine.
+// Reads one device's data with the training pod's reader. The result contains cell values and must stay on this
+// machine.
 import { resolve } from 'node:path'
 import { divideSamples } from '#edge-agent/train/campaign-samples.ts'
 import { type Dataset, fitToModel, readDataset } from '#edge-agent/train/dataset.ts'
@@ -30,24 +31,24 @@ export interface Inspection {
   readonly model: string | null
   readonly files: readonly Detected[]
   readonly timeFormat: string | null
-  /** For times without an offset. */
+  /** Time zone applied to timestamps without a UTC offset. */
   readonly timeZone: string | null
-  /** Of the oldest and the newest row. */
+  /** Timestamps of the oldest and newest rows. */
   readonly timeRange: readonly [string, string] | null
-  /** After skipping; in long form, the times that have a value. */
+  /** Row count after skipping. For long-format data, the number of timestamps that have a value. */
   readonly rows: number
   readonly columns: readonly Column[]
   readonly samples: number
-  /** Null without a FederatedRound and a model. */
+  /** Null unless the folder has both a FederatedRound and a model. */
   readonly heldOut: number | null
   /** Null if the labels are not classes. */
   readonly classes: readonly ClassCount[] | null
   readonly skipped: Skipped
-  /** The first skipped lines of each file and kind. */
+  /** Locations of the first skipped lines, per file and reason. */
   readonly skippedAt: readonly string[]
   readonly notes: readonly string[]
   readonly error: string | null
-  /** The files, lines and columns that the error gives by number. */
+  /** Contents of the files, lines and columns that the error refers to by number. */
   readonly errorAt: readonly string[]
   readonly examples: readonly Example[]
 }
@@ -66,7 +67,10 @@ const NOTHING_READ = {
   },
 } as const
 
-/** Data that are rejected still show what was read up to then. @param examples how many samples to include */
+/**
+ * If the data is rejected, the result still includes everything read so far. @param examples number of samples to
+ * include
+ */
 export async function inspectDevice(target: Target, examples: number): Promise<Inspection> {
   const { device: name, datasetName: dataset, model } = target
   let found: Inspection = { name, dataset, model: model?.metadata.name ?? null, ...NOTHING_READ }
@@ -86,7 +90,7 @@ export async function inspectDevice(target: Target, examples: number): Promise<I
     found = {
       ...found,
       ...describeReading(data),
-      // pandas' index may have been dropped.
+      // The pandas index column may have been dropped.
       columns: found.columns.slice(
         Number(found.columns[0]?.name === '' && !data.window && data.featureColumns[0] !== ''),
       ),
@@ -115,7 +119,7 @@ async function read(
 ): Promise<Dataset> {
   const data = await readDataset({ ...configuration, onRows })
   if (training) return fitToModel(data, training.manifest)
-  // Only the model could tell that it wants pandas' index as an input.
+  // Without a model, assume that the pandas index column is not an input.
   return { ...data, ...withoutRowNumbers(data, data.featureColumns.length - 1) }
 }
 

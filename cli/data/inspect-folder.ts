@@ -1,4 +1,5 @@
-// `tributary data inspect`. Exit status 0: all data are read; 1: a device's data are rejected; 2: the folder is wrong.
+// `tributary data inspect`. Exit status 0: all data was read; 1: a device's data was rejected; 2: the folder is
+// invalid.
 import { FileError } from '#federation/files.ts'
 import { printable } from '#local/folder/printable.ts'
 import { FolderRefused } from '#local/folder/refused.ts'
@@ -14,7 +15,7 @@ export interface InspectFlags {
 
 /** Returns the exit status. */
 export async function inspectFolder(folder: string, flags: InspectFlags): Promise<number> {
-  // `| head` closes the pipe early.
+  // Ignore EPIPE: `| head` closes the pipe early.
   process.stdout.on('error', () => {})
   try {
     const { targets, notes } = await planInspection(folder, flags.device)

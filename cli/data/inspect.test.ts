@@ -1,4 +1,4 @@
-// `tributary data inspect`: its output and exit status.
+// Tests the output and exit status of `tributary data inspect`.
 import { execFileSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -34,7 +34,7 @@ async function inspectAsJson(flags: Partial<InspectFlags> = {}) {
   return { status, ...(JSON.parse(stdout) as { devices: Inspection[]; notes: string[] }) }
 }
 
-/** Neither a model file nor a FederatedRound. @param model the EdgeModel's spec; absent: there is none */
+/** Writes a folder without a model file or FederatedRound. @param model EdgeModel spec; omit for no EdgeModel */
 function writeFolder(files: Record<string, string>, dataset: object, model?: object): void {
   const write = (kind: string, spec: object): void => {
     const manifest = { apiVersion: API_VERSION, kind, metadata: { name: 'plant' }, spec }
@@ -70,8 +70,8 @@ const MODEL = {
   outputs: [{ column: 'state', classes: ['ok', 'fault', 'off'] }],
 }
 
-describe('without a model file and a FederatedRound', () => {
-  it('gives unscaled samples, columns, classes and what was skipped', async () => {
+describe('data inspect without a model file or FederatedRound', () => {
+  it('reports unscaled samples, columns, classes and skipped rows as JSON', async () => {
     writeFolder({ a: LOG }, { time: { column: 'time' } }, MODEL)
     expect(await inspectAsJson()).toMatchObject({
       status: 0,
@@ -100,7 +100,7 @@ describe('without a model file and a FederatedRound', () => {
     })
   })
 
-  it('prints the same for people', async () => {
+  it('prints a human-readable report without --json', async () => {
     writeFolder({ a: LOG }, { time: { column: 'time' } }, MODEL)
     const { stdout } = await inspect({ samples: 1 })
     expect(stdout).toMatch(
@@ -114,7 +114,7 @@ describe('without a model file and a FederatedRound', () => {
     expect(stdout).toContain('  examples  21.5 3 -> 1  (2026-03-01T00:00:00.000Z)\n\n')
   })
 
-  it('reads the other devices when one is rejected, and exits with 1', async () => {
+  it("still reads the other devices when one device's data is rejected, and exits with 1", async () => {
     writeFolder({ a: 'x,other\n1,2\n', b: 'x,y\n1,2\n', c: 'x,y\n' }, { labelColumns: ['y'] })
     const { status, devices } = await inspectAsJson()
     expect([status, ...devices.map(({ samples, error }) => [samples, error?.split(':')[0]])]).toEqual([
@@ -123,25 +123,25 @@ describe('without a model file and a FederatedRound', () => {
     expect(await inspectAsJson({ device: 'b' })).toMatchObject({ status: 0, devices: [{ name: 'b' }] })
   })
 
-  it("leaves out pandas' index", async () => {
+  it('drops the pandas index column', async () => {
     writeFolder({ a: ',x,y\n0,1.5,2\n1,2.5,3\n' }, { labelColumns: ['y'] })
     expect((await inspectAsJson()).devices[0]?.examples[1]).toEqual({ inputs: [2.5], labels: [3] })
   })
 
-  it('does not send control characters of a header to the terminal', async () => {
+  it('escapes control characters in column names', async () => {
     writeFolder({ a: 'x\u001B[2J,y\n1,2\n' }, { labelColumns: ['y'] })
     expect((await inspect()).stdout).toContain(' x\\u001b[2J ')
   })
 
   it('exits with 2 for a device that does not exist', async () => {
     writeFolder({ a: LOG }, {})
-    const stderr = '--device z: there is no such device; expected one of a\n'
+    const stderr = '--device z: unknown device; expected one of a\n'
     expect(await inspect({ device: 'z' })).toEqual({ status: 2, stdout: '', stderr })
   })
 })
 
-describe('a whole campaign', () => {
-  it('is read from the command line, and held out as in training', () => {
+describe('data inspect on a complete campaign folder', () => {
+  it('runs from the command line and reports the same holdout split as training', () => {
     writeCampaign(folder)
     const tool = fileURLToPath(startable(new URL('../main.ts', import.meta.url)))
     const output = execFileSync(process.execPath, [tool, 'data', 'inspect', folder, '--json', '--samples=0'])
@@ -149,14 +149,14 @@ describe('a whole campaign', () => {
     expect(JSON.parse(output.toString())).toMatchObject({ devices: [device, device], notes: [] })
   })
 
-  it('rejects what the pod would reject', async () => {
+  it('rejects data that a training pod would reject', async () => {
     writeCampaign(folder)
     writeFileSync(join(folder, 'data/a/rows.csv'), 'a,b,c,d,target,other\n1,2,3,4,5,6\n')
     const { status, devices } = await inspectAsJson()
     expect([status, devices[0]?.error]).toEqual([1, expect.stringMatching(/^DatasetMismatch: /)])
   })
 
-  it('is read without its model file, with a note', async () => {
+  it('reads the data and adds a note if the model file is missing', async () => {
     writeCampaign(folder)
     rmSync(join(folder, 'model.onnx'))
     const notes = [expect.stringMatching(/not checked against the model.*model\.onnx/)]
@@ -168,7 +168,7 @@ describe('a whole campaign', () => {
   })
 })
 
-it('shows the file, line and column that a rejection gives by number', async () => {
+it('resolves the file, line and column numbers in an error to their contents', async () => {
   const files = { csv: 'temp,y\r\n1,0\r\nI/O Timeout,0\r\n', json: '{"temp":1,"operator":"Smith","y":0}\n' }
   writeFolder(files, { hostPath: '/srv/logs', files: '*.csv', labelColumns: ['y'] })
   const { devices } = await inspectAsJson()
@@ -179,14 +179,14 @@ it('shows the file, line and column that a rejection gives by number', async () 
   expect(devices.map(({ error }) => error).join()).not.toMatch(/Timeout|Smith|operator/)
 })
 
-it('shows where rows were skipped, and only the columns that are used', async () => {
+it('shows the locations of skipped rows and lists only the columns in use', async () => {
   writeFolder({ a: ',temp,y\n0,1,0\n1,2,\n' }, { hostPath: '/srv/logs', files: '*.csv', labelColumns: ['y'] })
   const [device] = (await inspectAsJson()).devices
   expect(device?.skippedAt).toEqual(['rows.csv: line 3, column "y" is empty'])
   expect(device?.columns.map(({ name }) => name)).toEqual(['temp', 'y'])
 })
 
-it('takes a folder that names no label for wrong', async () => {
+it('exits with 2 if no label column is configured', async () => {
   writeFolder({ a: 'x,y\n1,0\n' }, {})
   const { status, stderr } = await inspect()
   expect([status, stderr]).toEqual([2, expect.stringContaining('name it in labelColumns')])

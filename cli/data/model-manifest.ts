@@ -1,4 +1,4 @@
-// Compiles a folder's model as the hub would, for the shapes and classes that a training pod checks its samples against.
+// Compiles a folder's model as the hub would, to get the shapes and classes that samples are validated against.
 import type { EdgeModelSpec } from '#crds/edge-model.ts'
 import type { FederatedRoundSpec } from '#crds/federated-round.ts'
 import { type FolderManifests, type Manifest, readModelSources } from '#local/folder/campaign-folder.ts'
@@ -12,7 +12,9 @@ export interface Training {
   readonly holdout: ReturnType<typeof holdoutOf>
 }
 
-/** A model that is missing or cannot be trained is no fault of the data, so it does not throw. */
+/**
+ * Returns a `problem` instead of throwing for a missing or untrainable model, since the data can still be inspected.
+ */
 export async function compileForInspection(
   { path, place, others }: FolderManifests & { readonly path: string },
   model: Manifest<EdgeModelSpec>,

@@ -1,5 +1,5 @@
-// Decides which device reads which data set for which model. FederatedRounds decide it as on a cluster; without any, each device reads
-// the data sets of its DeviceProfiles.
+// Decides which device reads which data set for which model. FederatedRounds select devices as on a cluster; if there
+// are none, each device reads the data sets of its DeviceProfiles.
 import { join } from 'node:path'
 import type { EdgeModelSpec } from '#crds/edge-model.ts'
 import {
@@ -22,18 +22,18 @@ import type { Training } from './model-manifest.ts'
 
 export interface Target {
   readonly device: string
-  /** The device's folder below data/. */
+  /** The device's directory under data/. */
   readonly folder: string
   readonly datasetName: string
   readonly dataset: DatasetPart
   readonly model: Manifest<EdgeModelSpec> | undefined
-  /** Absent without a FederatedRound or an ONNX file. */
+  /** Absent if the folder has no FederatedRound or no ONNX file. */
   readonly training?: Training
 }
 
 interface Plan {
   readonly targets: readonly Target[]
-  /** What is not checked, and why. */
+  /** Explains which checks were skipped and why. */
   readonly notes: readonly string[]
 }
 
@@ -44,24 +44,24 @@ interface Folder extends FolderManifests {
 
 const UNCHECKED = "the samples are not checked against the model's shapes and classes"
 
-/** Throws FolderRefused, or a FileError. @param device absent: all */
+/** Throws InvalidFolderError or FileError. @param device omit to inspect all devices */
 export async function planInspection(path: string, device?: string): Promise<Plan> {
   const manifests = await readFolderManifests(path)
   const { found, duplicates } = manifests
   const faults = [...duplicates, ...roundFaults(path, found)]
   if (!found.profiles.some(({ spec }) => spec.datasets.length > 0))
-    faults.push(`${path}: no DeviceProfile in it has a data set; add one to spec.datasets`)
+    faults.push(`${path}: no DeviceProfile has a data set; add one to spec.datasets`)
   if (faults.length > 0) throw new FolderRefused(faults)
   const folder = { ...manifests, path, nodes: findNodes(path, manifests, device) }
   const { targets, notes } = found.rounds.length > 0 ? await planRounds(folder) : planProfiles(folder)
   const reading = new Set(targets.map((target) => target.device))
   const idle = folder.nodes
     .filter(({ metadata }) => !reading.has(metadata.name))
-    .map(({ metadata }) => `device ${metadata.name} is not read: no profile or campaign selects its Node`)
+    .map(({ metadata }) => `skipped device ${metadata.name}: no profile or campaign selects its Node`)
   if (targets.length === 0) throw new FolderRefused(idle)
   if (targets.every(({ dataset }) => dataset.labelColumns.length === 0))
     throw new FolderRefused([
-      `${path}: no column is the label; name it in labelColumns of the DeviceProfile's data set, or in outputs of an EdgeModel`,
+      `${path}: no label column is configured; name it in labelColumns of the DeviceProfile's data set or in outputs of an EdgeModel`,
     ])
   return {
     targets: targets.toSorted((a, b) => a.device.localeCompare(b.device, 'en')),
@@ -71,19 +71,17 @@ export async function planInspection(path: string, device?: string): Promise<Pla
 
 function findNodes(path: string, { found, others }: FolderManifests, device?: string): Node[] {
   const own = others.filter(({ kind }) => kind === 'Node') as unknown as Node[]
-  // Where a model is served has no bearing on who reads data.
+  // Ignore the models: their serving selectors do not affect which devices read data.
   const nodes = nodesOf(own, [...dataFolders(path).keys()], { ...found, models: [] })
   if (!nodes) throw new FolderRefused([NO_LABELS_SUIT])
   const names = nodes.map(({ metadata }) => metadata.name)
   if (names.length === 0)
     throw new FolderRefused([
-      `${join(path, 'data')}: there is no device; expected a folder with data for each`,
+      `${join(path, 'data')}: no devices found; expected one directory of data per device`,
     ])
   if (device === undefined) return nodes
   if (names.includes(device)) return nodes.filter(({ metadata }) => metadata.name === device)
-  throw new FolderRefused([
-    `--device ${device}: there is no such device; expected one of ${names.join(', ')}`,
-  ])
+  throw new FolderRefused([`--device ${device}: unknown device; expected one of ${names.join(', ')}`])
 }
 
 async function planRounds(folder: Folder): Promise<Plan> {
@@ -98,7 +96,7 @@ async function planRounds(folder: Folder): Promise<Plan> {
     if ('problem' in compiled) notes.add(`${UNCHECKED}: ${compiled.problem}`)
     const training = 'manifest' in compiled && { training: compiled }
     for (const [device, { dataset }] of candidatesOf({ ...found, nodes }, round)) {
-      // Campaigns that differ only in how they train read the same.
+      // Deduplicate campaigns that differ only in training settings, since they read the same data.
       const key = JSON.stringify([
         device,
         spec.dataset,
@@ -136,7 +134,7 @@ function planProfiles({ found, nodes, path }: Folder): Plan {
   return { targets, notes: [`${UNCHECKED}: there is no FederatedRound`] }
 }
 
-/** The model with the data set's name; otherwise each model. */
+/** Returns the model named like the data set if there is one, otherwise all models. */
 function modelsFor(dataset: string, models: readonly Manifest<EdgeModelSpec>[]): readonly Target['model'][] {
   if (models.length === 0) return [undefined]
   const named = models.filter(({ metadata }) => metadata.name === dataset)

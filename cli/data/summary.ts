@@ -1,4 +1,4 @@
-// Ranges, classes and examples of a table. Pure.
+// Summarizes a table: column ranges, class counts and example rows. Pure.
 import type { Table } from '#edge-agent/train/csv.ts'
 import type { Rows } from '#edge-agent/train/table/rows.ts'
 import type { DatasetPart } from '#operator/federated-round/model-part.ts'
@@ -8,7 +8,7 @@ import type { Target } from './plan.ts'
 export interface Column {
   readonly name: string
   readonly role: 'input' | 'label'
-  /** Null if all values are missing. Categories and classes count from 0. */
+  /** Null if all values are missing. Categories and classes are numbered from 0. */
   readonly minimum: number | null
   readonly maximum: number | null
   readonly missingShare: number
@@ -20,20 +20,20 @@ export interface ClassCount {
 }
 
 export interface Example {
-  /** Flat and unscaled; null is a missing value. */
+  /** Flattened and unscaled; null marks a missing value. */
   readonly inputs: readonly (number | null)[]
   readonly labels: readonly (number | null)[]
-  /** Of its first and last row; absent if the data set has no `time`, or that is not a date. */
+  /** Timestamps of the sample's first and last rows. Absent unless the data set has a `time` column with dates. */
   readonly times?: readonly [string, string]
 }
 
-/** More distinct whole numbers are taken for a quantity, unless the loss says otherwise. */
+/** Integer labels with more distinct values are treated as numeric targets, unless the loss implies classes. */
 const MAX_GUESSED_CLASSES = 32
-/** The range of a Date. */
+/** Largest timestamp that a Date can represent. */
 const MAX_TIME_MS = 8.64e15
 
 export function describeColumns(table: Rows, { labelColumns }: Pick<DatasetPart, 'labelColumns'>): Column[] {
-  // Labels that come later are not in this table.
+  // Delayed labels come from another data set and are not in this table.
   const labels = table.labels.length === 0 && table.rows > 0 ? [] : labelColumns
   return [
     ...describeMatrix(table.features, table.featureColumns, 'input'),
@@ -104,7 +104,9 @@ function timesOf(firstMs: number, lastMs: number): Pick<Example, 'times'> {
   return { times: [new Date(firstMs).toISOString(), new Date(lastMs).toISOString()] }
 }
 
-/** The shortest decimal that is this float32, so that 0.1 is not shown as 0.10000000149. Null for what JSON cannot hold. */
+/**
+ * Returns the shortest decimal that round-trips as float32 (0.1, not 0.10000000149), or null for NaN and infinities.
+ */
 function shorten(value: number): number | null {
   if (!Number.isFinite(value)) return null
   if (Number.isInteger(value) && Math.abs(value) <= 2 ** 24) return value

@@ -1,4 +1,4 @@
-// The inspection of one device, for a terminal. Long lists are cut; `--json` has everything.
+// Formats one device's inspection for the terminal. Long lists are truncated; `--json` prints them in full.
 import type { Detected } from '#edge-agent/train/table/detected.ts'
 import { describeLoss } from '#federation/wire/data-report.ts'
 import { SKIP_REASONS, type SkipReason } from '#federation/wire/skipped.ts'
@@ -32,7 +32,7 @@ export function formatInspection(inspection: Inspection): string {
   )
 }
 
-/** Files that are written alike share a line. */
+/** Groups files with the same detected format on one line. */
 function formatFiles(files: readonly Detected[]): string[] {
   return [...Map.groupBy(files, formatDetected)].map(([text, [first, ...others]]) => {
     if (first?.file === undefined) return text

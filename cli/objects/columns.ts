@@ -1,4 +1,4 @@
-// The cells that `kubectl get` shows of our kinds, from the columns that their CustomResourceDefinitions name.
+// Computes the cells that `kubectl get` shows for Tributary's kinds, from the printer columns of their CRDs.
 import { KINDS, type PrinterColumn } from '#crds/definition.ts'
 import type { KubeObject } from '#operator/kube/types.ts'
 
@@ -7,7 +7,7 @@ export interface Cell {
   readonly text: string
 }
 
-/** The name and the columns that are shown unasked. */
+/** Returns the name and the default columns (those shown without `-o wide`). */
 export function cellsOf(object: KubeObject, now: number): Cell[] {
   const columns = KINDS.find(({ kind }) => kind === object.kind)?.columns ?? []
   return [
@@ -33,7 +33,7 @@ const MINUTE = 60 * SECOND
 const HOUR = 60 * MINUTE
 const DAY = 24 * HOUR
 
-/** As kubectl writes ages: two units where the first one alone would say little. */
+/** Formats an age as kubectl does, adding a second unit where the first alone would be too coarse. */
 export function humanDuration(durationMs: number): string {
   const whole = (unit: number): number => Math.floor(Math.max(0, durationMs) / unit)
   const both = (unit: number, sign: string, smaller: number, smallerSign: string): string => {

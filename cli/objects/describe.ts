@@ -1,4 +1,4 @@
-// What `kubectl describe` says of an object that is in trouble: its conditions, its nodes that need attention, its events.
+// Formats an object's conditions and events in the style of `kubectl describe`.
 import type { Condition } from '#crds/kubernetes.ts'
 import type { Event } from '#operator/kube/resources.ts'
 import type { KubeObject } from '#operator/kube/types.ts'

@@ -1,4 +1,4 @@
-// Why something failed, for people: the object as `kubectl describe` shows it, and last each node with its reason.
+// Formats a failed object: its `kubectl describe` output, followed by each affected node and its reason.
 import type { Event } from '#operator/kube/resources.ts'
 import type { EdgeModelResource, FederatedRoundResource } from '#operator/resources.ts'
 import { describeObject } from './describe.ts'

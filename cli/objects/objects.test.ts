@@ -13,7 +13,7 @@ const round = (status: object, name = 'digits'): Round => ({
 })
 const TRAINING = { phase: 'Training', roundProgress: '2/20', updatesProgress: '0/4', metric: '0.61' }
 
-it('ages are as kubectl writes them', () => {
+it('formats ages as kubectl does', () => {
   const seconds = [
     0, 119, 120, 135, 599, 600, 10_799, 10_800, 12_000, 28_800, 172_799, 172_800, 176_400, 691_200,
   ]
@@ -22,7 +22,7 @@ it('ages are as kubectl writes them', () => {
   )
 })
 
-it('a table has the columns of the kind, as wide as they must be', () => {
+it('formats a table with the printer columns of the kind, each padded to its widest cell', () => {
   const table = tableOf([round(TRAINING), round({}, 'digits-in-zones')], T0 + 5000)
   expect(table.split('\n')).toEqual([
     'NAME              PHASE      ROUND   UPDATES   METRIC   MODEL   AGE',
@@ -31,8 +31,8 @@ it('a table has the columns of the kind, as wide as they must be', () => {
   ])
 })
 
-describe('the progress of a campaign', () => {
-  it('is a line for each change, with the nodes that need attention', () => {
+describe('ProgressPrinter', () => {
+  it('prints one line per change and appends the nodes that report a problem', () => {
     const lines: string[] = []
     const progress = new Progress((line) => lines.push(line), ['digits'])
     const participants = [{ node: 'a', reason: 'DatasetUnreadable', message: 'no such file' }]
@@ -45,7 +45,7 @@ describe('the progress of a campaign', () => {
   })
 })
 
-it('an object is described with its conditions and its own events', () => {
+it('describes an object with its conditions and only its own events', () => {
   const condition = { type: 'Complete', status: 'False', reason: 'Running', message: 'round 2 is under way' }
   const event = { apiVersion: 'events.k8s.io/v1', kind: 'Event', metadata: { name: 'e' }, type: 'Warning' }
   const events = [

@@ -1,5 +1,5 @@
-// A campaign as it goes on: a line whenever one of the columns of `kubectl get federatedrounds` changes, and behind them the nodes
-// that need attention.
+// Prints a campaign's progress: one line whenever a column of `kubectl get federatedrounds` changes, followed by the
+// nodes that report a problem.
 import type { FederatedRoundStatus } from '#crds/federated-round.ts'
 import type { KubeObject } from '#operator/kube/types.ts'
 import { cellsOf } from './columns.ts'
@@ -7,7 +7,7 @@ import { cellsOf } from './columns.ts'
 export type Round = KubeObject & { status?: FederatedRoundStatus | undefined }
 
 const LEAST_WIDTH = 12
-/** It changes by itself. */
+/** This column is omitted because it changes constantly. */
 const AGE = 'Age'
 
 export class Progress {
@@ -15,7 +15,7 @@ export class Progress {
   readonly #widths: readonly number[]
   readonly #last = new Map<string, string>()
 
-  /** @param names of the campaigns that are followed */
+  /** @param names names of the campaigns to display */
   constructor(print: (line: string) => void, names: readonly string[]) {
     this.#print = print
     this.#widths = [Math.max(LEAST_WIDTH, ...names.map((name) => name.length + 2))]

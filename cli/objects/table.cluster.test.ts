@@ -1,4 +1,4 @@
-// What people read of a campaign, here and on a cluster: the same cells for the same object, and `watch` with its exit status.
+// Checks that the CLI's tables match `kubectl get` for the same object, and tests the exit status of `watch`.
 import { fileURLToPath } from 'node:url'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { installKinds, kubectlOf, type Kubectl } from '#crds/testing/cluster.ts'
@@ -21,7 +21,7 @@ const STATUS = {
 }
 const manifests = [minimalRound(), minimalModel(), minimalProfile()]
 
-describe('beside a real API server', () => {
+describe('CLI output against a real API server', () => {
   let server: ApiServer
   let kubectl: Kubectl
 
@@ -39,11 +39,11 @@ describe('beside a real API server', () => {
       `--patch=${JSON.stringify({ status })}`,
     ])
 
-  it.each(manifests)('a $kind has the cells of `kubectl get`', async (manifest) => {
+  it.each(manifests)('formats a $kind with the same cells as `kubectl get`', async (manifest) => {
     await tell(manifest, STATUS[manifest.kind as keyof typeof STATUS])
     const { kind, metadata } = manifest
     const object = JSON.parse(await kubectl(['get', kind, metadata.name, '--output=json'])) as never
-    // Ages go on between the two.
+    // Mask the age, which advances between the two calls.
     const cells = (text: string): string[] =>
       text
         .trimEnd()
@@ -55,7 +55,7 @@ describe('beside a real API server', () => {
   it.each([
     { phase: 'Completed', status: 0, says: /\n\S+\s+Completed\s+2\/3/ },
     { phase: 'Failed', status: 1, says: /\na: DatasetUnreadable: no file\n$/ },
-  ])('`watch` ends with $status when a campaign is $phase', async ({ phase, status, says }) => {
+  ])('`watch` exits with $status when the campaign is $phase', async ({ phase, status, says }) => {
     const round = minimalRound()
     await tell(round, STATUS.FederatedRound)
     const flags = [`--kubeconfig=${server.kubeconfig}`, '--namespace=default']

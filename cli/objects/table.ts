@@ -1,4 +1,4 @@
-// Objects as `kubectl get` prints them.
+// Formats objects as `kubectl get` prints them.
 import type { KubeObject } from '#operator/kube/types.ts'
 import { cellsOf } from './columns.ts'
 
@@ -10,7 +10,7 @@ export function tableOf(objects: readonly KubeObject[], now: number): string {
   return aligned([header, ...rows.map((row) => row.map(({ text }) => text))])
 }
 
-/** Each column as wide as its widest cell. */
+/** Pads each column to its widest cell. */
 export function aligned(lines: readonly (readonly string[])[]): string {
   const widths = (lines[0] ?? []).map((_, column) =>
     Math.max(...lines.map((cells) => cells[column]?.length ?? 0)),

@@ -1,4 +1,4 @@
-// What the merging is worth: the same training by each device, on its own rows alone.
+// Trains a local-only baseline for each device on its own rows, to show how much federation gains.
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import type { FederatedRoundSpec } from '#crds/federated-round.ts'
@@ -17,7 +17,7 @@ import { percent } from './judged.ts'
 
 export interface AloneOptions {
   readonly test: Table
-  /** Holds the devices' disks. */
+  /** Directory that contains each device's simulated disk. */
   readonly devices: string
   readonly signal: AbortSignal
   readonly print: (line: string) => void
@@ -31,7 +31,7 @@ export async function showAlone(
   const { spec } = round
   const model = modelOf(folder, round)
   const uri = model.spec.source.storageUri
-  // The hub has fetched it from elsewhere.
+  // Skip the baselines if the hub downloaded the model and there is no local copy.
   if (uri.startsWith('https://') && !folder.downloads.has(uri)) return
   const dataset = datasetOf(folder, round)
   const files = [...folder.data.keys()]
@@ -43,7 +43,7 @@ export async function showAlone(
   const { seed } = spec.training
   const parts = trainingParts(campaign, tables, seed)
   const samples = toSamples(test, campaign.compiled.manifest)
-  print('\nThe same training by each device alone, on its own rows:')
+  print('\nBaseline, each device training only on its own rows:')
   for (const [name, own] of parts) {
     signal.throwIfAborted()
     const { metrics } = await runArm(campaign, { name, parts: new Map([[name, own]]) }, samples, seed)
@@ -52,5 +52,5 @@ export async function showAlone(
 }
 
 function shown(value: number, { training: { loss } }: FederatedRoundSpec): string {
-  return activationOf(loss) ? `${percent(value)} right` : `loss ${value.toPrecision(3)}`
+  return activationOf(loss) ? `accuracy ${percent(value)}` : `loss ${value.toPrecision(3)}`
 }

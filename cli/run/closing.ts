@@ -1,20 +1,20 @@
-// What a run here does not tell of a cluster, and how to go on there.
+// Notes printed by `tributary run`: memory use, differences from a cluster, and the commands to deploy to one.
 import { configMapOf } from '#crds/edge-model.ts'
 import type { CampaignFolder } from '#local/folder/campaign-folder.ts'
 
-export const WHAT_DIFFERS = `Real: the operator's reconcilers, the hub, each device's training and its agent, their protocol and their files.
-Not tried: scheduling, image pulls, memory limits, Pod Security, leader election, links between machines (docs/local.md).`
+export const WHAT_DIFFERS = `Same as on a cluster: the operator's reconcilers, the hub, training, the agents, and their protocol and files.
+Not tested locally: scheduling, image pulls, memory limits, Pod Security, leader election, network links (docs/local.md).`
 
-/** From here on people should know what it takes. */
+/** Above this number of devices, the estimated memory use is printed. */
 const MANY_DEVICES = 16
-/** Measured: hub and operator together, a training process, an agent. */
+/** Measured memory use of the hub and operator together, one training process and one agent. */
 const MEBIBYTES = { cloud: 290, training: 115, agent: 125 }
 
 export function memoryNote(nodes: number, withData: number): string[] {
   if (nodes <= MANY_DEVICES) return []
   const gibibytes = (MEBIBYTES.cloud + MEBIBYTES.agent * nodes + MEBIBYTES.training * withData) / 1024
   return [
-    `They take about ${gibibytes.toFixed(1)} GiB of memory together; \`tributary simulate\` trains hundreds in one process.`,
+    `Estimated memory use: ${gibibytes.toFixed(1)} GiB. \`tributary simulate\` trains hundreds of devices in one process.`,
   ]
 }
 

@@ -1,5 +1,5 @@
-// Gives the model the scales that all devices have together, where scales are learnt. So a device that trains alone is
-// compared fairly.
+// Sets the model's learned input scales from the statistics of all devices together, so that the local-only baselines
+// are compared fairly.
 import type { EdgeModelSpec } from '#crds/edge-model.ts'
 import type { Table } from '#edge-agent/train/csv.ts'
 import { summarise } from '#federation/survey/summary.ts'

@@ -1,7 +1,7 @@
-// Loads the modules that all processes of a campaign need, so that Node.js has them compiled when the processes start.
+// Fills the Node.js compile cache with the modules that a campaign's child processes need, so that they start faster.
 import { constants, enableCompileCache, flushCompileCache } from 'node:module'
 
-/** To be called before those modules are loaded. Returns where it lies; empty where Node.js keeps none. */
+/** Call before those modules are imported. Returns the cache directory, or '' if the cache is unavailable. */
 export async function shareCompiledCode(folder: string): Promise<string> {
   const { status, directory } = enableCompileCache(folder)
   const { ENABLED, ALREADY_ENABLED } = constants.compileCacheStatus

@@ -1,5 +1,5 @@
-// What training pods have logged about their data. Unlike the status, the logs name every device, and have a report even if
-// no round was evaluated.
+// Extracts data warnings from the training pods' logs. Unlike the status, the logs cover every device and contain a
+// report even if no round was evaluated.
 import { createReadStream, globSync } from 'node:fs'
 import { join, sep } from 'node:path'
 import { createInterface } from 'node:readline'
@@ -13,7 +13,7 @@ interface LogLine {
   readonly detail?: string
 }
 
-/** Lines to print, by device. @param devices holds a folder for each device */
+/** Returns the warning lines, sorted by device. @param devices directory with one subdirectory per device */
 export async function readDataReports(devices: string): Promise<string[]> {
   const lines = new Set<string>()
   for (const log of globSync('*/pods/*/log', { cwd: devices }).sort()) {
@@ -24,7 +24,10 @@ export async function readDataReports(devices: string): Promise<string[]> {
   return [...lines]
 }
 
-/** The last report, and the last rejection: a campaign may complete without the device, and then its status has no message. */
+/**
+ * Returns the last data report and the last data error. If the campaign completes without the device, the status omits
+ * that error.
+ */
 async function describeLog(log: string): Promise<string[]> {
   let report: readonly string[] = []
   let rejection: readonly string[] = []

@@ -1,4 +1,4 @@
-// Asks an agent for predictions over the Open Inference Protocol.
+// Requests predictions from an agent over the Open Inference Protocol.
 interface TensorMetadata {
   name: string
   datatype: string
@@ -14,7 +14,7 @@ interface ModelMetadata {
 
 export interface Prediction {
   modelVersion: string
-  /** What the first output says of each sample. */
+  /** Values of the model's first output, one row per sample. */
   rows: number[][]
 }
 
@@ -24,7 +24,7 @@ async function modelMetadata(agent: string, model: string): Promise<ModelMetadat
   return (await ask(`${agent}/v2/models/${model}`)) as ModelMetadata
 }
 
-/** `takesRows`: whether it has one input, with a batch of any size. */
+/** `takesRows` is true if the model has a single input with a dynamic batch size. */
 export async function servedModel(
   agent: string,
   model: string,
@@ -39,8 +39,8 @@ export async function servedModel(
 }
 
 /**
- * @param agent its address, such as http://127.0.0.1:8000
- * @param samples one row of features a sample; reshaped to the model's input
+ * @param agent base URL, such as http://127.0.0.1:8000
+ * @param samples one row of features per sample; reshaped to match the model's input
  */
 export async function predict(
   agent: string,
@@ -49,13 +49,13 @@ export async function predict(
 ): Promise<Prediction> {
   const { inputs } = await modelMetadata(agent, model)
   const [input] = inputs
-  if (!input) throw new Error(`model ${model} on ${agent} says it has no input`)
+  if (!input) throw new Error(`model ${model} on ${agent} reports no inputs`)
   const shape = [samples.length, ...input.shape.slice(1)]
   const answer = (await ask(`${agent}/v2/models/${model}/infer`, {
     inputs: [{ name: input.name, datatype: input.datatype, shape, data: samples.flat() }],
   })) as { model_version: string; outputs: { data: number[] }[] }
   const [output] = answer.outputs
-  if (!output) throw new Error(`model ${model} on ${agent} answered no output`)
+  if (!output) throw new Error(`model ${model} on ${agent} returned no outputs`)
   const width = output.data.length / samples.length
   const rows = samples.map((_, index) => output.data.slice(index * width, (index + 1) * width))
   return { modelVersion: answer.model_version, rows }

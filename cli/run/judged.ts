@@ -1,4 +1,4 @@
-// The model's answers beside labelled rows that no device trains on: what each agent gets right, and what each device would reach alone.
+// Reads the folder's test set, which no device trains on, and scores each agent's predictions on it.
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import type { FederatedRoundSpec } from '#crds/federated-round.ts'
@@ -13,16 +13,16 @@ import { readColumns } from '../arms.ts'
 import { qualifiedName } from '#federation/model-name.ts'
 import { indexOfLargest, predict, servedModel } from './inference.ts'
 
-/** Rows that each agent is asked for at most, and at one time. */
+/** Maximum number of test rows sent to each agent, and rows per request. */
 const MOST_ROWS = 5000
 const AT_ONCE = 200
 
 interface TestSet extends Table {
-  /** What the reader skipped or guessed. */
+  /** Warnings about rows that the reader skipped or formats that it guessed. */
   readonly report: readonly string[]
 }
 
-/** Undefined where the folder has no such file. */
+/** Returns undefined if the folder has no test file. */
 export async function readTestSet(
   path: string,
   folder: CampaignFolder,
@@ -43,13 +43,13 @@ export async function readTestSet(
 }
 
 export interface Answers {
-  /** Of the model that answered. */
+  /** Version of the model that served the predictions. */
   readonly version: number
-  /** For people. */
+  /** Human-readable result. */
   readonly text: string
 }
 
-/** @param test absent: the agent is only asked what it serves */
+/** @param test if undefined, only the served version is queried */
 export async function askAgent(
   agent: string,
   { metadata, spec }: Manifest<FederatedRoundSpec>,
@@ -61,7 +61,7 @@ export async function askAgent(
   if (!served.takesRows)
     return {
       version: served.version,
-      text: 'ready; no rows were sent, as the model has several inputs or a fixed batch',
+      text: 'ready; not evaluated because the model has several inputs or a fixed batch size',
     }
   const { features, featureColumns, labels, rows: count } = withoutRowNumbers(test, served.inputSize)
   const width = featureColumns.length
@@ -78,7 +78,7 @@ export async function askAgent(
   return { version, text: judged(answers, labels, spec) }
 }
 
-/** Classes are right or wrong; numbers are so far from what they should be. */
+/** Formats the accuracy of a classifier, or the mean absolute error of any other model. */
 function judged(
   answers: readonly (readonly number[])[],
   labels: Float32Array,
@@ -87,18 +87,18 @@ function judged(
   const count = answers.length
   if (training.loss.type === 'SoftmaxCrossEntropy' && labels.length === count) {
     const right = answers.filter((row, index) => indexOfLargest(row) === labels[index]).length
-    return `${percent(right / count)} right`
+    return `accuracy ${percent(right / count)}`
   }
   const flat = answers.flat()
-  if (flat.length !== labels.length) return 'answered'
+  if (flat.length !== labels.length) return 'ready; not scored because the outputs do not match the labels'
   if (training.loss.type === 'BinaryCrossEntropy') {
-    // Probabilities, or scores that are one from 0 on.
+    // The threshold is 0.5 for probabilities, and 0 if the outputs look like logits.
     const limit = flat.some((value) => value < 0 || value > 1) ? 0 : 0.5
     const right = flat.filter((value, index) => Number(value > limit) === labels[index]).length
-    return `${percent(right / flat.length)} right`
+    return `accuracy ${percent(right / flat.length)}`
   }
   const distance = flat.reduce((sum, value, index) => sum + Math.abs(value - (labels[index] ?? 0)), 0)
-  return `${(distance / flat.length).toPrecision(3)} off on average`
+  return `mean absolute error ${(distance / flat.length).toPrecision(3)}`
 }
 
 export const percent = (value: number): string => `${(100 * value).toFixed(1)} %`

@@ -1,4 +1,5 @@
-// A campaign's folder on this machine: hub and operator in this process, every training pod and every agent one of its own.
+// Starts a campaign folder locally. The hub and operator run in this process; each training pod and agent is a child
+// process.
 import { mkdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { Logger } from 'pino'
@@ -24,25 +25,25 @@ export interface Machine {
   readonly random: Random
   readonly log: Logger
   readonly fetch: Fetch
-  /** Module that every process starts from. */
+  /** Entry module of every child process. */
   readonly entry: URL
   /** Executable and arguments of the edge program. */
   readonly program: readonly string[]
-  /** Variables that every process gets. */
+  /** Environment variables passed to every child process. */
   readonly environment: Readonly<Record<string, string>>
 }
 
 export interface LocalCampaign extends Pick<ControlPlane, 'client' | 'caches'> {
-  /** Where the agent of each serving node answers, by the node's name. */
+  /** Base URL of each serving node's agent, by node name. */
   readonly agents: ReadonlyMap<string, string>
-  /** Paths of data sets that no file is there for, by device. */
+  /** Data set paths that have no matching file, by device. */
   readonly missing: ReadonlyMap<string, readonly string[]>
-  /** PEM of the key that published models are signed with. */
+  /** Public key (PEM) that verifies published models. */
   readonly signingPublicKey: string
   stop(): Promise<void>
 }
 
-/** @param root an empty folder for everything that the campaign keeps  @param onWarning receives the compiler's warnings */
+/** @param root empty directory for the campaign's state  @param onWarning receives the compiler's warnings */
 export async function startLocalCampaign(
   folder: CampaignFolder,
   root: string,
@@ -65,7 +66,7 @@ export async function startLocalCampaign(
   const { client, issuer, metrics, caches } = plane
   const local = new LocalNodes({ ...shared, client, issuer, metrics, root: devices, program, environment })
   const stop = async (): Promise<void> => {
-    // First the operator: it would make every pod anew.
+    // Stop the operator first, or it would recreate the pods.
     await plane.stopOperator()
     await local.stop()
     await plane.stopHub()
@@ -97,7 +98,7 @@ async function placeAllData(
   return missing
 }
 
-/** Agents come first: a model that finds none of them warns of it. */
+/** Creates the agents before the models, because an EdgeModel without agents emits a warning. */
 async function makeObjects(
   folder: CampaignFolder,
   { client, agents: settings }: ControlPlane,

@@ -12,35 +12,39 @@ const model = (status: object): EdgeModelResource => ({ metadata: { name: 'm' },
 const served = model({ latestVersion: 'v2', conditions: condition('Ready') })
 const completed = round({ phase: 'Completed', modelVersion: 'v2' })
 
-describe('a run', () => {
+describe('getOutcome', () => {
   it.each([
-    { when: 'a campaign trains', rounds: [completed, round({ phase: 'Training' })], models: [served] },
+    { when: 'a campaign is training', rounds: [completed, round({ phase: 'Training' })], models: [served] },
     {
-      when: 'agents still serve the version before',
+      when: 'agents still serve the previous version',
       rounds: [completed],
       models: [model({ latestVersion: 'v1', conditions: condition('Ready') })],
     },
-    { when: 'not every agent has loaded it', rounds: [completed], models: [model({ latestVersion: 'v2' })] },
     {
-      when: 'nodes may still come',
+      when: 'some agents have not loaded the new version',
+      rounds: [completed],
+      models: [model({ latestVersion: 'v2' })],
+    },
+    {
+      when: 'a campaign has waited less than a minute for nodes',
       rounds: [round({ phase: 'Waiting', waitingSince: '2025-12-31T23:59:30Z' })],
       models: [served],
     },
-  ])('goes on while $when', ({ rounds, models }) => {
+  ])('returns no outcome while $when', ({ rounds, models }) => {
     expect(assess(rounds, models, NOW)).toBeUndefined()
   })
 
-  it('is completed when every agent serves what the campaign published', () => {
+  it('completes when every agent serves the published version', () => {
     expect(assess([completed], [served], NOW)).toBe('completed')
   })
 
-  it('is completed when the agents gave it back and serve the version before', () => {
+  it('completes when the published version was rolled back and agents serve the previous one', () => {
     const status = { latestVersion: 'v1', conditions: condition('Ready') }
     const back = model({ ...status, rollout: { refusedVersions: [2], heldNodes: 0 } })
     expect(assess([completed], [back], NOW)).toBe('completed')
   })
 
-  it('awaits no version of a model that has its name in another namespace', () => {
+  it('does not wait for a new version of a same-named model in another namespace', () => {
     const other = model({ latestVersion: 'v1', conditions: condition('Ready') })
     const elsewhere = { ...other, metadata: { ...other.metadata, namespace: 'elsewhere' } }
     expect(assess([completed], [served, elsewhere], NOW)).toBe('completed')
@@ -49,15 +53,15 @@ describe('a run', () => {
   it.each([
     { when: 'a campaign failed', failed: round({ phase: 'Failed' }), models: [served] },
     {
-      when: 'nodes are missing for a minute',
+      when: 'a campaign has waited more than a minute for nodes',
       failed: round({ phase: 'Waiting', waitingSince: '2025-12-31T23:58:30Z' }),
       models: [served],
     },
-  ])('has failed when $when', ({ failed, models }) => {
+  ])('fails when $when', ({ failed, models }) => {
     expect(assess([completed, failed], models, NOW)).toEqual({ failed })
   })
 
-  it('has failed when an agent cannot load the model, unless a rollout will roll it back', () => {
+  it('fails when an agent cannot load the model, unless a staged rollout will roll it back', () => {
     const failed = {
       ...model({ agents: [{ node: 'a', reason: 'ModelUnusable' }] }),
       spec: {},
@@ -66,7 +70,7 @@ describe('a run', () => {
     expect(assess([], [{ ...failed, spec: { rollout: {} } as never }], NOW)).toBeUndefined()
   })
 
-  it('has failed when a model needs a person', () => {
+  it('fails when a model is stalled', () => {
     const failed = model({ conditions: condition('Stalled') })
     expect(assess([round({ phase: 'Waiting' })], [failed], NOW)).toEqual({ failed })
   })

@@ -1,26 +1,25 @@
-// Waits until every campaign is over and every agent serves the result, or until something fails that will not mend by
-// itself.
+// Waits until every campaign has finished and every agent serves the result, or until a permanent failure occurs.
 import { isTrue } from '#operator/conditions.ts'
 import type { Caches } from '#operator/caches.ts'
 import type { EdgeModelResource, FederatedRoundResource } from '#operator/resources.ts'
 
 export type Outcome = 'completed' | { readonly failed: FederatedRoundResource | EdgeModelResource }
 
-/** All devices are there from the start: who waits for nodes for so long waits in vain. */
+/** All local devices exist from the start, so a campaign that waits this long for nodes will never get them. */
 const PATIENCE_MS = 60_000
 const LOOK_EVERY_MS = 1000
 const LOAD_FAILURES = ['ModelUnusable', 'ModelSetAside']
 
-/** Rejects with the signal's reason. @param onLook is called every second, and at the end */
+/** Rejects with the signal's reason if aborted. @param onPoll called every second and once at the end */
 export async function outcomeOf(
   { campaigns, models }: Pick<Caches, 'campaigns' | 'models'>,
-  { signal, now, onLook }: { signal: AbortSignal; now: () => number; onLook: () => void },
+  { signal, now, onPoll }: { signal: AbortSignal; now: () => number; onLook: () => void },
 ): Promise<Outcome> {
   return await new Promise((resolve, reject) => {
     const look = (): void => {
       const outcome = assess(campaigns.list(), models.list(), now())
       if (outcome === undefined) return
-      onLook()
+      onPoll()
       end()
       resolve(outcome)
     }
@@ -30,7 +29,7 @@ export async function outcomeOf(
     }
     const subscriptions = [campaigns.subscribe(look), models.subscribe(look)]
     const timer = setInterval(() => {
-      onLook()
+      onPoll()
       look()
     }, LOOK_EVERY_MS)
     const end = (): void => {
@@ -44,7 +43,7 @@ export async function outcomeOf(
   })
 }
 
-/** Undefined while something is under way. */
+/** Returns undefined while the run is still in progress. */
 export function assess(
   campaigns: readonly FederatedRoundResource[],
   models: readonly EdgeModelResource[],
@@ -65,13 +64,13 @@ export function assess(
   return unusable && { failed: unusable }
 }
 
-/** An agent cannot load the model, and no staged rollout will roll it back. */
+/** Whether an agent failed to load the model and no staged rollout will roll it back. */
 function isUnusable({ spec, status }: EdgeModelResource): boolean {
   const reasons = status?.agents?.map(({ reason }) => reason) ?? []
   return reasons.some((reason) => LOAD_FAILURES.includes(reason)) && spec.rollout === undefined
 }
 
-/** The version that a campaign has published last, by all agents, unless they gave it back. */
+/** Whether all agents serve the newest version that a campaign published, ignoring versions that were rolled back. */
 function isServing(
   { metadata, status }: EdgeModelResource,
   campaigns: readonly FederatedRoundResource[],

@@ -1,4 +1,4 @@
-// What `tributary run` takes of this process: clock, signals, output and the exit status.
+// Connects `tributary run` to the current process: clock, signals, output and exit status.
 import { rmSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { pino } from 'pino'
@@ -19,7 +19,7 @@ export interface RunFlags {
 const EXIT = { completed: 0, failed: 1, refused: 2, interrupted: 130 }
 const STANDARD_ERROR = 2
 
-/** Ends the process. @param root an empty folder, which is removed at the end */
+/** Runs the folder and exits the process. @param root empty directory, removed on exit */
 export async function runAndExit(
   folder: string,
   { serve, out }: RunFlags,
@@ -51,7 +51,10 @@ export async function runAndExit(
   }
 }
 
-/** A container has none of its node's variables; these only say where programs and files are. */
+/**
+ * Like containers, child processes do not inherit the environment, except for these variables that locate programs and
+ * files.
+ */
 const INHERITED = ['PATH', 'HOME', 'TMPDIR', 'NODE_COMPILE_CACHE', 'LD_LIBRARY_PATH', 'VK_ICD_FILENAMES']
 
 function machineOf({ entry, environment, now, random }: Surroundings): Machine {
@@ -60,7 +63,7 @@ function machineOf({ entry, environment, now, random }: Surroundings): Machine {
   return {
     clock: createClock({ now, monotonic: () => performance.now() }),
     random,
-    // What people should know stands in conditions.
+    // Logging is quiet by default, because conditions report everything that users need.
     log: pino({ ...LOG_FORMAT, level }, pino.destination(STANDARD_ERROR)),
     fetch: outboundFetch(environment),
     entry,

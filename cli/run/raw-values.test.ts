@@ -1,4 +1,4 @@
-// What a node learns from and what a client sends are the same numbers to the model, to the last bit: the table's own values.
+// Checks that the model receives bit-identical inputs from a raw table row in training and from an inference request.
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -37,14 +37,14 @@ const TABLE = {
 }
 const ROWS = 4
 
-/** Of 8 values, the one-hot inputs in places that only the file knows. */
+/** Takes 8 input values. Only the metadata in the model file records the positions of the one-hot inputs. */
 const plain = modelBytes({
   nodes: [node('Gemm', ['x', 'w1', 'b1'], 'h'), node('Tanh', ['h'], 't'), node('MatMul', ['t', 'w2'], 'y')],
   initializers: { w1: weight(8, 5), b1: weight(5), w2: weight(5, 2) },
   inputs: [x('batch', 8)],
 })
 
-/** As pandas writes it. */
+/** Formats the table as pandas would write it. */
 function asCsv(): string {
   const cell = (value: string | number | boolean | null | undefined): string =>
     typeof value === 'boolean' ? (value ? 'True' : 'False') : String(value ?? '')
@@ -57,13 +57,13 @@ function asCsv(): string {
     .replace('0,0', 'a,b')
 }
 
-/** As MLServer's client sends it. */
+/** The table as MLServer's client would send it. */
 const columns = Object.entries(TABLE).map(([name, data]) => {
   const datatype = { string: 'BYTES', number: 'FP64', boolean: 'BOOL' }[typeof data[0] as string]
   return { name, shape: [ROWS, 1], datatype, data }
 })
 
-it('gives the same answers to the node that trains and to whoever asks', async () => {
+it('computes identical outputs for the same raw values in training and in serving', async () => {
   const folder = await mkdtemp(join(tmpdir(), 'raw-values-'))
   const served = new ServedModels()
   try {

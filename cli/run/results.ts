@@ -1,5 +1,5 @@
-// What stays of a campaign that ran here: each published model with its signed manifest and the key that this is checked by, and all
-// objects as a cluster would have them.
+// Saves the results of a local run: each published model with its signed manifest, the public key that verifies it, and
+// all Kubernetes objects.
 import { cp, mkdir, readdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { stringify } from 'yaml'
@@ -16,7 +16,7 @@ const TYPES: readonly ResourceType<KubeObject>[] = [
   ...[nodes, pods, events],
 ]
 
-/** @param root of the campaign */
+/** @param root the campaign's state directory */
 export async function keepResults(campaign: LocalCampaign, root: string, out: string): Promise<void> {
   await attempt(out, 'write', async () => {
     await mkdir(out, { recursive: true })
@@ -35,7 +35,7 @@ export async function keepResults(campaign: LocalCampaign, root: string, out: st
   })
 }
 
-/** From an agent's disk, which has them as they were verified: <namespace>/<name>/<version>/{manifest.json,model.onnx}. */
+/** Copies the verified models from an agent's disk: <namespace>/<name>/<version>/{manifest.json,model.onnx}. */
 async function keepModels(models: string, out: string): Promise<void> {
   for (const namespace of await readdir(models)) {
     for (const name of await readdir(join(models, namespace))) {

@@ -1,4 +1,4 @@
-// `tributary run`: the campaign of a folder, from nothing to answers of the merged model, on this machine.
+// `tributary run`: trains a campaign folder locally, then queries the agents that serve the merged model.
 import { basename, join } from 'node:path'
 import type { Table } from '#edge-agent/train/csv.ts'
 import { orAborted } from '#federation/coordinator/sleep.ts'
@@ -23,18 +23,21 @@ import { keepResults } from './results.ts'
 
 export interface RunOptions {
   readonly folder: string
-  /** An empty folder for all that the campaign keeps. */
+  /** Empty directory for the campaign's state. */
   readonly root: string
-  /** Where results are to stay. */
+  /** Directory to save the results in. */
   readonly out?: string | undefined
-  /** True: agents answer until the signal aborts. */
+  /** Keep the agents serving until the signal aborts. */
   readonly serve?: boolean | undefined
   readonly machine: Machine
   readonly signal: AbortSignal
   readonly print: (text: string) => void
 }
 
-/** Resolves to true when every campaign is completed and every agent answers; rejects with FolderRefused before anything starts. */
+/**
+ * Returns true if every campaign completes and every agent responds. Throws InvalidFolderError before starting
+ * anything.
+ */
 export async function runFolder(options: RunOptions): Promise<boolean> {
   const { folder: path, machine, print } = options
   const folder = await readCampaignFolder(path, { serve: options.serve })
@@ -61,7 +64,7 @@ export async function runFolder(options: RunOptions): Promise<boolean> {
 
 interface Followed extends Omit<RunOptions, 'folder'> {
   readonly folder: CampaignFolder
-  /** Of each campaign. */
+  /** The test set of each campaign, in the order of `folder.rounds`. */
   readonly tests: readonly (Table | undefined)[]
 }
 
@@ -79,7 +82,7 @@ async function follow(campaign: LocalCampaign, options: Followed): Promise<boole
   const outcome = await outcomeOf(campaign.caches, {
     signal,
     now: () => machine.clock.now(),
-    onLook: () => {
+    onPoll: () => {
       for (const round of campaigns.values()) progress.show(round)
     },
   })
@@ -89,7 +92,7 @@ async function follow(campaign: LocalCampaign, options: Followed): Promise<boole
   if (outcome !== 'completed') {
     const told = await campaign.client.listAll(events)
     const lines = failureLines(outcome.failed, told, machine.clock.now())
-    // Paths as they are on a device.
+    // Strip the local disk prefix, so that paths appear as they would on a device.
     print(
       folder.nodes.reduce((text, { metadata }) => text.replaceAll(diskOf(devices, metadata.name), ''), lines),
     )
@@ -111,12 +114,12 @@ function openingLines({ data, nodes, leftOut, warnings }: CampaignFolder): strin
   return [
     `${names.length} ${names.length === 1 ? 'device' : 'devices'} on this machine: ${names.slice(0, 8).join(', ')}${names.length > 8 ? ', …' : ''}`,
     ...memoryNote(names.length, data.size),
-    ...(leftOut.length > 0 ? [`not applied here: ${leftOut.join(', ')}`] : []),
+    ...(leftOut.length > 0 ? [`ignored manifests: ${leftOut.join(', ')}`] : []),
     ...warnings,
   ].join('\n')
 }
 
-/** True when all of them answer with the version that is the latest. */
+/** Prints each agent's score. Returns true if all agents serve the latest version. */
 async function showAnswers(campaign: LocalCampaign, { folder, tests, print }: Followed): Promise<boolean> {
   let isRight = true
   for (const [index, round] of folder.rounds.entries()) {
@@ -124,9 +127,9 @@ async function showAnswers(campaign: LocalCampaign, { folder, tests, print }: Fo
     const agents = agentsOf(campaign, folder, modelOf(folder, round))
     const model = campaign.caches.models.get({ ...round.metadata, name: round.spec.modelRef.name })
     const questions = test
-      ? `${test.rows} rows that no device has trained on`
+      ? `on ${test.rows} test rows that no device trained on`
       : `for ${round.spec.modelRef.name}`
-    if (agents.length > 0) print(`\nEvery agent answers ${questions}:`)
+    if (agents.length > 0) print(`\nAgent results ${questions}:`)
     for (const [device, address] of agents) {
       const { version, text } = await askAgent(address, round, test)
       print(`  ${device}: version ${version}, ${text}`)
@@ -136,7 +139,7 @@ async function showAnswers(campaign: LocalCampaign, { folder, tests, print }: Fo
   return isRight
 }
 
-/** The devices that serve the model, each with its agent's address. */
+/** Returns the devices that serve the model, each with its agent's URL. */
 function agentsOf(
   { agents }: LocalCampaign,
   { nodes }: CampaignFolder,
@@ -152,7 +155,7 @@ async function serveUntilStopped(
   campaign: LocalCampaign,
   { folder, signal, print }: Followed,
 ): Promise<void> {
-  print('\nThe agents answer until Ctrl-C:')
+  print('\nServing until Ctrl-C:')
   for (const model of folder.models) {
     for (const [device, address] of agentsOf(campaign, folder, model))
       print(`  ${device}: ${address}/v2/models/${qualifiedName(model.metadata)}`)

@@ -1,5 +1,5 @@
-// A small campaign as people have one: two devices, of which one has the columns in another order and one more, and a model of four
-// features and two labels.
+// Writes a small campaign folder: a model with four features and two labels, and two devices. The second device has its
+// columns in reverse order plus an extra column.
 import { copyFileSync, mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -9,7 +9,7 @@ import { API_VERSION } from '#crds/names.ts'
 const MODEL = fileURLToPath(new URL('../../training/testdata/regression.onnx', import.meta.url))
 const EDGE = { matchLabels: { site: 'north' } }
 
-/** @param spec changes of the FederatedRound's */
+/** @param spec overrides for the FederatedRound spec */
 export function writeCampaign(folder: string, spec: object = {}): void {
   const manifest = (kind: string, name: string, body: object): void => {
     const object = { apiVersion: API_VERSION, kind, metadata: { name }, spec: body }
@@ -41,7 +41,7 @@ export function writeCampaign(folder: string, spec: object = {}): void {
   })
   copyFileSync(MODEL, join(folder, 'model.onnx'))
   writeFileSync(join(folder, 'test.csv'), rowsAsCsv(30))
-  // One value is missing.
+  // The last row has a missing value.
   const rows = `${rowsAsCsv(40)}\n0.1,0.2,0.3,,0.1,0.2`
   for (const [device, text] of Object.entries({ a: rows, b: reversed(rows) })) {
     mkdirSync(join(folder, 'data', device), { recursive: true })

@@ -1,4 +1,4 @@
-// A program with everything that it starts: what of it lives, and where it listens. Read from /proc.
+// Runs a program in its own process group and reads the group's live processes and listening sockets from /proc.
 import { spawn, type ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs'
@@ -11,7 +11,7 @@ export class ProcessGroup {
   errors = ''
 
   constructor(args: readonly string[], folder: string, environment: Record<string, string> = {}) {
-    // The leader of a group of its own, which its children belong to.
+    // `detached` makes the program the leader of a new process group, which its children inherit.
     this.#leader = spawn(process.execPath, args, {
       ...{ cwd: folder, detached: true, stdio: ['ignore', 'pipe', 'pipe'] },
       env: { ...process.env, ...environment, ORT_DISABLE_TELEMETRY: '1' },
@@ -25,12 +25,12 @@ export class ProcessGroup {
     this.#ended.finally(() => clearInterval(timer)).catch(() => undefined)
   }
 
-  /** Exit status or signal of the program itself. */
+  /** Exit status or terminating signal of the group leader. */
   get ended(): Promise<number | string> {
     return this.#ended
   }
 
-  /** Addresses that any of them has listened on, in hexadecimal. */
+  /** Addresses that any process of the group has listened on, in hexadecimal. */
   get addresses(): string[] {
     return [...this.#addresses]
   }
@@ -39,19 +39,19 @@ export class ProcessGroup {
     this.#leader.kill(signal)
   }
 
-  /** Command lines of those that live. */
+  /** Returns the command lines of the running processes. */
   alive(): string[] {
     return this.#members().map((pid) => read(`/proc/${pid}/cmdline`).replaceAll('\0', ' '))
   }
 
-  /** For the end of a test that failed. */
+  /** Kills the whole group, to clean up after a failed test. */
   killAll(): void {
     for (const pid of this.#members()) process.kill(Number(pid), 'SIGKILL')
   }
 
   #members(): string[] {
     return readdirSync('/proc').filter((pid) => {
-      // After the name, which may hold anything: state, parent, group.
+      // The fields after the command name (which may contain any character) are state, parent PID and group ID.
       const [state, , group] = read(`/proc/${pid}/stat`)
         .replace(/^.*\) /s, '')
         .split(' ')
@@ -84,7 +84,7 @@ function socketsOf(pid: string): string[] {
   }
 }
 
-/** Empty for a process that has gone meanwhile. */
+/** Returns '' if the process has already exited. */
 function read(path: string): string {
   try {
     return readFileSync(path, 'utf8')
