@@ -1,4 +1,4 @@
-// The agent of a node, which the chart's DaemonSets bring on a cluster: here one process that fetches and serves.
+// Builds a node's agent pod, replacing the chart's DaemonSets. Locally, one process both fetches and serves models.
 import { LABELS } from '#crds/names.ts'
 import type { Pod } from '#operator/kube/resources.ts'
 import type { Applied } from '#operator/kube/types.ts'
@@ -10,7 +10,7 @@ export interface AgentSettings {
   readonly serviceAccount: string
   readonly hubAddress: string
   readonly hubCertificateAuthority: string
-  /** PEM of the key that published models are signed with. */
+  /** Public key (PEM) that verifies published models. */
   readonly signingPublicKey: string
 }
 

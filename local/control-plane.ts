@@ -1,5 +1,5 @@
-// Hub and operator of one machine, over objects in memory: the same programs as on a cluster, with what an installation would
-// give them. The hub listens on 127.0.0.1 alone.
+// Runs the real hub and operator in this process against an in-memory object store, with the keys and settings that an
+// installation would provide. The hub listens only on 127.0.0.1.
 import { generateKeyPairSync, randomUUID } from 'node:crypto'
 import { createReadStream } from 'node:fs'
 import { Readable } from 'node:stream'
@@ -27,13 +27,13 @@ import { createLocalKubeClient } from './kube/client.ts'
 import { ObjectStore } from './kube/store.ts'
 
 export interface ControlPlaneOptions {
-  /** Of the hub's volume. */
+  /** Directory that stands in for the hub's volume. */
   readonly directory: string
-  /** Module that the compiler's processes start from. */
+  /** Entry module of the compiler's child processes. */
   readonly compilerEntry: URL
   readonly onCompilerWarning?: ((warning: string) => void) | undefined
   readonly fetch: Fetch
-  /** Files of models by the https address that they would be fetched from. */
+  /** Local model files, keyed by the HTTPS URL that they replace. */
   readonly downloads: ReadonlyMap<string, string>
   readonly clock: Clock
   readonly random: Random
@@ -54,7 +54,7 @@ export interface ControlPlane {
 const NAMESPACE = 'tributary-system'
 const OPERATOR = 'tributary-operator'
 const AGENT = 'tributary-agent'
-/** On each node, as the chart has it. */
+/** Path on each node; matches the chart. */
 const CAMPAIGNS_FOLDER = '/var/lib/tributary-campaigns'
 
 export async function startControlPlane(options: ControlPlaneOptions): Promise<ControlPlane> {
@@ -70,7 +70,7 @@ export async function startControlPlane(options: ControlPlaneOptions): Promise<C
     {
       endpoint,
       random,
-      onTrouble: (message) => log.warn({ message }, 'the hub does not answer'),
+      onTrouble: (message) => log.warn({ message }, 'hub request failed'),
     },
     () => clock.now(),
   )
@@ -93,7 +93,7 @@ export async function startControlPlane(options: ControlPlaneOptions): Promise<C
     },
   }
   const watches = startCaches(operatorOptions)
-  // Nobody else could lead.
+  // There is only one operator, so leader election is skipped.
   const leadership = { signal: new AbortController().signal, assertHeld: () => undefined }
   const operator = await lead(operatorOptions, watches.caches, leadership)
   return {

@@ -15,22 +15,22 @@ afterEach(() => {
 it.each([
   { name: 'a file', file: 'samples.csv', dataset: { hostPath: '/srv/traffic/samples.csv' } },
   {
-    name: 'a file in its folder',
+    name: 'a file in a subdirectory',
     file: 'traffic/samples.csv',
     dataset: { hostPath: '/srv/traffic/samples.csv' },
   },
   {
-    name: 'the readings of a sensor',
+    name: 'a sensor database',
     file: 'segments.sqlite',
     dataset: { hostPath: '/var/lib/tributary-readings/default_gateway/segments.sqlite' },
   },
   { name: 'files', file: 'day-1.csv', dataset: { hostPath: '/srv/traffic', files: 'day-*.csv' } },
   {
-    name: 'files in their folder',
+    name: 'files in a subdirectory',
     file: 'traffic/day-1.csv',
     dataset: { hostPath: '/srv/traffic', files: 'day-*.csv' },
   },
-])('$name of a device lie where a pod looks for them', ({ file, dataset }) => {
+])('links $name to the path that the pod reads', ({ file, dataset }) => {
   const [own, disk] = [join(root, 'device-1'), join(root, 'disk')]
   mkdirSync(dirname(join(own, file)), { recursive: true })
   writeFileSync(join(own, file), file)
@@ -40,7 +40,7 @@ it.each([
   expect(pathIn(own, dataset)).toBe(join(own, dirname(file), dataset.files ?? basename(file)))
 })
 
-it('a file in the folder of another data set is no link among the data of a device', () => {
+it("creates no symlink in the device's data when a file is inside another data set's directory", () => {
   const own = join(root, 'device-1')
   mkdirSync(own)
   writeFileSync(join(own, 'b.csv'), '')

@@ -1,32 +1,32 @@
-// A device's data sets where its training pod looks for them: what ends like the hostPath in data/<device>/ gets that place on the node's
-// disk. So `/srv/traffic/samples.csv` is `data/<device>/samples.csv`, or `data/<device>/traffic/samples.csv` where two data sets have
-// files of one name. Of a data set of several files the folder may be data/<device>/ itself.
+// Links a device's data files onto its simulated disk, where the training pod expects them. A hostPath maps to the
+// longest matching suffix under data/<device>/: `/srv/traffic/samples.csv` is `data/<device>/traffic/samples.csv` or
+// `data/<device>/samples.csv`. A multi-file data set may also use data/<device>/ itself as its directory.
 import { existsSync, mkdirSync, symlinkSync } from 'node:fs'
 import { basename, dirname, join, resolve } from 'node:path'
 import type { FileDataset } from '#crds/readings.ts'
 
 type Place = Pick<FileDataset, 'hostPath' | 'files'>
 
-/** The file or folder of a device that stands for the hostPath. */
+/** Finds the file or directory in the device's data directory that corresponds to the hostPath. */
 function standInFor(folder: string, { hostPath, files }: Place): string | undefined {
   const parts = hostPath.split('/').filter((part) => part !== '')
   const places = parts.map((_, index) => join(folder, ...parts.slice(index)))
   return [...places, ...(files === undefined ? [] : [folder])].find(existsSync)
 }
 
-/** Labelled rows that no device has, beside data/; readings are a database like those of the devices. */
+/** Name of the test set file next to data/. Collected sensor readings use SQLite, as they do on the devices. */
 export const testFileOf = ({ collected }: Pick<FileDataset, 'collected'>): string =>
   collected ? 'test.sqlite' : 'test.csv'
 
-/** The path of a device's data set in its folder, as readTable takes it. */
+/** Returns the path of a data set in a device's data directory, in the form that readTable accepts. */
 export function pathIn(folder: string, dataset: Place): string {
   const found = standInFor(folder, dataset) ?? join(folder, basename(dataset.hostPath))
   return join(found, dataset.files ?? '')
 }
 
-/** Returns the paths that nothing is there for. */
+/** Symlinks the data sets onto the disk. Returns the host paths that have no matching file. */
 export function placeData(disk: string, folder: string, datasets: readonly Place[]): string[] {
-  // Folders first: a file may lie in one of them.
+  // Link directories first, because another data set's file may be inside one of them.
   const inOrder = [...datasets].sort((one, other) => one.hostPath.length - other.hostPath.length)
   const missing = inOrder.filter((dataset) => {
     const place = join(disk, dataset.hostPath)

@@ -1,11 +1,11 @@
-// Loopback ports that were free a moment ago. Another process may take one before its use: callers try again.
+// Finds free loopback ports. Another process may take a port before it is used, so callers must retry.
 import { createServer } from 'node:net'
 
 export async function freePorts(count: number): Promise<number[]> {
   const servers = await Promise.all(Array.from({ length: count }, listening))
   const ports = servers.map((server) => {
     const address = server.address()
-    if (address === null || typeof address === 'string') throw new Error('a TCP server has no port')
+    if (address === null || typeof address === 'string') throw new Error('TCP server has no port')
     return address.port
   })
   await Promise.all(servers.map(closed))

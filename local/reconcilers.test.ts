@@ -31,7 +31,7 @@ const world: World = {
   },
 }
 
-describe('the reconcilers on the objects of a local run', () => {
+describe('reconcilers against the in-memory API server', () => {
   beforeAll(() => makeNodes(world))
 
   it.each([...STORIES, ...RESTORE_STORIES])('$name', ({ run }) => run(world))

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { Agenda } from './agenda.ts'
 
-it('lets events happen by time, then by name, whatever the order in which they were added', async () => {
+it('runs events by time and then by name, regardless of insertion order', async () => {
   const agenda = new Agenda(1000)
   const seen: string[] = []
   const add = (atMs: number, name: string): (() => void) =>

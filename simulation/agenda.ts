@@ -1,18 +1,18 @@
-// Virtual time: it stands still while something happens, and then goes on to the next event. The order of events depends on their
-// times and names alone.
+// A discrete-event queue with a virtual clock. Time is frozen while an event runs and then jumps to the next event.
+// Event order depends only on time and name.
 import type { Clock } from '#operator/kube/clock.ts'
 
 export interface Event {
   readonly atMs: number
-  /** Decides between equal times: what hub and operator wait for comes first, then devices by name. */
+  /** Breaks ties between equal times: hub and operator timers (empty name) run first, then devices by name. */
   readonly name: string
-  /** Begins work whose result does not depend on what happens until then. */
+  /** Starts the event's computation early. Its result must not depend on earlier events. */
   readonly prepare?: () => void
   readonly happen: () => Promise<void> | void
 }
 
 export class Agenda implements Clock {
-  /** In the order in which they happen. */
+  /** Sorted in execution order. */
   readonly #events: Event[] = []
   #nowMs: number
 
@@ -32,7 +32,7 @@ export class Agenda implements Clock {
     return this.add({ atMs: this.#nowMs + Math.max(0, delayMs), name: '', happen: callback })
   }
 
-  /** The returned function cancels. */
+  /** Schedules an event and returns a function that cancels it. */
   add(event: Event): () => void {
     const whole = { ...event, atMs: Math.max(this.#nowMs, Math.ceil(event.atMs)) }
     const place = this.#placeOf(whole)
@@ -43,12 +43,12 @@ export class Agenda implements Clock {
     }
   }
 
-  /** The next events, the first one first. */
+  /** Returns the next `count` events without removing them. */
   next(count: number): readonly Event[] {
     return this.#events.slice(0, count)
   }
 
-  /** Lets the next event happen, and returns it; undefined when there is none. */
+  /** Runs the next event and returns it, or returns undefined if the queue is empty. */
   async proceed(): Promise<Event | undefined> {
     const event = this.#events.shift()
     if (!event) return undefined
@@ -57,7 +57,7 @@ export class Agenda implements Clock {
     return event
   }
 
-  /** After all events that come before it or are equal to it. */
+  /** Returns the index after all events that sort before or equal to this one. */
   #placeOf(event: Event): number {
     let [low, high] = [0, this.#events.length]
     while (low < high) {

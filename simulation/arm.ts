@@ -1,4 +1,4 @@
-// One FederatedRound from its beginning to its end, in virtual time: the operator decides, the hub runs the rounds, the devices train.
+// Drives one FederatedRound to completion in virtual time, coordinating the operator, the hub and the virtual devices.
 import { Attendance } from '#federation/coordinator/nodes/attendance.ts'
 import { stageOf } from '#federation/coordinator/hub/stage.ts'
 import type { FederatedRoundResource } from '#operator/resources.ts'
@@ -11,16 +11,16 @@ import type { SimulatedOperator } from './operator.ts'
 
 export interface FinishedRound {
   readonly round: number
-  /** Of the round's participants, as the campaign's status has them. */
+  /** The participants' metrics, as reported in the campaign's status. */
   readonly metrics: Readonly<Record<string, number>>
-  /** Of the merged model on rows that no device has, where there are some. */
+  /** Metrics of the merged model on the test set, if there is one. */
   readonly test?: Readonly<Record<string, number>> | undefined
-  /** Since the campaign began, as all that follows. */
+  /** Virtual time since the campaign started. The byte, late and dropped counts are also cumulative. */
   readonly seconds: number
   readonly sentBytes: number
   readonly fetchedBytes: number
   readonly updates: number
-  /** Updates that counted in a later round than the one that they were trained from. */
+  /** Updates that counted in a later round than the one they were trained for. */
   readonly late: number
   readonly dropped: number
   /** Digest of the merged parameters. */
@@ -35,9 +35,9 @@ export interface ArmParts {
   readonly devices: ReadonlyMap<string, Device>
   readonly absences: ReadonlyMap<string, Absences>
   readonly traffic: Traffic
-  /** So many of the next pieces of work are begun before their time. */
+  /** Number of upcoming events whose computation is started early. */
   readonly ahead: number
-  /** Metrics of merged parameters on rows that no device has. */
+  /** Evaluates merged parameters on the test set. */
   readonly judge: (parameters: string) => Promise<FinishedRound['test']>
   readonly onRound: (round: FinishedRound) => void
   readonly signal: AbortSignal
@@ -58,7 +58,7 @@ export class Arm {
     this.#beganMs = parts.agenda.now()
   }
 
-  /** Resolves with the campaign once it is over. */
+  /** Resolves with the FederatedRound once it has completed or failed. */
   async run(): Promise<FederatedRoundResource> {
     const { agenda, ahead, signal, devices } = this.#parts
     for (const device of devices.values()) this.#follow(device)
@@ -68,24 +68,24 @@ export class Arm {
       signal.throwIfAborted()
       for (const event of agenda.next(ahead)) event.prepare?.()
       const event = await agenda.proceed()
-      if (!event) throw new Error('nothing is left that could happen')
+      if (!event) throw new Error('simulation deadlocked: the event queue is empty')
       if (!devices.has(event.name)) await this.settle()
     }
   }
 
-  /** Lets hub and operator do what is due, and tells devices of it. */
+  /** Runs all pending hub and operator work, then sends new assignments to the devices. */
   async settle(changed?: Device): Promise<void> {
     const { hub, devices } = this.#parts
     await hub.settle()
     const campaign = hub.campaign()
     const trouble = campaign?.hindrances.worst
-    // On a cluster it may pass while everybody waits. Here nobody waits: it would be tried again for ever.
-    if (trouble) throw new Error(`the simulation cannot go on: ${trouble.message}`)
+    // On a cluster a blocker may clear over time. In virtual time it would be retried forever, so fail instead.
+    if (trouble) throw new Error(`simulation cannot continue: ${trouble.message}`)
     if (this.#isPassDue || (campaign && stageOf(campaign) !== this.#stage)) {
       await this.#reconcile()
       return
     }
-    // Where updates fill a buffer, each of them may take the place of another.
+    // With buffered aggregation, one device's update can change the assignments of all the others.
     const isShared = campaign?.lateRule?.bufferSize !== undefined
     for (const device of isShared ? devices.values() : changed ? [changed] : []) await tell(device)
   }
@@ -112,7 +112,7 @@ export class Arm {
     })
   }
 
-  /** Everything that another pass of the operator could act on. */
+  /** Serializes all state that another reconcile could act on, to detect when it has stopped changing. */
   #sight(): string {
     const { hub, store } = this.#parts
     const campaign = hub.campaign()
@@ -120,7 +120,7 @@ export class Arm {
     return JSON.stringify([this.#stage, store.history.version, campaign?.presence.streams])
   }
 
-  /** Whose training pod runs, and who is not away, has a stream to the hub. */
+  /** Connects a device to the hub if its training pod is running and it is online. */
   async #connect(device: Device): Promise<void> {
     const { hub, agenda } = this.#parts
     const campaign = hub.campaign()
@@ -132,7 +132,7 @@ export class Arm {
     await device.attendance.noteLate()
   }
 
-  /** Devices go and come back. */
+  /** Schedules the device's next disconnect or reconnect. */
   #follow(device: Device): void {
     const { agenda } = this.#parts
     const { from, until } = this.#absenceOf(device)

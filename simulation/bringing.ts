@@ -1,4 +1,4 @@
-// A finished update arrives at the hub: the hub judges it as if it had come over the network.
+// Submits a finished update to the hub, which validates it as if it had been uploaded over the network.
 import { readFile, rename, rm } from 'node:fs/promises'
 import type { Kernels } from '#kernels/kernels.ts'
 import type { Clock } from '#federation/coordinator/clock.ts'
@@ -15,9 +15,9 @@ import type { TrainAnswer } from '#edge-agent/train/jobs.ts'
 export interface Brought extends TrainAnswer {
   readonly node: string
   readonly round: number
-  /** Digest of the parameters that it was trained from. */
+  /** Digest of the parameters that training started from. */
   readonly parameters: string
-  /** File of its bytes, which goes. */
+  /** Path of the update file, which is removed on submission. */
   readonly path: string
 }
 
@@ -27,7 +27,7 @@ export interface Destination {
   readonly clock: Clock
 }
 
-/** False when it came too late to count. Throws what the node would report when the hub refuses it. */
+/** Returns false if the update arrived too late to count. Throws a TrainingFailure if the hub rejects it. */
 export async function bring(
   { campaign, kernels, clock }: Destination,
   { node, path, ...update }: Brought,

@@ -1,5 +1,5 @@
-// Which devices may train in a campaign, where their data lie, and how much of their links they may use: what the
-// operator makes of the profiles.
+// Uses the operator's selection logic to find a campaign's eligible devices, their data paths and their bandwidth
+// limits.
 import type { FederatedRoundSpec, FederatedRoundStatus } from '#crds/federated-round.ts'
 import type { CampaignFolder, Manifest } from '#local/folder/campaign-folder.ts'
 import { modelOf } from '#local/folder/model-of.ts'

@@ -1,4 +1,4 @@
-// The threads that train for the devices. What comes of a job depends on the job alone, so any thread may take it, in any order.
+// A pool of worker threads that train for all devices. Jobs are deterministic, so any thread may run them in any order.
 import type { EvaluateAnswer, EvaluateJob, SurveyJob, TrainAnswer, TrainJob } from '#edge-agent/train/jobs.ts'
 import type { Summary } from '#federation/survey/summary.ts'
 import { HoldoutSplit } from '#federation/wire/generated/tributary.ts'
@@ -7,14 +7,14 @@ import type { DeviceData } from './tables.ts'
 import type { DevicesThreadSettings } from './thread.ts'
 
 export interface CrewOptions {
-  /** Module that the threads start from: it imports thread.ts. */
+  /** Entry module of the worker threads. It must import thread.ts. */
   readonly entry: URL
-  /** Module that imports the training runtime's worker-thread.ts; its own unless it is part of a bundle. */
+  /** Entry module of data-parallel shard threads. Needed only when the training runtime is bundled. */
   readonly shardEntry?: URL | undefined
   readonly threads: number
 }
 
-/** Most of what a thread allocates is garbage at once: with less room for it, it is collected more often, which costs next to nothing. */
+/** Most allocations are short-lived, so a small young generation saves memory at almost no CPU cost. */
 const LIMITS = { maxYoungGenerationSizeMb: 12 }
 
 type Metrics = EvaluateAnswer['metrics']
@@ -24,7 +24,7 @@ interface Member {
   jobs: number
 }
 
-/** No node can be called so. */
+/** Pseudo device name. It contains a space, so it cannot collide with a node name. */
 const TEST_SET = 'test set'
 
 export class Crew {
@@ -32,7 +32,7 @@ export class Crew {
   readonly #hasTestSet: boolean
   readonly #members: readonly Member[]
 
-  /** @param test rows that no device has */
+  /** @param test the test set, which no device trains on */
   constructor(
     { entry, shardEntry, threads }: CrewOptions,
     devices: ReadonlyMap<string, DeviceData>,
@@ -60,7 +60,7 @@ export class Crew {
     return this.#give((trainer) => trainer.survey(job, signal))
   }
 
-  /** Metrics of a model on the rows that no device has; undefined without such rows. */
+  /** Evaluates a model on the test set. Returns undefined if there is no test set. */
   async judge(model: Pick<EvaluateJob, 'graphs' | 'parameters'>): Promise<Metrics | undefined> {
     if (!this.#hasTestSet) return undefined
     const all = { holdoutFraction: 1, holdoutSplit: HoldoutSplit.TAIL, campaignSeed: 0, state: {} }

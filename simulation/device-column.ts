@@ -1,5 +1,5 @@
-// Which device each row belongs to, where a column of the file names it. The pods' reader fills the column beside the samples, so it
-// may have any format, and a row that is skipped has no entry.
+// Assigns rows to devices by a column of the data file. The training pod's reader collects that column along with the
+// samples, so every file format works and skipped rows stay aligned.
 import { access } from 'node:fs/promises'
 import type { Table } from '#edge-agent/train/csv.ts'
 import { KeyColumn } from '#edge-agent/train/windows/key-column.ts'
@@ -10,11 +10,11 @@ import { readShared } from './tables.ts'
 
 export interface DividedTable {
   readonly table: Table
-  /** Row numbers by device. */
+  /** Row indices by device. */
   readonly rows: ReadonlyMap<string, Uint32Array>
 }
 
-/** The values become names of nodes: lower-case letters, digits, - and . */
+/** Column values are normalized to node names: lowercase letters, digits, "-" and ".". */
 export async function readByDevice(
   path: string,
   dataset: Candidate['dataset'],
@@ -25,16 +25,16 @@ export async function readByDevice(
   const numberOf = (value: string): number | undefined =>
     value === '' ? undefined : (numbers.get(value) ?? numbers.set(value, numbers.size).size - 1)
   const key = new KeyColumn(column, numberOf, () => ({
-    what: 'is empty; expected the name of a device',
+    what: 'is empty; expected a device name',
     remedies: [],
   }))
   const table = await readShared(path, dataset, key)
   if (table.spans) {
-    const remedy = 'give each device a folder with its own file'
+    const remedy = 'give each device its own directory and file'
     throw FleetError.of(
       'data.split.type',
       'Column',
-      `samples of rows in time cannot be divided so: ${remedy}`,
+      `time-series samples cannot be split by column; ${remedy}`,
     )
   }
   const values = [...numbers.keys()]
@@ -44,7 +44,7 @@ export async function readByDevice(
     throw FleetError.of(
       'data.split.column',
       column,
-      `it has more than ${MOST_DEVICES} values, the most devices of a simulation`,
+      `the column has more than ${MOST_DEVICES} distinct values, the maximum number of simulated devices`,
     )
   return { table, rows: byNodeName(rows, `${path}: column ${JSON.stringify(column)}`) }
 }
@@ -56,9 +56,12 @@ function byNodeName(byValue: ReadonlyMap<string, number[]>, where: string): Map<
     const name = nameOf(value)
     const other = values.get(name)
     if (other !== undefined || name === '') {
-      const why = other === undefined ? 'is no name' : `and ${JSON.stringify(other)} are both called ${name}`
+      const why =
+        other === undefined
+          ? 'is not a valid device name'
+          : `and ${JSON.stringify(other)} both map to ${name}`
       throw new FleetError(
-        `${where}: ${JSON.stringify(value)} ${why}; values become node names in lower case, so change it in the file`,
+        `${where}: ${JSON.stringify(value)} ${why}; values become lowercase node names, so change it in the file`,
       )
     }
     values.set(name, value)

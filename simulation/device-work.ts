@@ -1,4 +1,4 @@
-// What a device computes for an assignment: the job that a training pod would make of it, done by one of the threads.
+// Turns an assignment into the job that a training pod would create, and runs it on the trainer pool.
 import type { GraphWork, Work } from '#edge-agent/train/assignments.ts'
 import type { ClientState } from '#edge-agent/train/client-state.ts'
 import { splitSettings, trainSettings } from '#edge-agent/train/job-settings.ts'
@@ -13,9 +13,9 @@ export interface Workplace {
   readonly device: string
   readonly crew: Crew
   readonly blobs: BlobStore
-  /** What the device keeps from round to round. */
+  /** Client state that persists across rounds. */
   readonly state: ClientState
-  /** Where finished updates lie until they are sent. */
+  /** Holds finished updates until they are sent. */
   readonly updateFolder: string
 }
 
@@ -64,7 +64,7 @@ async function runGraphs(
   return crew.train(job, signal)
 }
 
-/** File of an update among those of all devices. */
+/** File name of an update, unique across devices and rounds. */
 export function updateName(device: string, round: number): string {
   return `${device}.${round}.update`
 }
@@ -74,6 +74,6 @@ export function graphFiles(graphs: CompiledGraphs, blobs: BlobStore): GraphFiles
 }
 
 function required<Value>(value: Value | undefined): Value {
-  if (value === undefined) throw new Error('unreachable: the hub gives whole assignments')
+  if (value === undefined) throw new Error('unreachable: incomplete assignment from the hub')
   return value
 }

@@ -1,4 +1,5 @@
-// A virtual device: it follows the hub's assignments as a training pod does, and takes as long for each as its speed and its link say.
+// A virtual device. It executes the hub's assignments like a training pod; its speed and bandwidth determine the
+// virtual time taken.
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { type Answer, react, type Work } from '#edge-agent/train/assignments.ts'
@@ -21,21 +22,21 @@ export interface Surroundings {
   readonly crew: Crew
   readonly blobs: BlobStore
   readonly destination: () => Destination
-  /** Where each device has a folder for what it keeps. */
+  /** Contains one state directory per device. */
   readonly stateFolder: string
-  /** Where finished updates lie until they are sent. */
+  /** Holds finished updates until they are sent. */
   readonly updateFolder: string
   readonly uid: string
   readonly batchSize: number
   readonly traffic: Traffic
-  /** Called after something that the hub has to look at. */
+  /** Called after any change that the hub must process. */
   readonly changed: (device: Device) => Promise<void>
 }
 
 export interface Traffic {
   sentBytes: number
   fetchedBytes: number
-  /** Trainings that were given up, or ended too late to count. */
+  /** Training jobs that were canceled or finished too late to count. */
   dropped: number
 }
 
@@ -54,7 +55,7 @@ interface Running {
 
 export class Device {
   readonly name: string
-  /** While there is a connection to the hub. */
+  /** Set while the device is connected to the hub. */
   attendance: Attendance | undefined
   readonly #parts: DeviceParts
   readonly #around: Surroundings
@@ -62,11 +63,14 @@ export class Device {
   #held: ReadonlySet<string> = new Set()
   #running: Running | undefined
   #answered: Answer | undefined
-  /** A finished update that the hub has not answered: it is sent, not trained again, when the hub asks once more. */
+  /**
+   * A finished update that the hub has not acknowledged. If the assignment is repeated, it is resent instead of
+   * retrained.
+   */
   #unsent: (Brought & { readonly key: string }) | undefined
-  /** Of the newest finished update. */
+  /** Round of the most recent finished update. */
   #trainedRound = 0
-  /** Work that was given up may take a moment to end: the next waits for it. */
+  /** Serializes jobs, because a canceled job may take a moment to stop. */
   readonly #queue = new SerialQueue()
 
   constructor(parts: DeviceParts, around: Surroundings) {
@@ -76,7 +80,7 @@ export class Device {
     this.#state = new ClientState(join(around.stateFolder, parts.name), around.uid)
   }
 
-  /** The round that it says to the hub when it connects. */
+  /** The round that the device reports when it connects to the hub. */
   get round(): number {
     const work = this.#running?.work
     return (work?.kind === 'train' ? work.value.round : undefined) ?? this.#trainedRound
@@ -102,7 +106,7 @@ export class Device {
 
   #giveUp(): void {
     if (this.#running?.work.kind === 'train') this.#around.traffic.dropped += 1
-    this.#running?.over.abort(new Error('the hub wants something else'))
+    this.#running?.over.abort(new Error('assignment canceled by the hub'))
     this.#running?.cancel()
     this.#running = undefined
   }
@@ -136,7 +140,7 @@ export class Device {
     return doneAt(startMs, (bytes / bytesPerSecond) * 1000, absences)
   }
 
-  /** Batches, as many in an evaluation as in an epoch of as many samples. */
+  /** Returns the number of batches in the work. An evaluation batch is assumed to take as long as a training batch. */
   #steps({ kind, value }: Work): number {
     if (kind === 'survey') return 0
     const { rows } = this.#parts
@@ -180,7 +184,7 @@ export class Device {
     })
   }
 
-  /** What is still to be said: the hub knows what it has accepted. */
+  /** Submits the update. Returns a failure message for the hub, or undefined if there is nothing to report. */
   async #bring(update: Brought): Promise<ParticipantMessage | undefined> {
     this.#unsent = undefined
     const outcome = await outcomeOf(bring(this.#around.destination(), update))
@@ -197,7 +201,7 @@ export class Device {
     await this.#around.changed(this)
   }
 
-  /** What is said without a connection is lost; the hub asks again. */
+  /** Messages sent while disconnected are dropped; the hub repeats the assignment later. */
   async #say(message: ParticipantMessage): Promise<void> {
     await this.attendance?.receive(message)
   }
@@ -210,7 +214,9 @@ export class Device {
 
 type Outcome<Result = WorkAnswer> = { readonly answer: Result } | { readonly failure: TrainingFailure }
 
-/** What a node would report; anything else is a fault of the simulation. */
+/**
+ * Captures a TrainingFailure, which a node would report. Any other error is a bug in the simulation and is rethrown.
+ */
 async function outcomeOf<Result>(work: Promise<Result>): Promise<Outcome<Result>> {
   try {
     return { answer: await work }

@@ -2,8 +2,8 @@ import { describe, expect, it } from 'vitest'
 import { absencesOf, doneAt, NEVER, speedsOf, type Absences } from './devices.ts'
 import { readFleet } from './fleet.ts'
 
-describe('the speeds of devices', () => {
-  it('have the median and the spread that the fleet says', () => {
+describe('device speeds', () => {
+  it('match the configured median and spread', () => {
     const fleet = readFleet('secondsPerStep: { median: 0.1, spread: 4 }')
     const speeds = speedsOf(fleet, 4001).map(({ secondsPerStep }) => secondsPerStep)
     const sorted = speeds.toSorted((a, b) => a - b)
@@ -12,17 +12,17 @@ describe('the speeds of devices', () => {
     expect(near.length / speeds.length).toBeCloseTo(0.9, 1)
   })
 
-  it('are all the same without a spread', () => {
+  it('are identical if no spread is configured', () => {
     expect(new Set(speedsOf(readFleet(undefined), 5).map(({ bytesPerSecond }) => bytesPerSecond)).size).toBe(
       1,
     )
   })
 })
 
-describe('absences', () => {
+describe('device outages', () => {
   const fleet = readFleet('offline: { share: 0.2, seconds: 60 }')
 
-  it('take the share of time that the fleet says, each as long as it says', () => {
+  it('match the configured offline share and duration', () => {
     const absences = absencesOf(fleet, 3)
     let away = 0
     for (let second = 0; second < 30_000; second++) {
@@ -33,11 +33,11 @@ describe('absences', () => {
     expect(away / 30_000).toBeCloseTo(0.2, 2)
   })
 
-  it('are not the same for all devices', () => {
+  it('differ between devices', () => {
     expect(absencesOf(fleet, 1)(0)).not.toEqual(absencesOf(fleet, 2)(0))
   })
 
-  it('hold transfers up', () => {
+  it('pause transfers', () => {
     const all = [{ from: 10, until: 30 }, { from: 100, until: 200 }, NEVER]
     const absences: Absences = (ms) => all.find(({ until }) => ms < until) ?? NEVER
     expect(doneAt(0, 10, absences)).toBe(10)

@@ -1,4 +1,5 @@
-// How fast each virtual device computes and sends, and when it is away: functions of the fleet and the device's place in it.
+// Derives each virtual device's compute speed, bandwidth and outages deterministically from the fleet and the device's
+// index.
 import { Random } from '#training/runtime/random.ts'
 import type { Fleet, Speed } from './fleet.ts'
 import { normal } from './random-numbers.ts'
@@ -10,7 +11,7 @@ export interface DeviceSpeed {
 
 const SPEED_STREAM = 0x73_70_65_65
 const AWAY_STREAM = 0x61_77_61_79
-/** Nine of ten standard normal numbers are at most this far from 0. */
+/** 90% of a standard normal distribution lies within this distance of 0. */
 const NINE_OF_TEN = 1.6448536269514722
 
 export function speedsOf({ secondsPerStep, bytesPerSecond, seed }: Fleet, devices: number): DeviceSpeed[] {
@@ -28,12 +29,12 @@ export interface Absence {
   readonly until: number
 }
 
-/** Asked for a moment, it answers with the absence that is going on then, or else the next one. */
+/** Returns the outage in progress at the given time, or else the next one. */
 export type Absences = (ms: number) => Absence
 
 export const NEVER: Absence = { from: Infinity, until: Infinity }
 
-/** Time is cut into equal spans with one absence each, at a place of its own in every one of them. */
+/** Divides time into equal periods and places one outage at a random offset in each. */
 export function absencesOf({ offline, seed }: Fleet, device: number): Absences {
   if (!offline || offline.share === 0) return () => NEVER
   const length = offline.seconds * 1000
@@ -50,7 +51,7 @@ export function absencesOf({ offline, seed }: Fleet, device: number): Absences {
   }
 }
 
-/** When work that needs the link for so long is done: it stands still while the device is away. */
+/** Returns the end time of a transfer of the given duration. The transfer pauses during outages. */
 export function doneAt(startMs: number, durationMs: number, absences: Absences): number {
   let [now, left] = [startMs, durationMs]
   for (;;) {

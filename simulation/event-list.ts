@@ -1,4 +1,4 @@
-// Events as people would find them on a cluster. What is said again is listed once.
+// Collects a campaign's Kubernetes events, dropping duplicates.
 import { API_VERSION } from '#crds/names.ts'
 import { timestamp } from '#operator/conditions.ts'
 import type { EventDraft } from '#operator/kube/events.ts'
@@ -9,7 +9,7 @@ export class EventList {
   readonly #now: () => number
   readonly #events = new Map<string, Event>()
 
-  /** @param uid of the FederatedRound that all of them are about */
+  /** @param uid UID of the FederatedRound that the events refer to */
   constructor(uid: string, now: () => number) {
     this.#uid = uid
     this.#now = now
@@ -30,7 +30,7 @@ export class EventList {
     })
   }
 
-  /** The oldest first. */
+  /** Returns the events, oldest first. */
   all(): Event[] {
     return [...this.#events.values()]
   }

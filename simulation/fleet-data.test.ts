@@ -26,7 +26,7 @@ async function fleetOf(): Promise<{ data: Map<string, DeviceData>; devices: Devi
   )
 }
 
-it('a column may name the device: it is no feature', async () => {
+it('splits by a device column and excludes that column from the features', async () => {
   writeTestFolder(folder, {
     ...{ rounds: { a: {} }, data: 6 },
     fleet: 'data: { file: named.csv, split: { type: Column, column: who } }',
@@ -43,13 +43,13 @@ it('a column may name the device: it is no feature', async () => {
   expect(table.featureColumns).toEqual(['a', 'b', 'c'])
   const own = [rows[0], rows[3]].map((row) => row?.split(',').slice(0, 3).map(Number))
   expect([...table.features]).toEqual(own.flat())
-  // A line that is skipped names no device.
+  // A skipped line (the repeated header) must not create a device.
   writeFileSync(join(folder, 'named.csv'), [`who,${header}`, `who,${header}`, ...named].join('\n'))
   const [again] = await fleetOf()
   expect(again?.devices.map(({ name, rows: own }) => `${name} ${own}`)).toEqual(['x 2', 'y 4'])
 })
 
-it('a device sends no faster than its profile and the campaign allow', async () => {
+it("caps a device's bandwidth at the limits of its profile and campaign", async () => {
   const limited: TestFolder['rounds'] = { all: {}, half: { transfer: { linkFraction: 0.5 } } }
   writeTestFolder(folder, {
     ...{ rounds: limited, data: 9, profile: { link: { bandwidth: '100k' } } },

@@ -1,4 +1,5 @@
-// The devices of a fleet with their data. Campaigns that name the same data set have the same devices with the same rows.
+// Builds a fleet's devices and their data. Campaigns that use the same data set get the same devices with the same
+// rows.
 import { existsSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { TrainingFailure } from '#edge-agent/train/failures.ts'
@@ -15,11 +16,11 @@ import type { Prepared } from './prepared.ts'
 import { divide } from './split.ts'
 import { readOwn, readShared, readTogether, rowsOf, type DeviceData } from './tables.ts'
 
-/** More say little more, and are looked at after every round. */
+/** The test set is evaluated after every round, and more rows would add little precision. */
 const MOST_TEST_ROWS = 5000
 const SPLIT_STREAM = 0x73_70_6c_69
 
-/** Names of the devices that share a file; undefined where each has a folder. */
+/** Returns the names of the devices that share one data set, or undefined if each device has its own directory. */
 export async function sharingDevices(folder: string, fleet: Fleet): Promise<string[] | undefined> {
   const { devices = 0, data } = fleet
   const { split, file = '' } = data
@@ -29,14 +30,14 @@ export async function sharingDevices(folder: string, fleet: Fleet): Promise<stri
   return Array.from({ length: devices }, (_, index) => `device-${String(index + 1).padStart(digits, '0')}`)
 }
 
-/** Only the manifests say how to read the file, so they are resolved for a stand-in device first. */
+/** The manifests define how to read the file but need a device to resolve, so a placeholder device is used first. */
 async function devicesInColumn(folder: string, path: string, column: string): Promise<string[]> {
   const standIn = await standInName(folder)
   const campaign = await readCampaignFolder(folder, { virtual: [standIn] })
   const datasets = campaign.rounds.flatMap(
     (round) => candidatesOf(campaign, round).get(standIn)?.dataset ?? [],
   )
-  // The simulation then reports that no device has the data set.
+  // Return the placeholder; the simulation then reports that no device has the data set.
   if (datasets.length === 0) return [standIn]
   const names = new Set<string>()
   for (const dataset of new Map(datasets.map((one) => [JSON.stringify(one), one])).values()) {
@@ -46,7 +47,7 @@ async function devicesInColumn(folder: string, path: string, column: string): Pr
   return [...names]
 }
 
-/** Selectors may list the devices by name. */
+/** If a selector lists devices by hostname, the placeholder must use one of those names. */
 async function standInName(folder: string): Promise<string> {
   const { profiles, models, rounds } = (await readFolderManifests(folder)).found
   const selectors = [
@@ -62,7 +63,7 @@ async function standInName(folder: string): Promise<string> {
 
 type Candidates = ReadonlyMap<string, Candidate>
 
-/** What each device has of a campaign's data set. */
+/** Loads each device's share of a campaign's data set. */
 export async function dataOf(prepared: Prepared, candidates: Candidates): Promise<Map<string, DeviceData>> {
   const { folder, fleet, campaign } = prepared
   const parts = new Map<string, DeviceData>()
@@ -85,23 +86,23 @@ async function sharedRows(
   const { split, file } = fleet.data
   const path = resolve(folder, file ?? '')
   if (split.type === 'Column') return await orFleetError(readByDevice(path, dataset, split.column))
-  if (split.type === 'Folders') throw new Error('unreachable: each device has a folder')
+  if (split.type === 'Folders') throw new Error('unreachable: the Folders split has no shared rows')
   const reading =
     file === undefined ? readTogether([...campaign.data.values()], dataset) : readShared(path, dataset)
   const table = await orFleetError(reading)
   const { labelColumns } = dataset
   if (split.type !== 'Even' && labelColumns.length > 1) {
     const columns = `the data set has ${labelColumns.length} label columns`
-    throw FleetError.of('data.split.type', split.type, `${columns}, which are no classes: take Even`)
+    throw FleetError.of('data.split.type', split.type, `${columns}, so it cannot be split by class; use Even`)
   }
-  // Also those who have no part in this campaign: in others they have the same rows.
+  // Split among all devices, even those outside this campaign, so that each device has the same rows in every campaign.
   const names = namesOf(campaign)
   const random = new Random(fleet.seed, SPLIT_STREAM)
   const parts = divide(split, { count: table.rows, labels: table.labels }, names.length, random)
   return { table, rows: new Map(names.map((name, index) => [name, parts[index] ?? new Uint32Array()])) }
 }
 
-/** Data that all devices share are nobody's own trouble. */
+/** An error in shared data belongs to no single device, so it is reported as a FleetError. */
 async function orFleetError<Result>(reading: Promise<Result>): Promise<Result> {
   try {
     return await reading
@@ -111,7 +112,7 @@ async function orFleetError<Result>(reading: Promise<Result>): Promise<Result> {
   }
 }
 
-/** Rows that no device has, where the folder has some. */
+/** Reads the folder's test set, if it has one. */
 export async function testSetOf(
   { folder }: Prepared,
   candidates: Candidates,
@@ -124,7 +125,10 @@ export async function testSetOf(
   return { table, rows: Uint32Array.from({ length: Math.min(MOST_TEST_ROWS, table.rows) }, (_, row) => row) }
 }
 
-/** Who has data, in the order of names; speeds and absences are a device's own, whoever else takes part. */
+/**
+ * Returns the devices that have data, sorted by name. A device's speed and outages do not depend on which others
+ * participate.
+ */
 export function devicesOf(
   { fleet, campaign }: Prepared,
   candidates: Candidates,

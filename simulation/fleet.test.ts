@@ -3,8 +3,8 @@ import { readFleet } from './fleet.ts'
 
 const SHARED = 'devices: 9\ndata: { file: a.csv, split: { type: Even } }\n'
 
-describe('fleet.yaml', () => {
-  it('may be missing: then folders with data are the devices, all of them alike', () => {
+describe('readFleet', () => {
+  it('defaults to one identical device per data directory if fleet.yaml is missing', () => {
     expect(readFleet(undefined)).toEqual({
       data: { split: { type: 'Folders' } },
       secondsPerStep: { median: 0.05, spread: 1 },
@@ -13,30 +13,27 @@ describe('fleet.yaml', () => {
     })
   })
 
-  it('shares the data evenly when it says how many devices there are', () => {
+  it('splits the data evenly if only the device count is set', () => {
     expect(readFleet('devices: 3').data).toEqual({ split: { type: 'Even' } })
   })
 
-  it('takes quantities as manifests do', () => {
+  it('accepts Kubernetes quantities', () => {
     const { bytesPerSecond } = readFleet(`${SHARED}bytesPerSecond: { median: 125k, spread: 10 }`)
     expect(bytesPerSecond).toEqual({ median: 125_000, spread: 10 })
   })
 
   it.each([
-    ['devices: 0', 'devices is 0; expected a whole number from 1 to 10000'],
+    ['devices: 0', 'devices is 0; expected an integer from 1 to 10000'],
     [
       'devices: 3\ndata: { split: { type: Folders } }',
-      'devices is 3; leave it out: each folder below data/ is one device',
+      'devices is 3; remove it, because each directory under data/ is one device',
     ],
-    ['data: { file: a.csv }', 'devices is missing; say how many devices share the data'],
+    ['data: { file: a.csv }', 'devices is missing; set the number of devices that share the data'],
     [
       'data: { split: { type: Column, column: a } }',
-      'data.file is missing; name the file that has the column',
+      'data.file is missing; set it to the file that contains the column',
     ],
-    [
-      'data: { file: a.csv, split: { type: Folders } }',
-      'data.file is "a.csv"; leave it out, or say in data.split',
-    ],
+    ['data: { file: a.csv, split: { type: Folders } }', 'data.file is "a.csv"; remove it, or set data.split'],
     ['data: { split: { type: Random } }', 'data.split.type is "Random"; expected Folders, Even, Dirichlet,'],
     ['data: { split: { type: Dirichlet, alpha: 0 } }', 'data.split.alpha is 0; expected a number above 0'],
     ['bytesPerSecond: { median: 12x }', 'bytesPerSecond.median is "12x"; expected a number or a quantity'],
@@ -49,7 +46,7 @@ describe('fleet.yaml', () => {
     ['colour: red', 'unknown field "colour"'],
     ['data: { split: { type: Folders, alpha: 1 } }', 'unknown field "data.split.alpha"'],
     ['seed: [', 'fleet.yaml: '],
-  ])('refuses %j and names the field', (text, message) => {
+  ])('rejects %j and names the field', (text, message) => {
     expect(() => readFleet(text)).toThrow(message)
   })
 })

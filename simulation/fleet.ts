@@ -1,4 +1,4 @@
-// fleet.yaml: the virtual devices of a simulation, what each has of the data, and how fast it computes and sends.
+// Parses fleet.yaml, which defines a simulation's virtual devices: their number, data split, speed and bandwidth.
 import { parse } from 'yaml'
 import { z } from 'zod'
 import { parseQuantity } from '#crds/quantity.ts'
@@ -9,16 +9,16 @@ export const MOST_FLEET_BYTES = 64 * 1024
 export const MOST_DEVICES = 10_000
 
 const wholeNumber = (minimum: number, maximum: number): z.ZodInt => {
-  const error = `expected a whole number from ${minimum} to ${maximum}`
+  const error = `expected an integer from ${minimum} to ${maximum}`
   return z.int({ error }).min(minimum, { error }).max(maximum, { error })
 }
 
 const above = (limit: number, maximum: number): z.ZodNumber => {
-  const error = `expected a number above ${limit}, and at most ${maximum}`
+  const error = `expected a number above ${limit} and at most ${maximum}`
   return z.number({ error }).gt(limit, { error }).max(maximum, { error })
 }
 
-const text = z.string({ error: 'expected a text' }).min(1, { error: 'expected a text' })
+const text = z.string({ error: 'expected a string' }).min(1, { error: 'expected a non-empty string' })
 
 const Split = z.discriminatedUnion(
   'type',
@@ -44,10 +44,10 @@ const quantity = (minimum: number, maximum: number) => {
 const speed = (minimum: number, maximum: number) =>
   z.strictObject({
     median: quantity(minimum, maximum),
-    /** Nine of ten devices are at most this many times faster or slower than the median. */
+    /** 90% of devices are within this factor of the median. */
     spread: z
       .number({ error: 'expected a number from 1 to 1000' })
-      .min(1, { error: 'expected a number from 1 to 1000; with 1 all devices are the same' })
+      .min(1, { error: 'expected a number from 1 to 1000; 1 makes all devices identical' })
       .max(1000, { error: 'expected a number from 1 to 1000' })
       .default(1),
   })
@@ -57,9 +57,9 @@ const Fleet = z
     devices: wholeNumber(1, MOST_DEVICES).optional(),
     data: z
       .strictObject({
-        /** Absent: what lies below data/, together. */
+        /** Defaults to the combined data of all directories under data/. */
         file: text.optional(),
-        /** Absent: Even among `devices`, or else Folders. */
+        /** Defaults to Even if `devices` or `file` is set, otherwise to Folders. */
         split: Split.optional(),
       })
       .prefault({}),
@@ -86,30 +86,32 @@ const Fleet = z
       context.addIssue({ code: 'custom', path, message })
     }
     const isCounted = split.type === 'Folders' || split.type === 'Column'
-    const source = split.type === 'Folders' ? 'each folder below data/' : 'each value of the column'
-    if (isCounted && devices !== undefined) complain(['devices'], `leave it out: ${source} is one device`)
-    if (!isCounted && devices === undefined) complain(['devices'], 'say how many devices share the data')
+    const source = split.type === 'Folders' ? 'each directory under data/' : 'each value of the column'
+    if (isCounted && devices !== undefined)
+      complain(['devices'], `remove it, because ${source} is one device`)
+    if (!isCounted && devices === undefined)
+      complain(['devices'], 'set the number of devices that share the data')
     if (split.type === 'Folders' && file !== undefined)
-      complain(['data', 'file'], 'leave it out, or say in data.split how devices share it')
+      complain(['data', 'file'], 'remove it, or set data.split to define how devices share the file')
     if (split.type === 'Column' && file === undefined)
-      complain(['data', 'file'], `name the file that has the column`)
+      complain(['data', 'file'], `set it to the file that contains the column`)
   })
 
 export type Fleet = z.output<typeof Fleet>
 export type Split = z.output<typeof Split>
 export type Speed = Fleet['secondsPerStep']
 
-/** One line for each thing that is wrong: field, value, and what would be right. */
+/** An invalid fleet.yaml. Each line gives a field, its value and the expected value. */
 export class FleetError extends Error {
   override readonly name = 'FleetError'
 
-  /** @param value of the field, where it has one */
+  /** @param value the field's value, or undefined if it is missing */
   static of(field: string, value: unknown, message: string): FleetError {
     return new FleetError(lineOf(field, value, message))
   }
 }
 
-/** @param source undefined where there is no such file: then each folder below data/ is a device */
+/** @param source file contents, or undefined if there is no fleet.yaml (each directory under data/ is then a device) */
 export function readFleet(source: string | undefined): Fleet {
   const value = source === undefined ? {} : (parsed(source) ?? {})
   const result = Fleet.safeParse(value)

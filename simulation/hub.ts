@@ -1,5 +1,5 @@
-// The hub's rounds in this process, without a port: what the operator asks over gRPC on a cluster are calls here. Models are
-// neither admitted nor published: a simulation trains from the file that it was given.
+// Runs the hub's campaign logic in-process, with direct calls instead of gRPC. Models are neither admitted nor
+// published; a simulation trains from the local file.
 import { join } from 'node:path'
 import type { Logger } from 'pino'
 import { Registry } from 'prom-client'
@@ -20,23 +20,23 @@ import { ModelState, ModelState_Phase as Phase } from '#federation/wire/generate
 import type { HubClient } from '#operator/hub-client/hub-client.ts'
 
 export interface SimulatedHub {
-  /** What the operator talks to. */
+  /** The client that the operator uses. */
   readonly client: HubClient
   readonly blobs: BlobStore
-  /** Undefined before the operator has told of it. */
+  /** Returns undefined until the operator has applied the campaign. */
   campaign(): Campaign | undefined
-  /** Resolves when everything that is due is done. */
+  /** Resolves when all pending work is done. */
   settle(): Promise<void>
   close(): Promise<void>
 }
 
 export interface HubParts {
-  /** For everything that the hub's volume would hold. */
+  /** Directory that stands in for the hub's volume. */
   readonly directory: string
   readonly model: Uint8Array
-  /** Its scales that a survey sets; undefined where there are none. */
+  /** The model's scales that the survey must compute, or undefined if there are none. */
   readonly unlearnt: string | undefined
-  /** Of the one campaign that it runs. */
+  /** UID of the only campaign on this hub. */
   readonly uid: string
   readonly compiler: ModelCompiler
   readonly kernels: Kernels
@@ -76,8 +76,8 @@ export async function openHub(parts: HubParts): Promise<SimulatedHub> {
 }
 
 /**
- * The hub looks at a campaign soon after each change. How soon depends on the machine, so here it waits for its turn: what devices are told
- * meanwhile is then always the same.
+ * The hub normally processes a campaign at a machine-dependent time after each change. Gating that on `settle` makes
+ * the devices' assignments deterministic.
  */
 function inTurn(stages: Stages, turn: Gate): Stages {
   return {
@@ -91,7 +91,7 @@ function inTurn(stages: Stages, turn: Gate): Stages {
 }
 
 function clientOf(campaigns: Campaigns): HubClient {
-  const noModels = (): Promise<never> => Promise.reject(new Error('a simulation publishes no model'))
+  const noModels = (): Promise<never> => Promise.reject(new Error('simulations do not publish models'))
   return {
     applyModel: noModels,
     deleteModel: noModels,
@@ -107,7 +107,7 @@ function clientOf(campaigns: Campaigns): HubClient {
     },
     getCompletion: () => Promise.resolve(undefined),
     deleteCampaign: (uid) => campaigns.delete(uid),
-    // Devices have files.
+    // Virtual devices read files and have no collectors.
     readCollection: () => Promise.resolve(undefined),
     watch: () => Promise.resolve(),
     close: () => undefined,

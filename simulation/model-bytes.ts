@@ -1,4 +1,4 @@
-// An EdgeModel as the hub would admit it, of the ONNX file that lies beside the manifests: a simulation fetches nothing.
+// Loads an EdgeModel's local ONNX file and prepares it as the hub's admission would. Never downloads anything.
 import { configMapOf, type EdgeModelSpec } from '#crds/edge-model.ts'
 import { readBounded } from '#federation/files.ts'
 import { DEFAULT_LIMITS } from '#training/model/model.ts'
@@ -23,10 +23,11 @@ export async function modelBytes(
   )
   const file = downloads.get(storageUri)
   const bytes = bytesIn(map, source?.key ?? '') ?? (file && (await readBounded(file, DEFAULT_LIMITS.bytes)))
-  if (!bytes) return refuse('storageUri', `${storageUri}: put the file beside the manifests`)
+  if (!bytes)
+    return refuse('storageUri', `${storageUri}: no local copy found; put the file next to the manifests`)
   const found = digestOf(bytes)
   if (digest !== undefined && found !== digest)
-    refuse('digest', `${digest} is wanted; the file beside the manifests has ${found}`)
+    refuse('digest', `expected ${digest}, but the local file has ${found}`)
   const data = dataOf(spec)
   return data === '' ? bytes : describedModel(bytes, data)
 }

@@ -1,9 +1,9 @@
-// The Nodes of virtual devices as Kubernetes would show them at a moment.
+// Computes the Node status that Kubernetes would report for each virtual device at a given time.
 import { timestamp } from '#operator/conditions.ts'
 import type { Node } from '#operator/kube/resources.ts'
 import { NEVER, type Absences } from './devices.ts'
 
-/** After so long without a word from a node Kubernetes calls it unreachable. */
+/** Kubernetes marks a node as unreachable after this long without a heartbeat. */
 const SILENCE_MS = 40_000
 
 export function nodesNow(

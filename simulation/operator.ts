@@ -1,4 +1,5 @@
-// The operator's reconciler for one FederatedRound, over objects in memory. Every node runs the pods that are made for it at once.
+// Runs the operator's FederatedRound reconciler against in-memory objects. Pods count as running as soon as they are
+// created.
 import { podView } from '#operator/views.ts'
 import { DeletedCampaigns } from '#operator/deleted-campaigns.ts'
 import { federatedRoundReconciler } from '#operator/federated-round/reconciler.ts'
@@ -21,13 +22,13 @@ export interface OperatorParts {
   readonly store: ObjectStore
   readonly hub: HubClient
   readonly clock: Clock
-  /** As they are at the moment. */
+  /** Returns the nodes at the current virtual time. */
   readonly nodes: () => Node[]
   readonly round: { readonly namespace: string; readonly name: string }
   readonly onEvent: (event: EventDraft) => void
 }
 
-/** Nothing is fetched by these, and nobody dials them. */
+/** Placeholders: no image is pulled and no address is dialed. */
 const POD_SETTINGS: PodSettings = {
   image: 'simulated',
   imagePullPolicy: 'Never',
@@ -66,18 +67,18 @@ export class SimulatedOperator {
       (await reconcile(reconciler, { client, events }, keyOf(round))).requeueAfterMs
   }
 
-  /** One pass; returns in how many milliseconds it wants another. */
+  /** Reconciles once. Returns the requeue delay in milliseconds, if any. */
   async pass(): Promise<number | undefined> {
     return this.#reconcile()
   }
 
   async round(): Promise<FederatedRoundResource> {
     const found = await this.#client.get(federatedRounds, this.#parts.round)
-    if (!found) throw new Error(`FederatedRound ${this.#parts.round.name} is gone`)
+    if (!found) throw new Error(`FederatedRound ${this.#parts.round.name} no longer exists`)
     return found
   }
 
-  /** Training pods, each of them running on its node. */
+  /** Returns the training pods, each marked as running on its node. */
   pods(): Pod[] {
     return listOf(this.#parts.store, pods).map((pod) => ({
       ...pod,
@@ -91,7 +92,7 @@ function listOf<T extends KubeObject>(store: ObjectStore, type: ResourceType<T>)
   return store.entriesOf(type).map(([, object]) => object as T)
 }
 
-/** Always what is there: there is no watch that could be behind. */
+/** A cache that reads the store directly and is therefore never stale. */
 function cacheOf<T extends KubeObject>(list: () => T[]): ReadonlyCache<T> {
   return {
     synced: true,

@@ -32,7 +32,7 @@ async function rewrite(table: string, write: (rows: string[][]) => string | Buff
   await writeFile(path, write(lines.map((line) => line.split(','))))
 }
 
-/** As instruments log them: far from 0, of other sizes, and sometimes nothing. */
+/** Converts the rows to raw sensor units: large offsets, different magnitudes and some missing values. */
 function inUnits([, ...rows]: string[][]): string {
   const lines = rows.map(([a, b, c, label], row) => {
     const pressure = row % 11 === 3 ? '' : 101_325 + 800 * Number(b)
@@ -41,7 +41,7 @@ function inUnits([, ...rows]: string[][]): string {
   return [[...NAMES, 'label'].join(','), ...lines, ''].join('\n')
 }
 
-/** As a spreadsheet in another country saves it, with the columns moved. */
+/** Formats the rows as a European spreadsheet export (UTF-16, semicolons, decimal commas) with reordered columns. */
 function fromSpreadsheet(rows: string[][]): Buffer {
   const lines = rows.map(([a = '', b = '', c = '', label = '']) =>
     [label, c, b, a].map((cell) => cell.replace('.', ',')).join(';'),
@@ -60,7 +60,7 @@ async function simulated(): Promise<ArmOutcome | undefined> {
   return outcome
 }
 
-it('tables in the units of instruments train, and one that is written in another way gives the same bits', async () => {
+it('trains on unscaled sensor values and gives identical parameters when one file uses another CSV dialect', async () => {
   const first = await simulated()
   const { phase, survey } = first?.round.status ?? {}
   expect([phase, survey?.nodes, survey?.samples]).toEqual(['Completed', 4, 192])

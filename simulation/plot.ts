@@ -1,4 +1,4 @@
-// The campaigns of a simulation as lines over virtual time, in an SVG file: rounds of one may take longer than those of another.
+// Plots each campaign's metric as SVG. The x axis is virtual time, because round durations differ between campaigns.
 import { titleOf, valueOf } from './report.ts'
 import type { ArmOutcome } from './run-arm.ts'
 import { unitOfTime } from './units.ts'
@@ -8,7 +8,7 @@ interface Line {
   readonly points: readonly { readonly x: number; readonly y: number }[]
 }
 
-/** Where values lie on the paper. */
+/** Maps values to SVG coordinates. */
 interface Axis {
   readonly ticks: readonly number[]
   readonly place: (value: number) => number
@@ -16,7 +16,7 @@ interface Axis {
 
 const WIDTH = 800
 const AREA = { left: 70, right: 780, top: 36, bottom: 400 }
-/** Told apart by people who see few colours, too (Okabe and Ito, 2008). */
+/** Colorblind-safe palette (Okabe and Ito, 2008). */
 const COLOURS = ['#0072b2', '#d55e00', '#009e73', '#cc79a7', '#e69f00', '#56b4e9', '#000000'] as const
 const TICKS = 6
 const LEGEND = { top: 458, columns: 4, width: 175, height: 18 } as const
@@ -52,7 +52,7 @@ export function plotOf(arms: readonly ArmOutcome[]): string {
   ].join('\n')
 }
 
-/** With ticks at round numbers, the first below and the last above all values. */
+/** Creates an axis whose ticks are round numbers and enclose all values. */
 function axis(values: readonly number[], from: number, to: number): Axis {
   const [low, high] = values.length === 0 ? [0, 1] : [Math.min(...values), Math.max(...values)]
   const rough = (high - low || Math.abs(high) || 1) / TICKS
@@ -89,7 +89,7 @@ function horizontal(y: number, label: string): string {
   return line + text(AREA.left - 8, y + 4, label, 'end')
 }
 
-/** Names are those of Kubernetes objects and metrics: they need no escapes. */
+/** No XML escaping is needed: the content is numbers and the names of Kubernetes objects and metrics. */
 function text(x: number, y: number, content: string, anchor: 'start' | 'middle' | 'end'): string {
   return `<text x="${x}" y="${y}" text-anchor="${anchor}">${content}</text>`
 }

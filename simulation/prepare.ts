@@ -1,4 +1,4 @@
-// A folder that is to be simulated. What is wrong with it is said before anything starts.
+// Loads and validates a campaign folder for simulation, before anything starts.
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import type { EdgeModelSpec } from '#crds/edge-model.ts'
@@ -13,7 +13,7 @@ import { MOST_FLEET_BYTES, readFleet } from './fleet.ts'
 import { modelBytes } from './model-bytes.ts'
 import type { Prepared } from './prepared.ts'
 
-/** Throws FolderRefused, FleetError or FileError. */
+/** Throws InvalidFolderError, FleetError or FileError. */
 export async function prepare(folder: string): Promise<Prepared> {
   const file = join(folder, FLEET_FILE)
   const source = existsSync(file) ? await readBounded(file, MOST_FLEET_BYTES) : undefined
@@ -26,12 +26,12 @@ export async function prepare(folder: string): Promise<Prepared> {
   return { folder, fleet, campaign, models }
 }
 
-/** What a simulation cannot show is refused, not left out. */
+/** Reports features that cannot be simulated as errors instead of silently ignoring them. */
 function notSimulated(round: Manifest<FederatedRoundSpec>): string[] {
   const { metadata, spec } = round
   const fault = (field: string, text: string): string =>
     `FederatedRound ${JSON.stringify(metadata.name)}: ${field}: ${text}`
-  const zones = 'Zones cannot be simulated; take spec.hierarchy out, or try the zones on a cluster'
+  const zones = 'Zones cannot be simulated; remove spec.hierarchy or run the campaign on a cluster'
   return [
     ...(spec.hierarchy.type === 'Zones' ? [fault('spec.hierarchy.type', zones)] : []),
     ...suspensionFaults(round),

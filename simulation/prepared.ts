@@ -2,7 +2,7 @@ import type { EdgeModelSpec } from '#crds/edge-model.ts'
 import type { CampaignFolder, Manifest } from '#local/folder/campaign-folder.ts'
 import type { Fleet } from './fleet.ts'
 
-/** A folder that can be simulated. */
+/** A validated campaign folder, ready to simulate. */
 export interface Prepared {
   readonly folder: string
   readonly fleet: Fleet

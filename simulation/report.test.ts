@@ -5,7 +5,7 @@ import { outcome } from './testing/outcomes.ts'
 
 const arms = [outcome('average', [0.25, 0.5, 0.75]), outcome('other', [0.1])]
 
-it('the table has a column for each campaign, and what all of it took', () => {
+it('formats a table with one column per campaign and its totals', () => {
   expect(tableOf(arms).split('\n')).toEqual([
     'accuracy after round         average         other',
     '1                              0.250         0.100',
@@ -20,11 +20,11 @@ it('the table has a column for each campaign, and what all of it took', () => {
   ])
 })
 
-it('a table without rounds says so', () => {
-  expect(tableOf([outcome('average', [])])).toBe('no round was finished')
+it('prints a message instead of a table if no round completed', () => {
+  expect(tableOf([outcome('average', [])])).toBe('no rounds completed')
 })
 
-it('the CSV file has a line for each round', () => {
+it('writes one CSV row per round', () => {
   expect(csvOf(arms).split('\n')).toEqual([
     'campaign,round,accuracy,loss,seconds,sentBytes,fetchedBytes,updates,late,dropped,parameters',
     `average,1,0.25,0.75,60,1500,4000000,3,0,0,sha256:${'1'.repeat(64)}`,
@@ -35,7 +35,7 @@ it('the CSV file has a line for each round', () => {
   ])
 })
 
-it('the plot has a line for each campaign, over virtual time', () => {
+it('plots one line per campaign over virtual time', () => {
   const svg = plotOf(arms)
   const lines = [...svg.matchAll(/<polyline points="([^"]*)"/g)].map(([, points = '']) =>
     points.split(' ').map((point) => point.split(',').map(Number)),

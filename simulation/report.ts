@@ -1,14 +1,14 @@
-// What came of the campaigns of a simulation, side by side: as a table for people, and as CSV for programs.
+// Formats simulation results as a comparison table or as CSV.
 import type { FinishedRound } from './arm.ts'
 import type { ArmOutcome } from './run-arm.ts'
 import { unitOfSize, unitOfTime, type Unit } from './units.ts'
 
 const GAP = '  '
 
-/** A column for each campaign: its metric after each round, and what the whole campaign took. */
+/** One column per campaign: its metric after each round, followed by total time and traffic. */
 export function tableOf(arms: readonly ArmOutcome[]): string {
   const rounds = Math.max(0, ...arms.map((arm) => arm.rounds.length))
-  if (rounds === 0) return 'no round was finished'
+  if (rounds === 0) return 'no rounds completed'
   const metrics = new Set(arms.filter((arm) => arm.rounds.length > 0).map(titleOf))
   const [only = ''] = metrics
   const row = (title: string, cell: (arm: ArmOutcome) => string): string[] => [title, ...arms.map(cell)]
@@ -41,12 +41,12 @@ export function tableOf(arms: readonly ArmOutcome[]): string {
   ])
 }
 
-/** The metric that the campaign's status shows. */
+/** Returns the name of the metric shown in the campaign's status. */
 function metricNameOf({ round, rounds }: ArmOutcome): string {
   return round.status?.metricName ?? Object.keys(rounds.at(-1)?.metrics ?? {})[0] ?? ''
 }
 
-/** What is compared: the metric on rows that no device has, where there are some. */
+/** Returns the label of the compared metric, which is measured on the test set if there is one. */
 export function titleOf(arm: ArmOutcome): string {
   return `${arm.rounds.at(-1)?.test ? 'test ' : ''}${metricNameOf(arm)}`
 }
@@ -55,7 +55,7 @@ export function valueOf(arm: ArmOutcome, round: FinishedRound | undefined): numb
   return (round?.test ?? round?.metrics)?.[metricNameOf(arm)]
 }
 
-/** A line for each round of each campaign. */
+/** One row per round of each campaign. */
 export function csvOf(arms: readonly ArmOutcome[]): string {
   const all = arms.flatMap(({ name, rounds }) => rounds.map((round) => ({ name, round })))
   const namesOf = (metrics: FinishedRound['test']): string[] => Object.keys(metrics ?? {})
@@ -74,7 +74,7 @@ export function csvOf(arms: readonly ArmOutcome[]): string {
     .join('')
 }
 
-/** Titles to the left, figures to the right. */
+/** Left-aligns the first column and right-aligns the others. */
 function aligned(lines: readonly (readonly string[])[]): string {
   const widths = (lines[0] ?? []).map((_, column) =>
     Math.max(...lines.map((line) => line[column]?.length ?? 0)),

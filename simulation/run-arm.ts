@@ -1,4 +1,4 @@
-// Puts together what one FederatedRound needs, lets it run, and takes it down again.
+// Sets up the hub, operator and devices for one FederatedRound, runs the simulation and tears it down.
 import { mkdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { Logger } from 'pino'
@@ -35,7 +35,7 @@ export interface ArmPlan {
   readonly crew: Crew
   readonly compiler: ModelCompiler
   readonly kernels: Kernels
-  /** An empty folder. */
+  /** Must be empty. */
   readonly directory: string
   readonly log: Logger
   readonly onRound: (round: FinishedRound) => void
@@ -44,16 +44,16 @@ export interface ArmPlan {
 
 export interface ArmOutcome {
   readonly name: string
-  /** As it is at the end. */
+  /** The FederatedRound in its final state. */
   readonly round: FederatedRoundResource
   readonly endedMs: number
   readonly rounds: readonly FinishedRound[]
   readonly events: readonly Event[]
 }
 
-/** Every campaign begins at the same moment. */
+/** Virtual start time of every campaign. */
 const BEGINNING_MS = Date.parse('2000-01-01T00:00:00Z')
-/** Work that is begun before its time, for each thread. */
+/** Number of upcoming events per thread whose computation is started early. */
 const AHEAD = 4
 
 export async function runArm(plan: ArmPlan): Promise<ArmOutcome> {
@@ -130,6 +130,6 @@ async function makeObjects(store: ObjectStore, { campaign, model, round }: ArmPl
   const client = createLocalKubeClient(store)
   for (const profile of campaign.profiles) await client.create(deviceProfiles, profile)
   await client.create(edgeModels, model)
-  // No agent is there to serve a version.
+  // Disable publishing, because a simulation has no agents.
   await client.create(federatedRounds, { ...round, spec: { ...round.spec, publish: 'Never' } })
 }

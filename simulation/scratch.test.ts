@@ -7,12 +7,12 @@ import { copiesOf, scratchFolder } from './scratch.ts'
 const copies = (spec: object): number =>
   copiesOf(FederatedRoundSpec.parse(minimalRound({ ...spec }).spec), 500)
 
-it('devices take room for as many models as there may be at the same time', () => {
+it('estimates the peak number of model copies from participants and strategy', () => {
   expect(copies({ participants: { profiles: ['gateway'], perRound: 20 } })).toBe(80)
   expect(copies({})).toBe(1040)
   expect(copies({ aggregation: { strategy: { type: 'Scaffold' } } })).toBe(2040)
 })
 
-it('what would fill the memory goes to the disk', async () => {
+it('uses the disk if the copies are too large for the RAM disk', async () => {
   expect(await scratchFolder(1000, 1_000_000)).toBe(tmpdir())
 })

@@ -19,7 +19,7 @@ beforeEach(async () => {
 })
 afterEach(() => rm(folder, { recursive: true }))
 
-/** The same model for the same training is compiled once. */
+/** Caches compiled graphs by training configuration across tests. */
 const compiled = new Map<string, Promise<CompiledTraining>>()
 
 function startCompiler(own: string): ModelCompiler {
@@ -55,8 +55,8 @@ async function simulated(threads: number): Promise<ArmOutcome[]> {
   })
 }
 
-describe('a simulation', () => {
-  it('gives the same table and digests with any number of threads', async () => {
+describe('simulate', () => {
+  it('produces the same table and digests with any number of threads', async () => {
     writeTestFolder(folder, {
       rounds: {
         average: {},
@@ -75,7 +75,7 @@ describe('a simulation', () => {
     expect(first.map(({ rounds }) => rounds.length)).toEqual([3, 3])
     expect(first[1]?.rounds.at(-1)?.late).toBeGreaterThan(0)
     expect(tableOf(first)).toMatch(/^test accuracy after round/)
-    // Thirtieths: each of the rows was looked at.
+    // Accuracy is a multiple of 1/30, which shows that all 30 test rows were evaluated.
     for (const { test } of first.flatMap(({ rounds }) => rounds)) {
       const right = 30 * (test?.['accuracy'] ?? NaN)
       expect(right).toBeCloseTo(Math.round(right), 3)
@@ -87,7 +87,7 @@ describe('a simulation', () => {
     }
   })
 
-  it('gives the same bits when a device writes its table in another way', async () => {
+  it("produces identical results when a device's file uses another CSV dialect", async () => {
     const inputs = [{ columns: [{ name: 'a' }, { name: 'b' }, { name: 'c' }] }]
     writeTestFolder(folder, { rounds: { average: {} }, data: { one: 40, two: 40, three: 40 }, inputs })
     const before = tableOf(await simulated(2))
@@ -100,7 +100,7 @@ describe('a simulation', () => {
     expect(tableOf(await simulated(2))).toBe(before)
   })
 
-  it('tells why a campaign fails, and goes on with the next', async () => {
+  it('reports why a campaign failed and continues with the next one', async () => {
     writeTestFolder(folder, {
       rounds: { a: { completion: { minUpdates: 3, deadlineSeconds: 5, maxAttempts: 1 } }, b: {} },
       data: { one: 9, two: 9, three: 1 },
@@ -108,12 +108,12 @@ describe('a simulation', () => {
     const [failed, completed] = await simulated(1)
     expect(failed?.round.status?.phase).toBe('Failed')
     expect(failed?.round.status?.conditions?.find(({ type }) => type === 'Failed')?.message).toMatch(
-      /round 1 had 0 of at least 3 updates.*three DatasetMismatch: .*of its 1 rows 1 would be held out/,
+      /round 1 received 0 of 3 required updates.*three DatasetMismatch: .*holding out 1 of its 1 rows leaves none/,
     )
     expect(completed?.round.status?.phase).toBe('Completed')
   })
 
-  it('refuses what it cannot show', async () => {
+  it('rejects suspended campaigns and zones', async () => {
     const hierarchy = { type: 'Zones', zones: { nodeLabel: 'site' } }
     writeTestFolder(folder, { rounds: { a: { suspend: true }, b: { hierarchy } }, data: { one: 9 } })
     await expect(prepare(folder)).rejects.toThrow(

@@ -1,4 +1,4 @@
-// Every FederatedRound of a folder, one after the other, on the same virtual devices.
+// Simulates each FederatedRound of a folder in turn on the same virtual devices.
 import { mkdtemp, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { Logger } from 'pino'
@@ -21,7 +21,7 @@ import type { DeviceData } from './tables.ts'
 
 export interface SimulationOptions {
   readonly crew: CrewOptions
-  /** @param folder for what the compiler makes */
+  /** @param folder directory for the compiler's output */
   readonly startCompiler: (folder: string) => ModelCompiler
   readonly log: Logger
   readonly onRound: (campaign: string, round: FinishedRound) => void
@@ -30,7 +30,7 @@ export interface SimulationOptions {
   readonly signal: AbortSignal
 }
 
-/** Rejects with the signal's reason, or with a FleetError where the data do not suit the fleet. */
+/** Rejects with the signal's reason if aborted, or with a FleetError if the data does not fit the fleet. */
 export async function simulate(prepared: Prepared, options: SimulationOptions): Promise<ArmOutcome[]> {
   const { fleet, campaign, models } = prepared
   const { log, signal, startCompiler, onRound } = options
@@ -63,7 +63,7 @@ export async function simulate(prepared: Prepared, options: SimulationOptions): 
   }
 }
 
-/** Once for each file, however many devices share it. */
+/** Returns each file's warnings once, even if several devices share the file. */
 function warningsIn(data: readonly DeviceData[]): string[] {
   const tables = new Set(data.flatMap((own) => ('table' in own ? [own.table] : [])))
   return [...tables].flatMap((table) => describeData(reportOf(table)).map((line) => `${table.path}: ${line}`))
@@ -74,7 +74,7 @@ interface Manned {
   readonly crew: Crew
 }
 
-/** Campaigns on the same data set have the same threads, which hold it. */
+/** Reuses the trainer pool, whose threads hold the data, for consecutive campaigns on the same data set. */
 class Crews {
   readonly #prepared: Prepared
   readonly #options: SimulationOptions
@@ -114,6 +114,6 @@ type Round = Manifest<FederatedRoundSpec>
 function admittedOf({ campaign, models }: Prepared, round: Round) {
   const model = modelOf(campaign, round)
   const modelBytes = models.get(model)
-  if (!modelBytes) throw new Error('unreachable: a folder has the models that its campaigns name')
+  if (!modelBytes) throw new Error('unreachable: the campaign references a model that was not loaded')
   return { model, modelBytes }
 }

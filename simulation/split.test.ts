@@ -9,13 +9,13 @@ const classesOf = (part: Uint32Array): Set<number> => new Set(Array.from(part, (
 const parts = (split: Parameters<typeof divide>[0], devices: number, seed = 1): Uint32Array[] =>
   divide(split, rows, devices, new Random(seed))
 
-describe('a file that devices share', () => {
+describe('partitionRows', () => {
   it.each([
     [{ type: 'Even' }, 7],
     [{ type: 'Dirichlet', alpha: 0.01 }, 40],
     [{ type: 'Dirichlet', alpha: 100 }, 400],
     [{ type: 'Classes', classes: 2 }, 40],
-  ] as const)('has each row on one device, in its order: %j', (split, devices) => {
+  ] as const)('assigns each row to exactly one device, in file order, with %j', (split, devices) => {
     const all = parts(split, devices)
     expect(all).toHaveLength(devices)
     expect(all.flatMap((part) => [...part]).sort((a, b) => a - b)).toEqual([...rows.labels.keys()])
@@ -27,11 +27,11 @@ describe('a file that devices share', () => {
     expect(parts(split, devices, 2)).not.toEqual(all)
   })
 
-  it('is divided into equal parts by Even', () => {
+  it('creates equal parts with Even', () => {
     expect(new Set(parts({ type: 'Even' }, 8).map(({ length }) => length))).toEqual(new Set([125]))
   })
 
-  it('is skewed by Dirichlet, the more the smaller alpha is', () => {
+  it('skews the classes more as the Dirichlet alpha decreases', () => {
     const most = (alpha: number): number => {
       const shares = parts({ type: 'Dirichlet', alpha }, 10).map((part) => {
         const counts = [...classesOf(part)].map(
@@ -45,21 +45,21 @@ describe('a file that devices share', () => {
     expect(most(0.1)).toBeGreaterThan(0.5)
   })
 
-  it('gives each device as many classes as Classes says', () => {
+  it('gives each device the configured number of classes with Classes', () => {
     for (const part of parts({ type: 'Classes', classes: 2 }, 20)) expect(classesOf(part).size).toBe(2)
   })
 
   it.each([
-    [{ type: 'Even' }, 501, 'devices is 501; the data have 1000 rows, and each device needs at least 2'],
-    [{ type: 'Classes', classes: 6 }, 10, 'data.split.classes is 6; the data have samples of 5 classes'],
-    [{ type: 'Classes', classes: 1 }, 3, '3 devices with 1 each cannot hold all 5 classes'],
-  ] as const)('cannot be divided by %j among %i devices', (split, devices, message) => {
+    [{ type: 'Even' }, 501, 'devices is 501; the data has 1000 rows, but each device needs at least 2'],
+    [{ type: 'Classes', classes: 6 }, 10, 'data.split.classes is 6; the data has only 5 classes'],
+    [{ type: 'Classes', classes: 1 }, 3, '3 devices with 1 each cannot cover all 5 classes'],
+  ] as const)('rejects the split %j for %i devices', (split, devices, message) => {
     expect(() => parts(split, devices)).toThrow(message)
   })
 
-  it('has no classes where labels are measurements', () => {
+  it('rejects a split by class if the labels are continuous', () => {
     const measured = { count: 2000, labels: Float32Array.from({ length: 2000 }, (_, row) => row / 7) }
     const split = { type: 'Dirichlet', alpha: 1 } satisfies Split
-    expect(() => divide(split, measured, 3, new Random(1))).toThrow('has 2000 different values')
+    expect(() => divide(split, measured, 3, new Random(1))).toThrow('has 2000 distinct values')
   })
 })

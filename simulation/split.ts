@@ -1,4 +1,5 @@
-// Which rows of one file each virtual device has. Every row is on exactly one device; the same seed gives the same division.
+// Partitions the rows of one table among virtual devices. Each row goes to exactly one device, deterministically for a
+// given seed.
 import type { Random } from '#training/runtime/random.ts'
 import type { Split } from './fleet.ts'
 import { FleetError } from './fleet.ts'
@@ -12,15 +13,15 @@ export interface Rows {
   readonly labels: Float32Array
 }
 
-/** One to train on, and one to hold out. */
+/** One row for training and one for the holdout. */
 const LEAST_ROWS = 2
 const MOST_CLASSES = 1000
 
-/** The row numbers of each device, ascending: a device has its rows in the order of the file. */
+/** Returns each device's row indices in ascending order, preserving the order of the file. */
 export function divide(split: DividingSplit, rows: Rows, devices: number, random: Random): Uint32Array[] {
   if (rows.count < devices * LEAST_ROWS) {
-    const need = `each device needs at least ${LEAST_ROWS}: one to train on, one to hold out`
-    throw FleetError.of('devices', devices, `the data have ${rows.count} rows, and ${need}`)
+    const need = `each device needs at least ${LEAST_ROWS}: one for training and one for the holdout`
+    throw FleetError.of('devices', devices, `the data has ${rows.count} rows, but ${need}`)
   }
   const parts = dividers[split.type](split as never, rows, devices, random)
   return parts.map((part) => Uint32Array.from(part).sort())
@@ -47,7 +48,7 @@ const dividers: { [Type in DividingSplit['type']]: Divider<Type> } = {
     )
     return parts
   },
-  /** Of each class, the devices hold shares that a Dirichlet distribution draws. */
+  /** Splits each class among the devices in proportions drawn from a Dirichlet distribution. */
   Dirichlet: ({ alpha }, rows, devices, random) => {
     const parts = emptyParts(devices)
     for (const own of rowsByClass(rows, 'Dirichlet').values()) {
@@ -63,14 +64,14 @@ const dividers: { [Type in DividingSplit['type']]: Divider<Type> } = {
     topUp(parts)
     return parts
   },
-  /** Each device has samples of so many classes, and each class is on about as many devices. */
+  /** Gives each device a fixed number of classes, with each class on roughly the same number of devices. */
   Classes: ({ classes: wanted }, rows, devices, random) => {
     const byClass = [...rowsByClass(rows, 'Classes').values()]
     const { length } = byClass
     if (wanted > length)
-      throw FleetError.of('data.split.classes', wanted, `the data have samples of ${length} classes`)
+      throw FleetError.of('data.split.classes', wanted, `the data has only ${length} classes`)
     if (wanted * devices < length) {
-      const all = `${devices} devices with ${wanted} each cannot hold all ${length} classes of the data`
+      const all = `${devices} devices with ${wanted} each cannot cover all ${length} classes in the data`
       throw FleetError.of('data.split.classes', wanted, all)
     }
     const parts = emptyParts(devices)
@@ -81,8 +82,8 @@ const dividers: { [Type in DividingSplit['type']]: Divider<Type> } = {
       deal(shuffled(own, random), holders, parts)
     }
     if (parts.some((part) => part.length < LEAST_ROWS)) {
-      const few = `some of the ${devices} devices would have less than ${LEAST_ROWS} samples`
-      throw FleetError.of('data.split.classes', wanted, `${few}: ask for fewer devices, or more classes`)
+      const few = `some of the ${devices} devices would have fewer than ${LEAST_ROWS} samples`
+      throw FleetError.of('data.split.classes', wanted, `${few}; use fewer devices or more classes`)
     }
     return parts
   },
@@ -94,7 +95,7 @@ function deal(rows: readonly number[], holders: readonly number[], parts: readon
   for (const [place, row] of rows.entries()) parts[holders[place % holders.length] ?? 0]?.push(row)
 }
 
-/** Devices that got next to nothing get a row of those who have most. */
+/** Moves rows from the largest parts until every device has the minimum. */
 function topUp(parts: readonly number[][]): void {
   for (const part of parts) {
     while (part.length < LEAST_ROWS) {
@@ -113,8 +114,8 @@ function rowsByClass({ count, labels }: Rows, split: string): Map<number, number
     else found.set(label, [row])
   }
   if (found.size <= MOST_CLASSES) return new Map([...found].sort(([a], [b]) => a - b))
-  const many = `the label column has ${found.size} different values, which are no classes`
-  throw FleetError.of('data.split.type', split, `${many}: take Even, Column or Folders`)
+  const many = `the label column has ${found.size} distinct values, too many to be classes`
+  throw FleetError.of('data.split.type', split, `${many}; use Even, Column or Folders`)
 }
 
 function shuffled<T>(items: readonly T[], random: Random): T[] {

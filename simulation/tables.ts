@@ -1,4 +1,5 @@
-// The samples of all devices: read once, and in memory that the threads share. A device is a table, or rows of one.
+// Reads all devices' samples once into memory shared with the worker threads. A device owns a whole table or some of
+// its rows.
 import { resolve } from 'node:path'
 import { readTable, type Table } from '#edge-agent/train/csv.ts'
 import { DatasetConfiguration } from '#edge-agent/train/dataset-configuration.ts'
@@ -11,14 +12,14 @@ import type { Candidate } from '#operator/federated-round/participants.ts'
 
 export interface DeviceRows {
   readonly table: Table
-  /** All rows when absent. */
+  /** Row indices; absent means all rows. */
   readonly rows?: Uint32Array
 }
 
-/** What a device has, or why that cannot be read. */
+/** A device's data, or the error from reading it. */
 export type DeviceData = DeviceRows | { readonly reason: FailureReason; readonly message: string }
 
-/** @param key a further column to fill, which is no feature unless the model names it */
+/** @param key an extra column to collect; it is not a feature unless the model lists it */
 export async function readShared(
   path: string,
   { hostPath: _place, files: _files, ...columns }: Candidate['dataset'],
@@ -33,7 +34,7 @@ export async function readShared(
   return { ...table, features: shared(table.features), labels: shared(table.labels) }
 }
 
-/** What lies in several devices' folders, as one table. */
+/** Concatenates the tables of several device directories. */
 export async function readTogether(
   folders: readonly string[],
   dataset: Candidate['dataset'],
@@ -42,10 +43,10 @@ export async function readTogether(
   for (const folder of folders) tables.push(await readShared(pathIn(folder, dataset), dataset))
   const [first] = tables
   if (!first)
-    throw new TrainingFailure('DatasetUnreadable', 'there are no data: expected a folder below data/')
+    throw new TrainingFailure('DatasetUnreadable', 'no data found; expected a directory under data/')
   const other = tables.find(({ featureColumns }) => featureColumns.join() !== first.featureColumns.join())
   if (other)
-    throw new TrainingFailure('DatasetMismatch', `${other.path} and ${first.path} have other columns`)
+    throw new TrainingFailure('DatasetMismatch', `${other.path} and ${first.path} have different columns`)
   return {
     ...first,
     rows: tables.reduce((sum, { rows }) => sum + rows, 0),
@@ -62,7 +63,7 @@ export async function readTogether(
   }
 }
 
-/** A device's own file; what is wrong with it is the device's trouble, as on a cluster. */
+/** Reads one device's data. A read error fails only that device, as on a cluster. */
 export async function readOwn(folder: string, dataset: Candidate['dataset']): Promise<DeviceData> {
   try {
     return { table: await readShared(pathIn(folder, dataset), dataset) }
@@ -88,7 +89,7 @@ export function rowsOf(data: DeviceData): number {
   return data.rows?.length ?? data.table.rows
 }
 
-/** The device's part as a table of its own. */
+/** Returns the device's rows as a separate table. */
 export function tableOf(data: DeviceData): Table {
   if ('reason' in data) throw new TrainingFailure(data.reason, data.message)
   const { table, rows } = data

@@ -1,5 +1,5 @@
-// A thread that trains for all devices, one after the other, with the code of an edge node. Importing this file does nothing but in a
-// thread that was started for it.
+// Worker thread that runs the jobs of any device, one at a time, with the training pod's code. Importing this file has
+// no effect unless the thread has the `devices` role.
 import { parentPort, workerData } from 'node:worker_threads'
 import { serveJobs } from '#edge-agent/train/thread.ts'
 import { Workbench } from '#edge-agent/train/workbench.ts'
@@ -8,7 +8,7 @@ import { tableOf, type DeviceData } from './tables.ts'
 export interface DevicesThreadSettings {
   readonly role: 'devices'
   readonly data: ReadonlyMap<string, DeviceData>
-  /** URL that the threads of a training which is divided among several start from. */
+  /** URL of the entry module for data-parallel shard threads. */
   readonly shardEntry?: string | undefined
 }
 
@@ -18,7 +18,7 @@ if (parentPort && settings?.role === 'devices') {
   const readData = (device = ''): Promise<ReturnType<typeof tableOf>> =>
     new Promise((resolve) => {
       const own = data.get(device)
-      if (!own) throw new Error(`there is no device ${device}`)
+      if (!own) throw new Error(`unknown device ${device}`)
       resolve(tableOf(own))
     })
   serveJobs(parentPort, new Workbench({ shardEntry, readData }))

@@ -18,13 +18,13 @@ it.each([
   [['m', 't', 'e', 'p3'], 7_000_000],
   [['m', 't', 'e', 'c', 'p2'], 50_000],
   [['m', 't', 'e', 'c', 'p1'], 650_000],
-])('a device that has %j fetches %i bytes', (held, bytes) => {
+])('a device with %j cached downloads %i bytes', (held, bytes) => {
   const fetched = fetchFor({ kind: 'train', value: assignment }, new Set(held))
   expect(fetched.bytes).toBe(bytes)
   expect([...fetched.held].sort()).toEqual(['c', 'e', 'm', 'p3', 't'])
 })
 
-it('a device keeps the parameters that the hub names, if it has them', () => {
+it('a device retains the blob named in keptParameters only if it is already cached', () => {
   const value = { ...assignment, keptParameters: 'p0' }
   expect(fetchFor({ kind: 'train', value }, new Set(['p0'])).held).toContain('p0')
   expect(fetchFor({ kind: 'train', value }, new Set(['p1'])).held).not.toContain('p0')

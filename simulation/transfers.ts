@@ -1,12 +1,12 @@
-// What a device has to fetch for its work. As on an edge node it keeps the blobs of its last assignment, and takes parameters by way
-// of the differences that the hub offers where it has something that they lead from.
+// Computes how many bytes a device downloads for an assignment. Like a real node, it caches the previous assignment's
+// blobs and downloads parameter deltas if it has their base.
 import type { Work } from '#edge-agent/train/assignments.ts'
 import type { Blob, TrainAssignment } from '#federation/wire/generated/tributary.ts'
 import { presentGraphs } from '#federation/wire/graphs.ts'
 
 export interface Fetched {
   readonly bytes: number
-  /** Digests of what the device has afterwards. */
+  /** Digests in the device's cache after the download. */
   readonly held: ReadonlySet<string>
 }
 
@@ -25,7 +25,9 @@ export function fetchFor({ kind, value: assignment }: Work, held: ReadonlySet<st
   }
 }
 
-/** @param deltas the first leads to the parameters, each next one to the base of the one before */
+/**
+ * @param deltas newest first: the first produces the parameters, and each later one produces the previous delta's base
+ */
 function bytesOfParameters(
   { digest, size }: Blob,
   deltas: TrainAssignment['deltas'],

@@ -1,4 +1,5 @@
-// The UIDs of a simulation follow from the seed and the names of objects: who is drawn for a round depends on its campaign's UID.
+// Derives UIDs from the seed and object name. They must be deterministic because participant sampling uses the
+// campaign's UID.
 import { createHash } from 'node:crypto'
 import type { KubeObject, ObjectRef, ResourceType } from '#operator/kube/types.ts'
 

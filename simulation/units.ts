@@ -1,4 +1,4 @@
-// Units in which figures can be compared: one for all of them, by the largest.
+// Chooses one display unit for a set of values, based on the largest value.
 
 export interface Unit {
   readonly name: string
@@ -14,15 +14,15 @@ const SIZES: readonly Unit[] = ['bytes', 'kB', 'MB', 'GB', 'TB'].map((name, powe
   name,
   size: 1000 ** power,
 }))
-/** So many of a unit are said in it still. */
+/** A unit is used once the value reaches this many of it (for example, minutes from 5 minutes on). */
 const [MOST_TIME, MOST_SIZE] = [5, 1]
 
-/** @param seconds of the longest */
+/** @param seconds the longest duration to display */
 export function unitOfTime(seconds: number): Unit {
   return largest(TIMES, seconds / MOST_TIME)
 }
 
-/** @param bytes of the largest */
+/** @param bytes the largest size to display */
 export function unitOfSize(bytes: number): Unit {
   return largest(SIZES, bytes / MOST_SIZE)
 }

@@ -32,8 +32,8 @@ const refused = async (): Promise<readonly string[]> => {
 const labelsOf = ({ nodes }: CampaignFolder): unknown =>
   nodes.map(({ metadata }) => [metadata.name, metadata.labels])
 
-describe('a folder with manifests, a model and data', () => {
-  it('is a campaign with a node for each folder of data', async () => {
+describe('readCampaignFolder', () => {
+  it('creates one node per data directory and a ConfigMap for the model', async () => {
     const campaign = await readCampaignFolder(folder)
     expect(campaign.rounds.map(({ metadata }) => metadata)).toEqual([
       { name: 'digits', namespace: 'default' },
@@ -54,14 +54,14 @@ describe('a folder with manifests, a model and data', () => {
     )
   })
 
-  it('may have its manifests at the top, beside a fleet.yaml that is none', async () => {
+  it('reads manifests from the top-level directory and ignores fleet.yaml', async () => {
     cpSync(join(folder, 'manifests'), folder, { recursive: true })
     rmSync(join(folder, 'manifests'), { recursive: true })
     write('fleet.yaml', 'devices: 5')
     expect((await readCampaignFolder(folder)).models).toHaveLength(1)
   })
 
-  it('takes Nodes and ConfigMaps from manifests, and names what nothing applies', async () => {
+  it('uses Node and ConfigMap manifests and lists the ignored kinds', async () => {
     const objects = [
       { apiVersion: 'v1', kind: 'Node', metadata: { name: 'a', labels: { zone: 'north' } } },
       { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'digits-model' }, binaryData: {} },
@@ -77,7 +77,7 @@ describe('a folder with manifests, a model and data', () => {
     expect(campaign.leftOut).toEqual(['Deployment "mine"'])
   })
 
-  it('has the file of a model that a cluster would download', async () => {
+  it('maps an HTTPS model URL to the local model file', async () => {
     change('manifests/edge-model.yaml', 'configmap://digits-model/', 'https://models.example/digits/')
     const { configMaps, downloads } = await readCampaignFolder(folder)
     expect(configMaps).toEqual([])
@@ -85,36 +85,36 @@ describe('a folder with manifests, a model and data', () => {
   })
 })
 
-describe('a folder is refused', () => {
+describe('readCampaignFolder validation', () => {
   it.each<{ because: string; of: () => void; says: string[] }>([
     {
-      because: 'an API server would refuse a manifest',
+      because: 'a manifest is invalid',
       of: () => {
         change('manifests/federated-round.yaml', 'rounds: 20', 'rounds: 0')
       },
       says: ['federated-round.yaml: FederatedRound "digits": spec.rounds: Invalid value: 0'],
     },
     {
-      because: 'names lead nowhere',
+      because: 'a campaign references a missing model and profile',
       of: () => {
         change('manifests/federated-round.yaml', 'name: digits\n  dataset', 'name: digit\n  dataset')
         change('manifests/federated-round.yaml', '[digits]', '[all]')
       },
       says: [
-        'FederatedRound "digits": spec.modelRef.name: there is no EdgeModel "digit" in ',
-        'there is no DeviceProfile "all" in ',
-        'there is "digits"',
+        'FederatedRound "digits": spec.modelRef.name: EdgeModel "digit" not found in ',
+        'DeviceProfile "all" not found in ',
+        'available: "digits"',
       ],
     },
     {
-      because: 'a model would copy a campaign that is not there',
+      because: 'retraining references a missing campaign',
       of: () => {
         const retraining = 'retraining: { federatedRoundRef: { name: digit }, schedule: "0 2 * * *" }'
         change('manifests/edge-model.yaml', 'spec:', `spec:\n  ${retraining}`)
       },
       says: [
-        'EdgeModel "digits": spec.retraining.federatedRoundRef.name: there is no FederatedRound "digit" in ',
-        'that trains the model; there is "digits"',
+        'EdgeModel "digits": spec.retraining.federatedRoundRef.name: no FederatedRound "digit" in ',
+        'trains this model; available: "digits"',
       ],
     },
     {
@@ -122,23 +122,23 @@ describe('a folder is refused', () => {
       of: () => {
         change('manifests/federated-round.yaml', 'dataset: digits', 'dataset: numbers')
       },
-      says: ['spec.dataset: its profiles have no data set "numbers"; there is "digits"'],
+      says: ['spec.dataset: none of its profiles has data set "numbers"; available: "digits"'],
     },
     {
-      because: 'labels come from a data set that no sensor fills',
+      because: 'delayed labels come from a data set without a sensor',
       of: () => {
         const later = '{ dataset: findings, withinSeconds: 60 }'
         const outputs = `  outputs: [{ column: label, later: ${later} }]`
         change('manifests/edge-model.yaml', '  serving:', `${outputs}\n  serving:`)
       },
-      says: ['spec.dataset: labels come from data set "findings"; its profile must have both'],
+      says: ['spec.dataset: labels come from data set "findings"; one profile must define both data sets'],
     },
     {
-      because: 'two objects have one name',
+      because: 'two objects have the same name',
       of: () => {
         write('manifests/again.yaml', readFileSync(join(folder, 'manifests/edge-model.yaml')))
       },
-      says: ['EdgeModel "digits" is there twice'],
+      says: ['EdgeModel "digits" is defined twice'],
     },
     {
       because: 'the model is missing',
@@ -146,8 +146,8 @@ describe('a folder is refused', () => {
         rmSync(join(folder, 'model.onnx'))
       },
       says: [
-        'spec.source.storageUri: configmap://digits-model/model.onnx is here the file ',
-        'put the model there',
+        'spec.source.storageUri: configmap://digits-model/model.onnx: model file not found; ',
+        'expected it at ',
       ],
     },
     {
@@ -155,31 +155,31 @@ describe('a folder is refused', () => {
       of: () => {
         write('model.onnx', Buffer.alloc(2 ** 20 + 1))
       },
-      says: ['a ConfigMap holds 1 MiB: name it https://HOST/model.onnx'],
+      says: ['a ConfigMap holds at most 1 MiB; use https://HOST/model.onnx'],
     },
     {
-      because: 'no node may be called so',
+      because: 'a data directory has an invalid device name',
       of: () => {
         mkdirSync(join(folder, 'data/Device 1'))
       },
-      says: ['data/Device 1: a device is named after its folder'],
+      says: ['data/Device 1: the directory name is not a valid device name'],
     },
     {
-      because: 'it has no campaign and is not to be served',
+      because: 'there is no campaign and serving is not requested',
       of: () => {
         rmSync(join(folder, 'manifests/federated-round.yaml'))
       },
-      says: ['there is no FederatedRound in it', 'tributary run --serve'],
+      says: ['no FederatedRound found', 'tributary run --serve'],
     },
     {
-      because: 'it has no device',
+      because: 'there are no devices',
       of: () => {
         rmSync(join(folder, 'data'), { recursive: true })
       },
-      says: ['there is no device; expected a folder with data for each'],
+      says: ['no devices found; expected one directory of data per device'],
     },
     {
-      because: 'no labels suit all selectors',
+      because: 'the node selectors conflict',
       of: () => {
         change(
           'manifests/edge-model.yaml',
@@ -190,13 +190,13 @@ describe('a folder is refused', () => {
       says: ['add a Node manifest'],
     },
     {
-      because: 'it has no manifest',
+      because: 'there are no manifests',
       of: () => {
         rmSync(join(folder, 'manifests'), { recursive: true })
       },
-      says: ['there is no manifest in it'],
+      says: ['no manifests found'],
     },
-  ])('where $because', async ({ of, says }) => {
+  ])('rejects the folder if $because', async ({ of, says }) => {
     of()
     const lines = (await refused()).join('\n')
     for (const words of says) expect(lines).toContain(words)

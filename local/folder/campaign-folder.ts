@@ -1,6 +1,6 @@
 /*
- * A folder that holds a campaign: manifests, the model's ONNX file beside them, and data/<device>/ for each device. It is
- * what `tributary new` writes and a cluster takes. Everything wrong is found before anything starts.
+ * Reads a campaign folder: manifests, the ONNX model, and data/<device>/ for each device. `tributary new` writes this
+ * layout, and its manifests also apply to a cluster. The folder is fully validated before anything starts.
  */
 import { existsSync, readdirSync } from 'node:fs'
 import { join, resolve } from 'node:path'
@@ -23,42 +23,42 @@ export interface Manifest<Spec> extends KubeObject {
 
 export interface CampaignFolder {
   readonly path: string
-  /** The folder that `kubectl apply` takes. */
+  /** The directory to pass to `kubectl apply`. */
   readonly manifests: string
   readonly profiles: readonly Manifest<DeviceProfileSpec>[]
   readonly models: readonly Manifest<EdgeModelSpec>[]
   readonly rounds: readonly Manifest<FederatedRoundSpec>[]
-  /** Also those that are made of an ONNX file beside the manifests. */
+  /** Includes ConfigMaps generated from ONNX files next to the manifests. */
   readonly configMaps: readonly ConfigMap[]
-  /** Models that need not be fetched: files by their https address. */
+  /** Local model files, keyed by the HTTPS URL that they replace. */
   readonly downloads: ReadonlyMap<string, string>
   readonly nodes: readonly Node[]
-  /** The folder with a device's data, by the name of its node. */
+  /** Each device's data directory, by node name. */
   readonly data: ReadonlyMap<string, string>
-  /** Titles of manifests that nothing here applies. */
+  /** Kind and name of each manifest that a local run ignores. */
   readonly leftOut: readonly string[]
-  /** Lines about manifests that are accepted, but cannot work. */
+  /** Warnings about manifests that are valid but cannot work. */
   readonly warnings: readonly string[]
 }
 
-/** Says how virtual devices are made; no manifest. */
+/** Configures the virtual devices of a simulation. Not a manifest. */
 export const FLEET_FILE = 'fleet.yaml'
 const DATA_FOLDER = 'data'
 const MANIFESTS_FOLDER = 'manifests'
 export const NO_LABELS_SUIT =
-  'no labels suit every nodeSelector of these manifests: add a Node manifest with metadata.name and metadata.labels for each device'
+  'cannot generate labels that match every nodeSelector in these manifests; add a Node manifest with metadata.name and metadata.labels for each device'
 
-/** Serves the models of a folder that has no campaign and names no device. */
+/** The device that serves the models if the folder has no campaign and no devices. */
 const DEFAULT_DEVICE = 'device-1'
 
 export interface FolderOptions {
-  /** Names of devices that stand in for those of the folder. */
+  /** Names of virtual devices that replace the folder's own devices. */
   readonly virtual?: readonly string[] | undefined
-  /** Whether serving a model is enough, without a campaign. */
+  /** Accept a folder that only serves models and has no campaign. */
   readonly serve?: boolean | undefined
 }
 
-/** Throws FolderRefused, or a FileError. */
+/** Throws InvalidFolderError or FileError. */
 export async function readCampaignFolder(
   folder: string,
   { virtual, serve = false }: FolderOptions = {},
@@ -81,7 +81,7 @@ export async function readCampaignFolder(
   }
 }
 
-/** @param others the folder's manifests of other kinds  @param places folders that may hold the ONNX files */
+/** @param others the folder's non-Tributary manifests  @param places directories to search for ONNX files */
 export async function readModelSources(
   models: CampaignFolder['models'],
   others: readonly Fields[],
@@ -95,16 +95,16 @@ export async function readModelSources(
 }
 
 export interface FolderManifests extends Pick<CampaignFolder, 'warnings'> {
-  /** The folder that holds them. */
+  /** The directory that contains the manifests. */
   readonly place: string
   readonly found: Pick<CampaignFolder, 'profiles' | 'models' | 'rounds'>
-  /** Of other kinds. */
+  /** Manifests of other API groups. */
   readonly others: readonly Fields[]
-  /** One line for each object that is there twice. */
+  /** One error message per duplicate object. */
   readonly duplicates: readonly string[]
 }
 
-/** Validates each manifest, but not their references. Throws FolderRefused, or a FileError. */
+/** Validates each manifest, but not the references between them. Throws InvalidFolderError or FileError. */
 export async function readFolderManifests(folder: string): Promise<FolderManifests> {
   const names = await attempt(folder, 'read', async () => await Promise.resolve(readdirSync(folder)))
   const place = names.includes(MANIFESTS_FOLDER) ? join(folder, MANIFESTS_FOLDER) : folder
@@ -136,12 +136,12 @@ function devicesOf(
   if (!nodes) throw new FolderRefused([NO_LABELS_SUIT])
   if (nodes.length === 0) {
     throw new FolderRefused([
-      `${join(folder, DATA_FOLDER)}: there is no device; expected a folder with data for each`,
+      `${join(folder, DATA_FOLDER)}: no devices found; expected one directory of data per device`,
     ])
   }
   if (onlyServes && !nodes.some((node) => found.models.some((model) => isServedBy(model, node)))) {
     throw new FolderRefused([
-      `${folder}: spec.serving.nodeSelector of its EdgeModels matches no Node; change it, or the Nodes' labels`,
+      `${folder}: no Node matches spec.serving.nodeSelector of any EdgeModel; change the selector or the Node labels`,
     ])
   }
   return nodes
@@ -150,7 +150,7 @@ function devicesOf(
 function manifestFiles(place: string): string[] {
   const files = readdirSync(place).filter((name) => /\.(ya?ml|json)$/.test(name) && name !== FLEET_FILE)
   if (files.length === 0) {
-    throw new FolderRefused([`${place}: there is no manifest in it; expected files that end with .yaml`])
+    throw new FolderRefused([`${place}: no manifests found; expected .yaml files`])
   }
   return files.sort().map((name) => join(place, name))
 }
@@ -169,7 +169,7 @@ function twice(objects: readonly KubeObject[]): string[] {
       seen.add(key)
       return []
     }
-    return [`${titleOf(object as never)} is there twice: give one of them another name`]
+    return [`${titleOf(object as never)} is defined twice; rename one of them`]
   })
 }
 
@@ -177,7 +177,7 @@ export function dataFolders(folder: string): Map<string, string> {
   const place = join(folder, DATA_FOLDER)
   if (!existsSync(place)) return new Map()
   const entries = readdirSync(place, { withFileTypes: true })
-  // A folder may be a link: data need not be copied.
+  // Accept symlinks, so that users need not copy their data.
   const names = entries
     .filter((entry) => entry.isDirectory() || entry.isSymbolicLink())
     .map(({ name }) => name)
@@ -186,7 +186,7 @@ export function dataFolders(folder: string): Map<string, string> {
     throw new FolderRefused(
       wrong.map(
         (name) =>
-          `${join(place, name)}: a device is named after its folder; expected at most 63 lower-case letters, digits, - and .`,
+          `${join(place, name)}: the directory name is not a valid device name; expected at most 63 lowercase letters, digits, - and .`,
       ),
     )
   }

@@ -1,11 +1,11 @@
-// What the nodes of a campaign are told of their data: where it lies, and which columns the model takes of it.
+// Resolves the data set configuration that a campaign's nodes receive: its location and the model's columns.
 import type { FederatedRoundSpec } from '#crds/federated-round.ts'
 import { dataProfileOf } from '#operator/views.ts'
 import { type DatasetPart, datasetPart, modelPart } from '#operator/federated-round/model-part.ts'
 import type { CampaignFolder, Manifest } from './campaign-folder.ts'
 import { modelOf } from './model-of.ts'
 
-/** That of the first profile which has it; the folder was refused where none has. */
+/** Uses the first profile that defines the data set. Folder validation guarantees that one exists. */
 export function datasetOf(
   folder: Pick<CampaignFolder, 'profiles' | 'models'>,
   round: Manifest<FederatedRoundSpec>,
@@ -20,6 +20,6 @@ export function datasetOf(
     .map((profile) => dataProfileOf(profile).spec.datasets)
     .filter((held) => held.some(({ name }) => name === spec.dataset))
   const found = datasets?.find(({ name }) => name === spec.dataset)
-  if (!found) throw new Error(`no profile has a data set ${spec.dataset}`)
+  if (!found) throw new Error(`no profile has data set ${spec.dataset}`)
   return datasetPart(found, modelPart(modelOf(folder, round).spec), datasets)
 }

@@ -1,6 +1,4 @@
-/*
- * Manifests in files, judged as an API server would. Objects of other groups are somebody else's to judge.
- */
+/* Reads manifest files and validates them as the API server would. Objects of other API groups are not validated. */
 import type { DeviceProfileSpec } from '#crds/device-profile.ts'
 import { isOurs, judge } from '#crds/judge/judge.ts'
 import { MOST_MANIFEST_BYTES, readManifests } from '#crds/judge/read.ts'
@@ -10,17 +8,17 @@ import { readBounded } from '#federation/files.ts'
 import { printable } from './printable.ts'
 
 export interface JudgedFile {
-  /** One line for each thing that is wrong. */
+  /** One message per validation error. */
   readonly lines: readonly string[]
-  /** One line for each thing that is accepted but cannot work. */
+  /** One message per setting that is valid but cannot work. */
   readonly warnings: readonly string[]
-  /** Of our kinds, with every default filled in. */
+  /** Valid Tributary objects, with defaults applied. */
   readonly right: readonly Fields[]
-  /** Of other kinds, as they are. */
+  /** Objects of other API groups, unchanged. */
   readonly others: readonly Fields[]
 }
 
-/** Throws for a file that cannot be read. */
+/** Throws if the file cannot be read. */
 export async function readJudged(file: string): Promise<JudgedFile> {
   const bytes = await readBounded(file, MOST_MANIFEST_BYTES)
   let objects: Fields[]
@@ -48,7 +46,7 @@ function warningsOf({ kind, spec }: Fields): string[] {
   return kind === 'DeviceProfile' && spec ? profileWarnings(spec as DeviceProfileSpec) : []
 }
 
-/** The kind and the name, as far as they are known. */
+/** Formats the object's kind and, if it has one, its name. */
 export function titleOf({ kind, metadata }: Fields): string {
   const { name } = (metadata ?? {}) as Fields
   return `${String(kind)}${typeof name === 'string' ? ` ${JSON.stringify(name)}` : ''}`

@@ -1,6 +1,6 @@
 /*
- * The ONNX files that a folder's EdgeModels name: configmap://NAME/KEY is the file KEY beside the manifests, unless a
- * ConfigMap of that name is among them; https://HOST/PATH/FILE is the file FILE where there is one.
+ * Maps storage URIs to local ONNX files. configmap://NAME/KEY is the file KEY next to the manifests, unless the folder
+ * defines that ConfigMap. https://HOST/PATH/FILE is the local file FILE if it exists.
  */
 import { existsSync, statSync } from 'node:fs'
 import { basename, join } from 'node:path'
@@ -12,10 +12,10 @@ import { FolderRefused } from './refused.ts'
 
 type Model = KubeObject & { spec: EdgeModelSpec }
 
-/** The API server takes no larger ConfigMap. */
+/** The API server's size limit for a ConfigMap. */
 const MOST_CONFIG_MAP_BYTES = 2 ** 20
 
-/** @param places folders to look in, the first first */
+/** @param places directories to search, in order */
 export async function configMapsOf(
   models: readonly Model[],
   given: readonly ConfigMap[],
@@ -45,14 +45,16 @@ function fileOf({ metadata, spec }: Model, key: string, places: readonly string[
   const files = places.map((place) => join(place, key))
   const file = files.find(existsSync)
   if (file === undefined)
-    throw new FolderRefused([`${field} is here the file ${files.join(' or ')}: put the model there`])
+    throw new FolderRefused([`${field}: model file not found; expected it at ${files.join(' or ')}`])
   const { size } = statSync(file)
   if (size <= MOST_CONFIG_MAP_BYTES) return file
-  const remedy = `name it https://HOST/${key} with its digest: here it is then still read from ${file}`
-  throw new FolderRefused([`${field}: ${file} has ${size} bytes and a ConfigMap holds 1 MiB: ${remedy}`])
+  const remedy = `use https://HOST/${key} with a digest instead, which a local run still reads from ${file}`
+  throw new FolderRefused([
+    `${field}: ${file} has ${size} bytes, but a ConfigMap holds at most 1 MiB; ${remedy}`,
+  ])
 }
 
-/** Files by the https address that they are read for. */
+/** Returns local model files, keyed by the HTTPS URL that they replace. */
 export function downloadsOf(models: readonly Model[], places: readonly string[]): Map<string, string> {
   return new Map(
     models.flatMap(({ spec: { source } }) => {

@@ -2,7 +2,7 @@ import type { EdgeModelSpec } from '#crds/edge-model.ts'
 import type { FederatedRoundSpec } from '#crds/federated-round.ts'
 import type { CampaignFolder, Manifest } from './campaign-folder.ts'
 
-/** The EdgeModel that a campaign trains; a folder was refused where there is none. */
+/** Returns the EdgeModel that a campaign trains. Folder validation guarantees that it exists. */
 export function modelOf(
   { models }: Pick<CampaignFolder, 'models'>,
   { metadata: { namespace }, spec }: Manifest<FederatedRoundSpec>,
@@ -10,6 +10,6 @@ export function modelOf(
   const found = models.find(
     ({ metadata }) => metadata.name === spec.modelRef.name && metadata.namespace === namespace,
   )
-  if (!found) throw new Error(`there is no EdgeModel ${spec.modelRef.name}`)
+  if (!found) throw new Error(`EdgeModel ${spec.modelRef.name} not found`)
   return found
 }

@@ -4,11 +4,11 @@ import { labelsFor } from './node-labels.ts'
 
 const edge: LabelSelector = { matchExpressions: [{ key: 'edge', operator: 'Exists' }] }
 
-describe('the labels of a device', () => {
+describe('generateLabels', () => {
   it.each<{ asks: string; selectors: LabelSelector[]; labels: Record<string, string> | undefined }>([
     { asks: 'nothing', selectors: [{}], labels: {} },
     {
-      asks: 'for labels, a key and one of several values',
+      asks: 'a label, a key and one of several values',
       selectors: [
         { matchLabels: { site: 'a' } },
         edge,
@@ -17,21 +17,21 @@ describe('the labels of a device', () => {
       labels: { site: 'a', edge: '', disk: 'fast' },
     },
     {
-      asks: 'for a key that another gives a value',
+      asks: 'a key and a specific value for it',
       selectors: [edge, { matchLabels: { edge: 'yes' } }],
       labels: { edge: 'yes' },
     },
     {
-      asks: 'for two values of one label',
+      asks: 'conflicting values for one label',
       selectors: [{ matchLabels: { site: 'a' } }, { matchLabels: { site: 'b' } }],
       labels: undefined,
     },
     {
-      asks: 'for a key that another does not want',
+      asks: 'a key to be both present and absent',
       selectors: [edge, { matchExpressions: [{ key: 'edge', operator: 'DoesNotExist' }] }],
       labels: undefined,
     },
-  ])('where who selects it asks $asks', ({ selectors, labels }) => {
+  ])('handles selectors that require $asks', ({ selectors, labels }) => {
     const expected = labels && { 'kubernetes.io/hostname': 'device-1', ...labels }
     expect(labelsFor('device-1', selectors)).toEqual(expected)
   })

@@ -1,11 +1,11 @@
-// The labels of a device that has no Node manifest: those that the profiles and the models ask for.
+// Generates labels for a device that has no Node manifest, so that it matches the folder's node selectors.
 import type { LabelSelector } from '#crds/kubernetes.ts'
 import { matches } from '#operator/selector.ts'
 
-/** Whoever selects nodes by it on a cluster finds them here, too. */
+/** Always set, so that selecting nodes by hostname works as on a cluster. */
 const HOST_NAME = 'kubernetes.io/hostname'
 
-/** Undefined when no one node can have what all of them ask for. */
+/** Returns undefined if the selectors conflict. */
 export function labelsFor(
   device: string,
   selectors: readonly LabelSelector[],

@@ -1,4 +1,4 @@
-// The Nodes of a folder: its own manifests, and one for each further folder with data.
+// Builds a folder's Nodes: its Node manifests, plus a generated Node for every other data directory.
 import type { LabelSelector } from '#crds/kubernetes.ts'
 import type { Node } from '#operator/kube/resources.ts'
 import { matches } from '#operator/selector.ts'
@@ -14,7 +14,7 @@ export function isServedBy({ spec }: Selecting['models'][number], { metadata }: 
   return spec.serving !== undefined && matches(spec.serving.nodeSelector, metadata.labels ?? {})
 }
 
-/** Undefined where devices need a Node manifest, as no labels suit all who select them. */
+/** Returns undefined if the selectors conflict, in which case the user must write Node manifests. */
 export function nodesOf(
   manifests: readonly Node[],
   devices: readonly string[],

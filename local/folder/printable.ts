@@ -1,4 +1,4 @@
-/** Escapes control characters, so that text from a manifest or a data file cannot drive the terminal. */
+/** Escapes control characters, so that text from a manifest or data file cannot inject terminal escape sequences. */
 export function printable(text: string): string {
   return text.replaceAll(
     /\p{Cc}/gu,

@@ -1,6 +1,6 @@
 /*
- * Names that one manifest of a folder gives and another has to have. On a cluster the other may come later, and the
- * campaign waits for it; here nothing comes.
+ * Validates references between a folder's manifests. On a cluster a campaign waits for a missing object; locally it
+ * would never appear, so it is an error.
  */
 import type { DeviceProfileSpec } from '#crds/device-profile.ts'
 import type { EdgeModelSpec } from '#crds/edge-model.ts'
@@ -15,17 +15,17 @@ interface Parts {
   readonly rounds: readonly (KubeObject & { spec: FederatedRoundSpec })[]
 }
 
-/** @param serve whether serving a model is enough, without a campaign */
+/** @param serve accept a folder that only serves models and has no campaign */
 export function referenceFaults(
   folder: string,
   { profiles, models, rounds }: Parts,
   serve: boolean,
 ): string[] {
   if (rounds.length === 0) {
-    const fault = `${folder}: there is no FederatedRound in it, so nothing would train`
+    const fault = `${folder}: no FederatedRound found, so there is nothing to train`
     if (!models.some(({ spec }) => spec.serving))
-      return [serve ? `${fault}, and no EdgeModel with spec.serving, so nothing would be served` : fault]
-    if (!serve) return [`${fault}; \`tributary run --serve\` serves its models as they are`]
+      return [serve ? `${fault}, and no EdgeModel has spec.serving, so there is nothing to serve` : fault]
+    if (!serve) return [`${fault}; use \`tributary run --serve\` to serve the models without training`]
   }
   return [
     ...roundFaults(folder, { profiles, models, rounds }),
@@ -41,7 +41,7 @@ function retrainingFaults(folder: string, { models, rounds }: Pick<Parts, 'model
       .filter((round) => round.spec.modelRef.name === metadata.name)
       .map((round) => round.metadata.name)
     if (name === undefined || own.includes(name)) return []
-    const text = `there is no FederatedRound ${JSON.stringify(name)} in ${folder} that trains the model; ${listed(own)}`
+    const text = `no FederatedRound ${JSON.stringify(name)} in ${folder} trains this model; ${listed(own)}`
     return [`EdgeModel ${JSON.stringify(metadata.name)}: spec.retraining.federatedRoundRef.name: ${text}`]
   })
 }
@@ -53,7 +53,7 @@ export function roundFaults(folder: string, { profiles, models, rounds }: Parts)
     const fault = (field: string, text: string): string =>
       `FederatedRound ${JSON.stringify(metadata.name)}: ${field}: ${text}`
     const missing = (kind: string, name: string, there: readonly KubeObject[]): string =>
-      `there is no ${kind} ${JSON.stringify(name)} in ${folder}; ${listed(there.map((object) => object.metadata.name))}`
+      `${kind} ${JSON.stringify(name)} not found in ${folder}; ${listed(there.map((object) => object.metadata.name))}`
 
     const faults: string[] = []
     const named = inReach(models).map(({ metadata: { name } }) => name)
@@ -67,25 +67,27 @@ export function roundFaults(folder: string, { profiles, models, rounds }: Parts)
     }
     const datasets = known.flatMap((profile) => profile.spec.datasets.map(({ name }) => name))
     if (faults.length === 0 && !datasets.includes(spec.dataset)) {
-      const text = `its profiles have no data set ${JSON.stringify(spec.dataset)}; ${listed(datasets)}`
+      const text = `none of its profiles has data set ${JSON.stringify(spec.dataset)}; ${listed(datasets)}`
       faults.push(fault('spec.dataset', text))
     }
     const model = inReach(models).find((object) => object.metadata.name === spec.modelRef.name)
     const source = model?.spec.outputs?.[0]?.later?.dataset
     const files = known.map((profile) => dataProfileOf(profile))
     if (faults.length === 0 && source !== undefined && !hasLabels(files, spec.dataset, source)) {
-      const text = `labels come from data set ${JSON.stringify(source)}; its profile must have both, each with a sensor`
+      const text = `labels come from data set ${JSON.stringify(source)}; one profile must define both data sets, each with a sensor`
       faults.push(fault('spec.dataset', text))
     }
     return faults
   })
 }
 
-/** Somebody may let it go on, on a cluster; here it would be waited for without an end. */
+/** Rejects a suspended campaign: a local run cannot resume it and would wait forever. */
 export function suspensionFaults({ metadata, spec }: Parts['rounds'][number]): string[] {
-  const text = 'spec.suspend: true: nothing would train; take it out'
+  const text = 'spec.suspend: true would prevent training; remove the field'
   return spec.suspend ? [`FederatedRound ${JSON.stringify(metadata.name)}: ${text}`] : []
 }
 
 const listed = (names: readonly string[]): string =>
-  names.length === 0 ? 'there is none' : `there is ${names.map((name) => JSON.stringify(name)).join(', ')}`
+  names.length === 0
+    ? 'available: none'
+    : `available: ${names.map((name) => JSON.stringify(name)).join(', ')}`

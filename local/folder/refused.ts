@@ -1,4 +1,4 @@
-/** One line for each thing that is wrong with a campaign's folder. */
+/** A campaign folder failed validation. `lines` has one message per problem. */
 export class FolderRefused extends Error {
   override readonly name = 'FolderRefused'
   readonly lines: readonly string[]

@@ -14,7 +14,7 @@ import { ObjectStore } from './store.ts'
 import { CASES } from './testing/contract.ts'
 import { play, WRITES } from './testing/random-writes.ts'
 
-describe('a real API server', () => {
+describe('API contract against a real API server', () => {
   let server: ApiServer
   let client: KubeClient
   let made = 0
@@ -38,7 +38,7 @@ describe('a real API server', () => {
 
   it.each(CASES)('$name', async ({ run }) => run(client, await newNamespace()))
 
-  it('answers random writes as the objects of a local run do', async () => {
+  it('responds to random writes exactly as the in-memory API server does', async () => {
     const { clock } = createHarness()
     const local = createLocalKubeClient(new ObjectStore({ clock, newUid: () => randomUUID() }))
     await fc.assert(

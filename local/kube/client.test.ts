@@ -13,22 +13,22 @@ function aClient(): KubeClient {
   return createLocalKubeClient(new ObjectStore({ clock, newUid: () => randomUUID(), history: HISTORY }))
 }
 
-describe('the objects of a local run', () => {
+describe('API contract against the in-memory API server', () => {
   it.each(CASES)('$name', ({ run }) => run(aClient(), 'default'))
 })
 
-describe('what the objects of a local run do not support', () => {
+describe('unsupported features of the in-memory API server', () => {
   const client = aClient()
   const namespace = 'default'
   const map = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'a', namespace } }
 
   it.each([
     {
-      name: 'the field selector',
+      name: 'field selector',
       attempt: () => client.list(configMaps, { fieldSelector: 'metadata.name=a' }),
     },
     {
-      name: 'the label selector',
+      name: 'label selector',
       attempt: () => client.list(configMaps, { labelSelector: 'tier in (a,b)' }),
     },
     { name: 'apply without force', attempt: () => client.apply(configMaps, map, { force: false }) },
@@ -37,16 +37,16 @@ describe('what the objects of a local run do not support', () => {
       name: 'propagationPolicy Orphan',
       attempt: () => client.delete(configMaps, map.metadata, { propagationPolicy: 'Orphan' }),
     },
-    { name: 'the review of a token', attempt: () => client.reviewToken('token', []) },
-    { name: 'the issuer of tokens', attempt: () => client.tokenIssuer() },
-  ])('is named: $name', async ({ name, attempt }) => {
+    { name: 'token review', attempt: () => client.reviewToken('token', []) },
+    { name: 'token issuer discovery', attempt: () => client.tokenIssuer() },
+  ])('throws an error that names the feature: $name', async ({ name, attempt }) => {
     await expect(attempt()).rejects.toThrow(
-      new RegExp(`^${name}.*: the objects of a local run do not support`),
+      new RegExp(`^${name}.*: not supported by the in-memory API server`),
     )
   })
 })
 
-it('writes nothing once the guard of a client is lost', async () => {
+it('rejects writes after the client loses leadership', async () => {
   const client = aClient()
   const lost = new ApiError({ status: 0, reason: 'NotLeader', message: 'lost' })
   const assertHeld = (): void => {

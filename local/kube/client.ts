@@ -1,5 +1,5 @@
-// A KubeClient over objects in this process, for campaigns without a cluster. It refuses what the API server refuses,
-// in the same words. What the operator does not use throws an error. Contract tests compare it with a real API server.
+// A KubeClient backed by an in-memory store, for running without a cluster. It returns the same errors as the API
+// server, and throws for features that the operator does not use. Contract tests compare it with a real API server.
 import { API_VERSION } from '#crds/names.ts'
 import type {
   ApplyOptions,
@@ -27,7 +27,7 @@ export function createLocalKubeClient(store: ObjectStore, guard?: WriteGuard): K
     ...readsOf(store),
     ...writesOf(store, guard),
     guardedBy: (held) => createLocalKubeClient(store, held),
-    // Every answer is there at once.
+    // Calls complete immediately, so timeouts do not apply.
     withTimeout: () => client,
     close: () => undefined,
   }
@@ -46,8 +46,8 @@ function readsOf(
       answer(() => listPage(store, type, { ...options, limit: Infinity }).items as T[]),
     watch: <T extends KubeObject>(type: ResourceType<T>, options: WatchOptions) =>
       answer(() => openWatch(store.history, type, options, store.clock) as WatchStream<T>),
-    tokenIssuer: () => answer(() => refuse('the issuer of tokens')),
-    reviewToken: () => answer(() => refuse('the review of a token')),
+    tokenIssuer: () => answer(() => refuse('token issuer discovery')),
+    reviewToken: () => answer(() => refuse('token review')),
   }
 }
 
@@ -72,7 +72,7 @@ function writesOf(
   }
 }
 
-/** What is thrown becomes a rejection, as from a server. */
+/** Runs synchronous work and turns an exception into a rejected promise, like a remote call. */
 function answer<T>(work: () => T): Promise<T> {
   return new Promise((resolve) => {
     resolve(work())
@@ -83,7 +83,10 @@ function refuse(what: string): never {
   throw unsupported(what)
 }
 
-/** A page goes on after the last path of the one before. All have the version of the first: a watch from there tells what changed since. */
+/**
+ * Each page resumes after the previous page's last path. All pages report the first page's resourceVersion, so a watch
+ * misses nothing.
+ */
 function listPage(store: ObjectStore, type: Type, options: ListOptions): ListPage<KubeObject> {
   const [version = '', last = ''] = options.continueToken?.split(' ') ?? [String(store.history.version)]
   const filter = filterOf(options)
@@ -133,7 +136,7 @@ function applyStatus(store: ObjectStore, type: Type, object: KubeObject, options
   refuseUnforced(options)
   const { status = {} } = fieldsOf(object)
   const { name, namespace, uid, resourceVersion } = object.metadata
-  // The API server ignores the uid of a custom kind here.
+  // The API server ignores the UID when applying the status of a custom resource.
   const target = { name, namespace, resourceVersion, ...(type.apiVersion !== API_VERSION && { uid }) }
   return store.update(type, target, (before) => applied({ status }, before, 'status'))
 }
@@ -146,7 +149,7 @@ function fieldsOf(object: object): Fields {
   return tidy(given(object))
 }
 
-/** What clients decide about an object, as it would arrive over a connection. */
+/** Returns the fields that clients may set, after a JSON round trip. */
 function given(object: object): Fields {
   const { apiVersion: _v, kind: _k, metadata = {}, ...rest } = object as Partial<KubeObject>
   const { labels, annotations, finalizers, ownerReferences } = metadata as Partial<ObjectMeta>
@@ -154,20 +157,20 @@ function given(object: object): Fields {
   return JSON.parse(JSON.stringify(decided)) as Fields
 }
 
-/** The server leaves out metadata that is empty. */
+/** Drops empty metadata fields, as the API server does. */
 function tidy(fields: Fields): Fields {
   const metadata = Object.entries((fields['metadata'] ?? {}) as Fields)
   const filled = metadata.filter(([, value]) => Object.keys(value as object).length > 0)
   return { ...fields, metadata: Object.fromEntries(filled) }
 }
 
-/** Only `applyStatus` writes a status. */
+/** Keeps the previous status, because only `applyStatus` may change it. */
 function withStatusOf(before: Fields, after: Fields): Fields {
   const { status: _ignored, ...rest } = after
   return before['status'] === undefined ? rest : { ...rest, status: before['status'] }
 }
 
-/** A kubelet registers its node with a status. */
+/** Only a Node may be created with a status, as the kubelet does when it registers. */
 function firstFields(type: Type, object: object): Fields {
   const fields = fieldsOf(object)
   return type.kind === 'Node' ? fields : withStatusOf(firstStatus(type), fields)

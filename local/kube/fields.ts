@@ -1,10 +1,10 @@
-// The fields of an object, and who set them. Server-side apply removes what it applied before and no longer applies,
-// unless somebody else has set it, too. A list counts as one field.
+// Tracks field ownership for server-side apply. An apply removes the fields that it set earlier and now omits, unless
+// another write also set them. Lists are atomic.
 import { canonicalJson } from '#operator/kube/compare.ts'
 
 export type Fields = Readonly<Record<string, unknown>>
 
-/** Paths of fields, as JSON. */
+/** JSON-encoded field paths. */
 type Paths = ReadonlySet<string>
 
 export interface Owners {
@@ -21,7 +21,7 @@ export interface Owned {
 
 const NOBODY: Paths = new Set()
 
-/** As a JSON merge patch does it (RFC 7396): null removes a field, a list replaces a list. */
+/** Applies a JSON merge patch (RFC 7396): null removes a field, and lists are replaced. */
 export function merge(target: Fields, patch: Fields): Fields {
   const merged = new Map(Object.entries(target))
   for (const [name, value] of Object.entries(patch)) {
@@ -32,7 +32,7 @@ export function merge(target: Fields, patch: Fields): Fields {
   return Object.fromEntries(merged)
 }
 
-/** What an ordinary write changes is no longer what apply set. */
+/** Records a write other than an apply. It takes ownership of every field that it changes. */
 export function written(fields: Fields, before?: Owned): Owned {
   const old = valuesOf(before?.fields ?? {})
   const values = valuesOf(fields)
@@ -47,7 +47,7 @@ export function written(fields: Fields, before?: Owned): Owned {
   }
 }
 
-/** Applies the wanted fields: those of the status, or all others. Takes over what others have set differently. */
+/** Force-applies the desired fields to either the status or the rest of the object, taking over conflicting fields. */
 export function applied(wanted: Fields, before: Owned, part: 'status' | 'object'): Owned {
   const { fields, owners } = before
   const wantedValues = valuesOf(wanted)
@@ -73,7 +73,7 @@ function isSame(a: Paths, b: Paths): boolean {
   return a.size === b.size && a.isSubsetOf(b)
 }
 
-/** Every scalar, list and empty record by its path. */
+/** Flattens the fields into a map from path to leaf value (a scalar, list or empty object). */
 function valuesOf(fields: Fields, parent: readonly string[] = []): Map<string, string> {
   const values = new Map<string, string>()
   for (const [name, value] of Object.entries(fields)) {
@@ -84,7 +84,7 @@ function valuesOf(fields: Fields, parent: readonly string[] = []): Map<string, s
   return values
 }
 
-/** A record that loses its last field goes with it. One that holds fields of others stays. */
+/** Removes the field at the path, along with any parent object that becomes empty. */
 function without(fields: Fields, [name = '', ...inner]: readonly string[]): Fields {
   const value = fields[name]
   const left = inner.length > 0 && isRecord(value) ? without(value, inner) : value

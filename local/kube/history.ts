@@ -1,5 +1,5 @@
-// The latest changes, numbered without gaps. A watch is a position in them: it can be taken up again at any version
-// that is still known, and is told 410 for an older one, as by the API server.
+// A bounded log of changes with consecutive versions. A watch can resume from any version still in the log; an older
+// version gets 410 Gone, as from the API server.
 import type { WatchOptions } from '#operator/kube/api.ts'
 import type { Clock } from '#operator/kube/clock.ts'
 import { ApiError } from '#operator/kube/errors.ts'
@@ -32,7 +32,7 @@ export class History {
     return this.#version
   }
 
-  /** The version that the next change gets. */
+  /** The version of the next change. */
   get next(): number {
     return this.#version + 1
   }
@@ -44,21 +44,21 @@ export class History {
     for (const wake of this.#waiting) wake()
   }
 
-  /** The first change after the version; undefined when there is none yet. */
+  /** Returns the first change after the version, or undefined if there is none yet. */
   after(version: number): Change | undefined {
     const oldest = this.next - this.#changes.length
     if (version + 1 < oldest) throw expired(version, oldest - 1)
     return this.#changes[version + 1 - oldest]
   }
 
-  /** Calls back at every change; the returned function ends it. */
+  /** Calls `wake` on every change. Returns a function that unsubscribes. */
   subscribe(wake: () => void): () => void {
     this.#waiting.add(wake)
     return () => this.#waiting.delete(wake)
   }
 }
 
-/** Silence has no limit here, since there is no connection that could have died: `idleTimeoutMs` has nothing to do. */
+/** Ignores `idleTimeoutMs`, because there is no connection that could go dead. */
 export function openWatch(
   history: History,
   type: Type,
@@ -66,7 +66,8 @@ export function openWatch(
   clock: Clock,
 ): WatchStream<KubeObject> {
   const { resourceVersion, serverTimeoutSeconds, signal } = options
-  if (!/^[1-9]\d*$/.test(resourceVersion)) throw unsupported(`a watch from version "${resourceVersion}"`)
+  if (!/^[1-9]\d*$/.test(resourceVersion))
+    throw unsupported(`watch from resourceVersion "${resourceVersion}"`)
   const filter = filterOf(options)
   let seen = Number(resourceVersion)
   let phase: 'open' | 'timedOut' | 'closed' = 'open'
@@ -107,7 +108,7 @@ function isSameType(a: Type, b: Type): boolean {
   return a.plural === b.plural && a.apiVersion === b.apiVersion
 }
 
-/** An object that leaves the selection counts as deleted, one that enters it as added. */
+/** An object that stops matching the filter is reported as DELETED, and one that starts matching as ADDED. */
 function eventOf({ version, before, after }: Change, filter: Filter): WatchEvent<KubeObject> | undefined {
   const wasSelected = before !== undefined && filter(before)
   if (after && filter(after)) return { type: wasSelected ? 'MODIFIED' : 'ADDED', object: after }
@@ -116,7 +117,7 @@ function eventOf({ version, before, after }: Change, filter: Filter): WatchEvent
   return { type: 'DELETED', object: { ...before, metadata } }
 }
 
-/** Says how far the watch got, so that the next one need not begin at an old version. */
+/** Reports the watch's position, so that the next watch can resume from a recent version. */
 function bookmark({ apiVersion, kind }: Type, version: number): WatchEvent<KubeObject> {
   const metadata = { name: '', resourceVersion: String(version) }
   return { type: 'BOOKMARK', object: { apiVersion, kind, metadata } }

@@ -1,4 +1,4 @@
-// What the store refuses, in the words of the API server: status, reason and message are the same.
+// Errors of the in-memory store, with the same status, reason and message as the API server's.
 import { ApiError } from '#operator/kube/errors.ts'
 import type { KubeObject, ResourceType } from '#operator/kube/types.ts'
 
@@ -26,9 +26,9 @@ export function expired(asked: number, oldest: number): ApiError {
   return refusal(410, 'Expired', `too old resource version: ${asked} (${oldest})`)
 }
 
-/** A part of the Kubernetes API that the operator does not use, and that nobody wrote for the store. */
+/** Error for a Kubernetes API feature that the operator does not use and the store does not implement. */
 export function unsupported(what: string): Error {
-  return new Error(`${what}: the objects of a local run do not support this`)
+  return new Error(`${what}: not supported by the in-memory API server`)
 }
 
 function refusal(status: number, reason: string, message: string): ApiError {

@@ -1,13 +1,13 @@
-// Which objects a list or a watch is about.
+// Filters objects by namespace and label selector for list and watch calls.
 import type { Selection } from '#operator/kube/api.ts'
 import type { KubeObject } from '#operator/kube/types.ts'
 import { unsupported } from './refusals.ts'
 
 export type Filter = (object: KubeObject) => boolean
 
-/** Takes the labels that the operator asks for: `key=value` and `key`, all of which an object must have. */
+/** Supports only the selectors that the operator uses: `key=value` and `key`. All requirements must match. */
 export function filterOf({ namespace, labelSelector, fieldSelector }: Selection): Filter {
-  if (fieldSelector) throw unsupported(`the field selector "${fieldSelector}"`)
+  if (fieldSelector) throw unsupported(`field selector "${fieldSelector}"`)
   const requirements = (labelSelector ?? '').split(',').filter(Boolean).map(requirementOf)
   return ({ metadata }) =>
     (!namespace || metadata.namespace === namespace) &&
@@ -16,6 +16,6 @@ export function filterOf({ namespace, labelSelector, fieldSelector }: Selection)
 
 function requirementOf(text: string): (labels: Record<string, string>) => boolean {
   const [, key = '', value] = /^([\w./-]+)(?:=([\w.-]*))?$/.exec(text) ?? []
-  if (key === '') throw unsupported(`the label selector "${text}"`)
+  if (key === '') throw unsupported(`label selector "${text}"`)
   return (labels) => (value === undefined ? key in labels : labels[key] === value)
 }

@@ -1,6 +1,6 @@
-// Objects of any kind, changed by the rules of the API server that the operator relies on: versions, preconditions,
-// generations, finalizers, and pods that stay until their node lets them go. Nobody checks them against a schema, and
-// a namespace needs no object.
+// An in-memory object store with the API server semantics that the operator relies on: resource versions,
+// preconditions, generations, finalizers and graceful pod deletion. It does not validate schemas or require namespaces
+// to exist.
 import { API_VERSION } from '#crds/names.ts'
 import { timestamp } from '#operator/conditions.ts'
 import type { DeleteOptions } from '#operator/kube/api.ts'
@@ -24,14 +24,14 @@ export interface Entry extends Owned {
   object: StoredObject
 }
 
-/** The object that a write is meant for; a uid or a version that is given must be the stored one. */
+/** Identifies the object to write. A UID or resourceVersion, if given, must match the stored object. */
 export type Target = Pick<ObjectMeta, 'name' | 'namespace' | 'uid' | 'resourceVersion'>
 
 export interface StoreOptions {
   clock: Clock
-  /** The `metadata.uid` of an object that is made. */
+  /** Generates the `metadata.uid` of a new object. */
   newUid: (type: Type, ref: ObjectRef) => string
-  /** Changes that watches can go back to, 1000 unless told. */
+  /** Number of changes kept for resuming watches. Defaults to 1000. */
   history?: number | undefined
 }
 
@@ -51,7 +51,7 @@ export class ObjectStore {
     return structuredClone(this.#entries.get(objectPath(type, ref))?.object)
   }
 
-  /** All objects of the type by their path, in its order. */
+  /** Returns all objects of the type as [path, object] pairs, sorted by path. */
   entriesOf({ apiVersion, plural }: Type): [string, KubeObject][] {
     return [...this.#entries]
       .filter(([, { type }]) => type.plural === plural && type.apiVersion === apiVersion)
@@ -71,7 +71,7 @@ export class ObjectStore {
     return this.#put({ type, ...made, object: assembled(type, metadata, made.fields) })
   }
 
-  /** Changes the object of that name; its last finalizer takes a deleted object away. */
+  /** Updates the target object. Removing the last finalizer of a terminating object deletes it. */
   update(type: Type, target: Target, change: (before: Entry) => Owned): KubeObject {
     const before = this.#find(type, target)
     if (!before) throw notFound(type, target.name)
@@ -89,7 +89,7 @@ export class ObjectStore {
     return this.#put({ type, ...after, object })
   }
 
-  /** False when there was nothing, or another object, to delete. */
+  /** Returns false if the object does not exist or has a different UID. */
   delete(type: Type, ref: ObjectRef, options: DeleteOptions): boolean {
     const { uid, resourceVersion, propagationPolicy = 'Background' } = options
     if (propagationPolicy !== 'Background') throw unsupported(`propagationPolicy ${propagationPolicy}`)
@@ -140,12 +140,12 @@ export class ObjectStore {
 
 const MODIFIED = 'the object has been modified; please apply your changes to the latest version and try again'
 
-/** The kinds whose generation the operator reads. */
+/** Only Tributary's kinds have a generation here, because the operator reads no others. */
 function hasGeneration({ apiVersion }: Type): boolean {
   return apiVersion === API_VERSION
 }
 
-/** What a generation counts: all but metadata and status. */
+/** Returns the fields whose changes increment the generation: everything except metadata and status. */
 function wishOf(fields: Fields): Fields {
   return { ...fields, metadata: undefined, status: undefined }
 }
@@ -155,7 +155,7 @@ function assembled({ apiVersion, kind }: Type, metadata: ObjectMeta, fields: Fie
   return structuredClone({ ...fields, apiVersion, kind, metadata: { ...given, ...metadata } })
 }
 
-/** The metadata that only the server sets. */
+/** Returns the metadata that only the server sets. */
 function serverFields({ metadata }: StoredObject): ObjectMeta {
   const { labels: _l, annotations: _a, finalizers: _f, ownerReferences: _o, ...rest } = metadata
   return rest
@@ -181,7 +181,9 @@ function isOver({
 
 const POD_GRACE_SECONDS = 30
 
-/** Only a pod that a node runs is given time. The node ends it, and deletes it with none. */
+/**
+ * Only a pod that runs on a node gets a grace period. The node stops it and then deletes it with a grace period of 0.
+ */
 function gracePeriodOf(object: KubeObject, { gracePeriodSeconds }: DeleteOptions): number {
   const { kind, spec, status } = object as KubeObject & {
     spec?: { nodeName?: string; terminationGracePeriodSeconds?: number }

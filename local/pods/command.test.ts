@@ -17,8 +17,8 @@ const withUid = (pod: object): Pod => {
   return { ...made, metadata: { ...made.metadata, uid: 'uid-1' } }
 }
 
-describe('the command of a pod', () => {
-  it('that trains has its folders on the disk of the node, and its token in its own', () => {
+describe('buildPodCommand', () => {
+  it("maps a training pod's volumes to the node's disk and its token to the pod's directory", () => {
     const dataset = { hostPath: '/srv/digits/samples.csv', labelColumns: ['label'] }
     const pod = trainingPod(aCampaign(), { name: 'digits-1', node: 'a', dataset }, SETTINGS)
     const command = commandOf(withUid(pod), PLACE)
@@ -37,7 +37,7 @@ describe('the command of a pod', () => {
   })
 
   it.each([DATA_FOLDER, WORK_FOLDER, TOKEN_FOLDER, '/tmp/a "b" \\ $&'])(
-    'has its data path rewritten once if the temporary folder is in %s',
+    'rewrites the data path only once if the temporary directory is under %s',
     (root) => {
       const dataset = { hostPath: '/srv/digits/samples.csv', labelColumns: ['label'] }
       const pod = trainingPod(aCampaign(), { name: 'digits-1', node: 'a', dataset }, SETTINGS)
@@ -48,7 +48,7 @@ describe('the command of a pod', () => {
     },
   )
 
-  it('of an edge controller listens on this machine alone', () => {
+  it('binds an edge controller to 127.0.0.1', () => {
     const round = aCampaign({ hierarchy: { type: 'Zones', zones: { nodeLabel: 'zone' } } })
     const wanted = { name: 'digits-c', node: 'a', zone: 'north', epoch: 1 }
     const command = commandOf(withUid(edgeControllerPod(round, wanted, SETTINGS)), PLACE)

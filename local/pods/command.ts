@@ -1,5 +1,5 @@
-// A Pod manifest as the command of a process. A container sees its volumes where they are mounted; a process is told where
-// they lie. The node's disk is a folder, in which every hostPath has its place.
+// Translates a Pod manifest into a process command line. A process has no mounts, so volume paths are passed as flags.
+// Each hostPath maps to a path under the node's disk directory.
 import { join } from 'node:path'
 import { TOKEN_FOLDER } from '#operator/edge-pod.ts'
 import { STATE_FOLDER } from '#operator/federated-round/edge-controllers/manifest.ts'
@@ -8,20 +8,20 @@ import { DATA_FOLDER } from '#operator/federated-round/profile-part.ts'
 import type { Container, Pod, Volume } from '#operator/kube/resources.ts'
 
 export interface Place {
-  /** Name of the node. */
+  /** Node name. */
   readonly node: string
-  /** Folder that stands for the node's disk. */
+  /** Directory that stands in for the node's disk. */
   readonly disk: string
-  /** Folder of the pod alone. */
+  /** The pod's private directory. */
   readonly own: string
 }
 
 export interface Command {
   readonly arguments: readonly string[]
   readonly environment: Readonly<Record<string, string>>
-  /** Folders that the process expects. */
+  /** Directories to create before the process starts. */
   readonly folders: readonly string[]
-  /** Where the pod's token is to be, if it has one. */
+  /** Path to write the pod's token to, if it has one. */
   readonly tokenFile: string | undefined
 }
 
@@ -30,7 +30,7 @@ interface Mount {
   readonly folder: string
 }
 
-/** What the edge program is told of a folder, by the place where containers have it. */
+/** Maps a container mount path to the flag that passes the real directory to the edge program. */
 const FLAGS: Readonly<Record<string, (folder: string) => string>> = {
   [TOKEN_FOLDER]: (folder) => `--token-file=${join(folder, 'token')}`,
   [DATA_FOLDER]: (folder) => `--data-folder=${folder}`,
@@ -40,7 +40,10 @@ const FLAGS: Readonly<Record<string, (folder: string) => string>> = {
 
 const ADDRESS = '127.0.0.1'
 
-/** Of its one container: what prepares a folder as root has nothing to do here. */
+/**
+ * Builds the command of the pod's only container. Init containers only prepare directories as root, so they are
+ * skipped.
+ */
 export function commandOf(pod: Pod, place: Place): Command {
   const [container] = pod.spec?.containers ?? []
   if (!container) throw new Error(`Pod ${pod.metadata.name} has no container`)
@@ -54,7 +57,7 @@ export function commandOf(pod: Pod, place: Place): Command {
   return {
     arguments: [
       ...args,
-      // An edge controller's neighbours are all on this machine.
+      // All clients of a local edge controller are on this machine.
       ...(args[0] === 'aggregate' ? [`--host=${ADDRESS}`] : []),
       ...mounts.flatMap(({ mountPath, folder }) => FLAGS[mountPath]?.(folder) ?? []),
     ],
@@ -87,7 +90,10 @@ function environmentOf(
   )
 }
 
-/** Rewrites each path in a JSON text once, by its innermost mount: a folder may itself begin with a mount point. */
+/**
+ * Rewrites each path in a JSON string by its innermost mount, and only once: the result may itself start with a mount
+ * path.
+ */
 function rewritePaths(json: string, mounts: readonly Mount[]): string {
   const innermostFirst = mounts.toSorted((a, b) => b.mountPath.length - a.mountPath.length)
   return json.replaceAll(/"((?:[^"\\]|\\.)*)"/g, (string, text: string) => {

@@ -1,4 +1,4 @@
-// Pods as processes, by a program that ends as it is told.
+// Runs pods as processes, using a scripted program that exits with preset codes.
 import { randomUUID } from 'node:crypto'
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -20,7 +20,7 @@ import { diskOf, LocalNodes } from './nodes.ts'
 const PROGRAM = fileURLToPath(new URL('../testing/scripted-pod.mjs', import.meta.url))
 const REF = { namespace: 'default', name: 'train-a' }
 
-/** Waits are over at once; how long they would have been is kept. */
+/** Returns a clock whose timers fire immediately and record their requested delays. */
 function hurried(delays: number[]) {
   const clock = createClock({ now: Date.now, monotonic: () => performance.now() })
   const after = (delayMs: number, callback: () => void): (() => void) => {
@@ -46,7 +46,7 @@ beforeEach(() => {
   const store = new ObjectStore({ clock: harness.clock, newUid: () => randomUUID() })
   client = createLocalKubeClient(store)
   const program = [process.execPath, PROGRAM]
-  // The watch keeps the machine's time.
+  // Only the restart backoff is accelerated; the watch uses the normal clock.
   local = new LocalNodes({
     ...{ ...harness, client, issuer, root, program, environment: {} },
     restartClock: hurried(waited),
@@ -80,8 +80,8 @@ async function create(restartPolicy: 'OnFailure' | 'Always' = 'OnFailure'): Prom
 }
 const current = async (): Promise<Pod | undefined> => await client.get(pods, REF)
 
-describe('a pod', () => {
-  it('runs on the node that it was made for, with a token that says so', async () => {
+describe('LocalNodes', () => {
+  it('runs a pod on its target node with a token bound to that pod and node', async () => {
     await create()
     await expect.poll(() => existsSync(join(work, 'running'))).toBe(true)
     expect(podView((await current())!)).toMatchObject({ node: 'a', isBound: true, phase: 'Running' })
@@ -90,13 +90,13 @@ describe('a pod', () => {
     expect(identity).toMatchObject({ namespace: 'default', podName: 'train-a', nodeName: 'a' })
   })
 
-  it('is over when its process is done', async () => {
+  it('marks a pod as Succeeded when its process exits with 0', async () => {
     writeFileSync(join(work, 'steps'), '0')
     await create()
     await expect.poll(async () => (await current())?.status?.phase).toBe('Succeeded')
   })
 
-  it('is started again when it fails, later each time, and says why it failed', async () => {
+  it('restarts a failing pod with backoff and reports its termination message', async () => {
     writeFileSync(join(work, 'steps'), '1 first\n1 second\n1 third')
     await create()
     await expect.poll(() => existsSync(join(work, 'running'))).toBe(true)
@@ -108,7 +108,7 @@ describe('a pod', () => {
     })
   })
 
-  it('goes with its process when it is deleted', async () => {
+  it('stops the process and removes the pod when the pod is deleted', async () => {
     await create('Always')
     await expect.poll(() => existsSync(join(work, 'running'))).toBe(true)
     await client.delete(pods, REF)

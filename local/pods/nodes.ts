@@ -1,5 +1,5 @@
-// What scheduler and kubelets do, for nodes that are folders of this machine: pods are bound to the node that they were made for,
-// run as processes, and go when they are deleted.
+// Replaces the scheduler and kubelets for local nodes: binds each pod to its target node, runs it as a process, and
+// stops it when the pod is deleted.
 import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { TokenIssuer } from '#federation/coordinator/server/token-issuer.ts'
@@ -16,27 +16,27 @@ import { PodProcess } from './pod-process.ts'
 export interface LocalNodesOptions {
   readonly client: KubeClient
   readonly issuer: TokenIssuer
-  /** Holds a folder for each node. */
+  /** Contains one directory per node. */
   readonly root: string
   /** Executable and arguments of the edge program. */
   readonly program: readonly string[]
-  /** Variables that every process gets: a container has none of its node's. */
+  /** Environment variables passed to every process. As in a container, nothing else is inherited. */
   readonly environment: Readonly<Record<string, string>>
   readonly clock: Clock
-  /** What waits between two starts of a pod go by; `clock` unless told. */
+  /** Clock for the restart backoff. Defaults to `clock`. */
   readonly restartClock?: Clock
   readonly random: Random
   readonly log: Logger
   readonly metrics: KubeMetrics
 }
 
-/** The folder that stands for a node's disk. */
+/** Returns the directory that stands in for a node's disk. */
 export const diskOf = (root: string, node: string): string => join(root, node, 'disk')
 
 export class LocalNodes {
   readonly #options: LocalNodesOptions
   readonly #informer: Informer<Pod>
-  /** By UID. */
+  /** Keyed by pod UID. */
   readonly #running = new Map<string, Promise<PodProcess>>()
   readonly #unsubscribe: () => void
   readonly #removing = new Set<string>()
@@ -50,7 +50,7 @@ export class LocalNodes {
     })
   }
 
-  /** Ends every process. */
+  /** Stops all pod processes. */
   async stop(): Promise<void> {
     this.#isStopping = true
     this.#unsubscribe()
@@ -67,7 +67,10 @@ export class LocalNodes {
         ? this.#remove(pod, known)
         : (known ?? this.#running.set(uid, this.#start(pod)).get(uid))
     work?.catch((error: unknown) => {
-      this.#options.log.error({ pod: keyOf(pod.metadata), error: String(error) }, 'a pod is not run')
+      this.#options.log.error(
+        { pod: keyOf(pod.metadata), error: String(error) },
+        'failed to start or stop pod',
+      )
     })
   }
 

@@ -1,4 +1,4 @@
-// One pod as a process of this machine: started again when it fails, later each time, as a kubelet does.
+// Runs one pod as a local process and restarts it with exponential backoff, as the kubelet does.
 import { spawn, type ChildProcess } from 'node:child_process'
 import { closeSync, mkdirSync, openSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -13,16 +13,16 @@ export interface PodProcessOptions {
   readonly command: Command
   /** Executable and arguments of the edge program. */
   readonly program: readonly string[]
-  /** Variables that every process gets. */
+  /** Environment variables passed to every process. */
   readonly environment: Readonly<Record<string, string>>
-  /** Folder of the pod alone. */
+  /** The pod's private directory. */
   readonly own: string
   readonly clock: Clock
   readonly tell: (status: NonNullable<Pod['status']>) => Promise<void>
 }
 
 const RESTART_DELAYS_MS = [0, 10_000, 20_000, 40_000, 80_000, 160_000, 300_000]
-/** As a shell reports a signal. */
+/** Exit code for a process killed by a signal (128 + SIGKILL). */
 const KILLED = 137
 const DEFAULT_GRACE_SECONDS = 30
 const LOG = 'log'
@@ -38,7 +38,7 @@ export class PodProcess {
     this.#done = this.#live()
   }
 
-  /** Resolves when the process is gone. */
+  /** Resolves when the process has exited. */
   async stop(): Promise<void> {
     const { pod, clock } = this.#options
     this.#stopping.abort()
@@ -81,7 +81,7 @@ export class PodProcess {
     const child = spawn(
       executable,
       [...first, ...command.arguments, `--termination-log=${lastWords}`],
-      // By the channel it notices that this process is gone.
+      // The child uses the IPC channel to detect that this process has exited.
       { env: { ...environment, ...command.environment }, stdio: ['ignore', log, log, 'ipc'] },
     )
     this.#child = child

@@ -1,4 +1,4 @@
-// The status of a pod that a process stands for, in the kubelet's words: the operator reads it as on a cluster.
+// Builds the status of a local pod as the kubelet would, so that the operator reads it as on a cluster.
 import { timestamp } from '#operator/conditions.ts'
 import type { ContainerState, Pod } from '#operator/kube/resources.ts'
 
@@ -6,7 +6,7 @@ type PodStatus = NonNullable<Pod['status']>
 
 export interface Ended {
   readonly exitCode: number
-  /** What the process left as its last words. */
+  /** Contents of the termination log. */
   readonly message: string
   readonly atMs: number
 }
@@ -15,13 +15,13 @@ export interface Run {
   readonly container: string
   readonly restarts: number
   readonly state: 'running' | 'ended' | 'waiting'
-  /** The process before, or the one that is over. */
+  /** Exit of the previous process, or of the current one if it has terminated. */
   readonly ended?: Ended | undefined
-  /** Until the next start. */
+  /** Delay before the next restart. */
   readonly delayMs?: number | undefined
 }
 
-/** @param isFinal true when nothing starts it again */
+/** @param isFinal true if the pod will not be restarted */
 export function podStatus(
   { container, restarts, state, ended, delayMs = 0 }: Run,
   isFinal: boolean,

@@ -1,4 +1,5 @@
-// Stands for the edge program in tests: ends as the first lines of its `steps` file say, one at each start, then stays until it is told to end.
+// Fake edge program for tests. Each start consumes one "code message" line of the `steps` file and exits with it; once
+// none is left, it runs until stopped.
 import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import process from 'node:process'
 
@@ -14,7 +15,7 @@ if (step !== '') {
 }
 process.on('SIGTERM', () => process.exit(143))
 process.on('disconnect', () => process.exit(1))
-// Tests wait for this file, so it appears last, and complete.
+// Tests wait for this file, so write it last and atomically.
 const running = `${value('work-folder')}/running`
 writeFileSync(`${running}.partial`, readFileSync(value('token-file')))
 renameSync(`${running}.partial`, running)

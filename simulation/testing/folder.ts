@@ -1,4 +1,4 @@
-// A folder with a tiny model, two classes of samples, and the campaigns that a test wants to simulate.
+// Writes a campaign folder for tests, with a tiny model, two-class samples and the given campaigns.
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { minimalModel, minimalProfile, minimalRound } from '#crds/testing/manifests.ts'
@@ -6,16 +6,16 @@ import { MLP, modelBytes } from '#training/testdata/models.ts'
 import { Random } from '#training/runtime/random.ts'
 
 export interface TestFolder {
-  /** Specs of FederatedRounds by name, added to that of a small one. */
+  /** FederatedRound spec overrides, by campaign name. */
   readonly rounds: Readonly<Record<string, Record<string, unknown>>>
-  /** Rows of each device's own file, or of one file that all share. */
+  /** Row count of each device's file, or of a single shared file. */
   readonly data: Readonly<Record<string, number>> | number
   readonly fleet?: string
-  /** Rows that no device has. */
+  /** Row count of the test set. */
   readonly test?: number
-  /** Of the EdgeModel. */
+  /** The EdgeModel's spec.inputs. */
   readonly inputs?: readonly object[]
-  /** Added to the spec of the DeviceProfile. */
+  /** Overrides for the DeviceProfile spec. */
   readonly profile?: Record<string, unknown>
 }
 

@@ -1,8 +1,8 @@
-// What came of campaigns, made up.
+// Fake simulation results for tests.
 import type { FinishedRound } from '../arm.ts'
 import type { ArmOutcome } from '../run-arm.ts'
 
-/** @param accuracies after each round; each round takes a minute */
+/** @param accuracies accuracy after each round; each round takes one minute */
 export function outcome(name: string, accuracies: readonly number[]): ArmOutcome {
   const rounds = accuracies.map((accuracy, index): FinishedRound => {
     const round = index + 1

@@ -1,5 +1,5 @@
-// What the operator relies on when it talks to an API server. One table, two judges: the objects of a local run, and a
-// real API server, so that the two agree.
+// The API server behavior that the operator relies on. The same cases run against the in-memory API server and a real
+// one, to keep the two consistent.
 import { expect } from 'vitest'
 import { minimalModel } from '#crds/testing/manifests.ts'
 import type { KubeClient, WatchOptions } from '#operator/kube/api.ts'
@@ -14,11 +14,11 @@ import type { EdgeModelResource } from '#operator/resources.ts'
 
 export interface Case {
   name: string
-  /** The namespace is empty, and the case's own. */
+  /** Each case gets its own empty namespace. */
   run: (client: KubeClient, namespace: string) => Promise<void>
 }
 
-/** More changes than the store of the unit test remembers. */
+/** History size of the store in unit tests. The 410 case makes this many changes to expire a version. */
 export const HISTORY = 20
 
 const FINALIZER = 'tributary.dev/test'
@@ -66,7 +66,7 @@ function watch<T extends KubeObject>(
   return client.watch(type, { serverTimeoutSeconds: 60, idleTimeoutMs: 60_000, ...options })
 }
 
-/** `ADDED a 1`: type, name and data.x of the next events. Bookmarks come whenever the server likes. */
+/** Reads the next events as "type name data.x", such as `ADDED a 1`. Skips bookmarks, which may arrive at any time. */
 async function told(stream: WatchStream<ConfigMap>, count: number): Promise<string[]> {
   const events: string[] = []
   while (events.length < count) {
@@ -82,7 +82,7 @@ const versionOf = ({ metadata }: KubeObject): string => metadata.resourceVersion
 
 const WRITES: Case[] = [
   {
-    name: 'gives a new object its identity, and says what is there already',
+    name: 'assigns a UID and creation time to a new object, and rejects a duplicate',
     run: async (client, namespace) => {
       const made = await client.create(configMaps, aMap(namespace, { x: '1' }, { labels: { a: 'b' } }))
       expect(made).toMatchObject({ apiVersion: 'v1', kind: 'ConfigMap', data: { x: '1' } })
@@ -95,7 +95,7 @@ const WRITES: Case[] = [
     },
   },
   {
-    name: 'answers with nothing, or with 404, where there is no object',
+    name: 'returns undefined, false or 404 for an object that does not exist',
     run: async (client, namespace) => {
       const ref = { namespace, name: 'digits' }
       expect(await client.get(edgeModels, ref)).toBeUndefined()
@@ -113,7 +113,7 @@ const WRITES: Case[] = [
     },
   },
   {
-    name: 'replaces an object that nobody changed in between',
+    name: 'replaces an object only if its UID and resourceVersion match',
     run: async (client, namespace) => {
       const first = await client.create(configMaps, aMap(namespace, { x: '1', y: '1' }))
       const second = await client.replace(configMaps, { ...first, data: { x: '2' } })
@@ -128,7 +128,7 @@ const WRITES: Case[] = [
     },
   },
   {
-    name: 'merges a patch, with uid and version as preconditions',
+    name: 'applies a merge patch with UID and resourceVersion as preconditions',
     run: async (client, namespace) => {
       const made = await client.create(configMaps, aMap(namespace, { x: '1', y: '1' }))
       const patched = await client.mergePatch(configMaps, made.metadata, { data: { x: null, z: '2' } })
@@ -148,7 +148,7 @@ const WRITES: Case[] = [
     },
   },
   {
-    name: 'writes nothing when nothing changes',
+    name: 'keeps the resourceVersion when a write changes nothing',
     run: async (client, namespace) => {
       const made = await client.apply(configMaps, aMap(namespace, { x: '1' }))
       const again = await client.apply(configMaps, aMap(namespace, { x: '1' }))
@@ -160,7 +160,7 @@ const WRITES: Case[] = [
 
 const APPLY: Case[] = [
   {
-    name: 'drops what is no longer applied, and keeps what others have set',
+    name: 'removes fields that an apply omits, but keeps fields set by other writers',
     run: async (client, namespace) => {
       await client.create(configMaps, aMap(namespace, { both: '1', theirs: '1' }))
       const first = await client.apply(configMaps, aMap(namespace, { both: '1', mine: '1', x: '1' }))
@@ -171,7 +171,7 @@ const APPLY: Case[] = [
     },
   },
   {
-    name: 'takes over what others have set differently',
+    name: 'takes over conflicting fields on apply',
     run: async (client, namespace) => {
       await client.create(configMaps, aMap(namespace, { x: 'theirs' }))
       expect((await client.apply(configMaps, aMap(namespace, { x: 'mine' }))).data).toEqual({ x: 'mine' })
@@ -180,7 +180,7 @@ const APPLY: Case[] = [
     },
   },
   {
-    name: 'applies only to the object that is meant',
+    name: 'rejects an apply with a mismatched UID or stale resourceVersion',
     run: async (client, namespace) => {
       const absent = await refusal(client.apply(configMaps, aMap(namespace, {}, { uid: OTHER_UID })))
       expect(absent).toMatchObject({ status: 409, reason: 'Conflict' })
@@ -194,7 +194,7 @@ const APPLY: Case[] = [
     },
   },
   {
-    name: 'applies a status whole, and nothing else with it',
+    name: 'changes the status only through applyStatus, which leaves the spec unchanged',
     run: async (client, namespace) => {
       const made = await client.create(edgeModels, { ...aModel(namespace), status: { phase: 'Ready' } })
       expect(made.status?.phase).toBeUndefined()
@@ -214,7 +214,7 @@ const APPLY: Case[] = [
     },
   },
   {
-    name: 'looks at the uid of an applied status for built-in kinds alone',
+    name: 'checks the UID in applyStatus only for built-in kinds',
     run: async (client, namespace) => {
       const made = await client.create(pods, aPod(namespace))
       const metadata = { name: 'a', namespace, uid: OTHER_UID }
@@ -228,7 +228,7 @@ const APPLY: Case[] = [
     },
   },
   {
-    name: 'keeps the status that a node registers with, and lets a pod begin as pending',
+    name: 'keeps the initial status of a Node and starts a Pod as Pending',
     run: async (client, namespace) => {
       const conditions = [{ type: 'Ready', status: 'True' as const }]
       const node = { apiVersion: 'v1', kind: 'Node', metadata: { name: namespace }, status: { conditions } }
@@ -241,7 +241,7 @@ const APPLY: Case[] = [
     },
   },
   {
-    name: 'counts a generation for each change of the spec, and for the deletion',
+    name: 'increments the generation on spec changes and on deletion',
     run: async (client, namespace) => {
       const made = await client.create(edgeModels, aModel(namespace))
       const labelled = await client.mergePatch(edgeModels, made.metadata, {
@@ -262,7 +262,7 @@ const APPLY: Case[] = [
 
 const DELETION: Case[] = [
   {
-    name: 'deletes only the object that is meant',
+    name: 'deletes an object only if its UID and resourceVersion match',
     run: async (client, namespace) => {
       const made = await client.create(configMaps, aMap(namespace))
       expect(await client.delete(configMaps, made.metadata, { uid: OTHER_UID })).toBe(false)
@@ -277,7 +277,7 @@ const DELETION: Case[] = [
     },
   },
   {
-    name: 'keeps a deleted object until its last finalizer is gone, and takes no new one',
+    name: 'keeps a terminating object until its last finalizer is removed, and rejects new finalizers',
     run: async (client, namespace) => {
       const made = await addFinalizer(
         client,
@@ -302,7 +302,7 @@ const DELETION: Case[] = [
     },
   },
   {
-    name: 'gives a pod that a node runs the time to end, and other pods none',
+    name: 'deletes a scheduled pod gracefully and an unscheduled pod immediately',
     run: async (client, namespace) => {
       const ref = { namespace, name: 'a' }
       await client.create(pods, aPod(namespace))
@@ -319,7 +319,7 @@ const DELETION: Case[] = [
 
 const READS: Case[] = [
   {
-    name: 'lists in pages, in the order of names, those with the labels',
+    name: 'lists objects that match a label selector in pages, sorted by name',
     run: async (client, namespace) => {
       for (const name of ['d', 'b', 'c', 'a', 'e']) {
         const labels = name === 'c' ? { other: 'x' } : { tier: name === 'e' ? 'cloud' : 'edge' }
@@ -346,7 +346,7 @@ const READS: Case[] = [
     },
   },
   {
-    name: 'tells a watch what happened since its version, and goes on where another one ended',
+    name: 'streams changes after a resourceVersion and resumes where an earlier watch stopped',
     run: async (client, namespace) => {
       const { resourceVersion } = await client.list(configMaps, { namespace })
       const made = await client.create(configMaps, aMap(namespace, { x: '1' }))
@@ -364,7 +364,7 @@ const READS: Case[] = [
     },
   },
   {
-    name: 'tells a watch with a selector of objects that enter and leave it',
+    name: 'reports ADDED and DELETED when an object starts or stops matching a watch selector',
     run: async (client, namespace) => {
       const { resourceVersion } = await client.list(configMaps, { namespace })
       const made = await client.create(configMaps, aMap(namespace, { x: '1' }))
@@ -383,7 +383,7 @@ const READS: Case[] = [
     },
   },
   {
-    name: 'ends a watch when its time is over, or when it is broken off',
+    name: 'ends a watch on timeout or abort',
     run: async (client, namespace) => {
       const { resourceVersion } = await client.list(configMaps, { namespace })
       const short = await watch(client, configMaps, { namespace, resourceVersion, serverTimeoutSeconds: 1 })
@@ -399,7 +399,7 @@ const READS: Case[] = [
     },
   },
   {
-    name: 'refuses to go on from a version that is forgotten',
+    name: 'rejects a watch from an expired resourceVersion with 410',
     run: async (client, namespace) => {
       const made = await client.create(edgeModels, aModel(namespace))
       for (let x = 0; x < HISTORY; x += 1)

@@ -1,4 +1,4 @@
-// Random writes of a few clients to the same objects, told so that what two API servers answered can be compared.
+// Replays random writes to a few objects and records the results as text, so that two API servers can be compared.
 import fc from 'fast-check'
 import type { KubeClient } from '#operator/kube/api.ts'
 import { ApiError } from '#operator/kube/errors.ts'
@@ -13,7 +13,7 @@ interface Write {
   removed: string[]
   labels: Record<string, string>
   finalizers: string[] | undefined
-  /** Which uid and version the write insists on: those that its object has, had at first, or neither. */
+  /** The UID and resourceVersion that the write requires: none, the object's latest, its first, or a wrong UID. */
   precondition: 'none' | 'latest' | 'first' | 'foreign'
 }
 
@@ -32,7 +32,7 @@ export const WRITES: fc.Arbitrary<Write[]> = fc.array(
   { minLength: 4, maxLength: 14 },
 )
 
-/** One line for each write, and one for each event that a watch tells of them. */
+/** Returns one line per write, followed by one line per watch event. */
 export async function play(client: KubeClient, namespace: string, writes: Write[]): Promise<string[]> {
   const { resourceVersion } = await client.list(configMaps, { namespace })
   const first = new Map<string, ConfigMap>()
