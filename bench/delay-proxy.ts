@@ -1,6 +1,6 @@
-// A link with a long way: a TCP proxy on loopback that hands every byte on after a fixed time, in both directions, in
-// order and without a limit of its own on how many bytes are under way. As a process of its own it takes no turns with
-// those that it connects: `delay-proxy.ts <target port> <round trip in ms>` says its port as a line of JSON.
+// Simulates link latency: a loopback TCP proxy that delays every byte by a fixed time in both directions, in order and
+// with no limit on bytes in flight. It runs as its own process so that it shares no event loop with the endpoints.
+// `delay-proxy.ts <target port> <round trip in ms>` prints its port as a line of JSON.
 import { once } from 'node:events'
 import { connect, createServer, type AddressInfo, type Socket } from 'node:net'
 
@@ -12,7 +12,7 @@ async function startDelayProxy(targetPort: number, roundTripMs: number): Promise
   }
   const server = createServer({ pauseOnConnect: true }, (near) => {
     keep(near)
-    // The peer's SYN and the answer to it travel before any byte does.
+    // The TCP handshake takes one round trip before any data flows.
     setTimeout(() => {
       const far = connect(targetPort, '127.0.0.1')
       keep(far)

@@ -1,6 +1,6 @@
 /*
- * The 5,000 handwritten digits of examples/digits as a federated data set: a test set that no client has, and clients
- * that hold the rest, alike or with two digits each as in McMahan et al. 2017 (two of 200 shards sorted by label).
+ * The 5,000 digits of examples/digits as a federated data set: a held-out test set, and the rest split across clients,
+ * either IID or with two digits per client as in McMahan et al. 2017 (two of 200 shards sorted by label).
  */
 import { join } from 'node:path'
 
@@ -15,10 +15,10 @@ const TEST_ROWS = 1000
 const SHARDS_A_CLIENT = 2
 
 export interface Digits {
-  /** Pixels from 0 to 1, a row a digit, and its label. */
+  /** One row per digit: pixels from 0 to 1, and the label. */
   readonly all: Samples
   readonly test: readonly number[]
-  /** Rows of each client. */
+  /** Row indices of each client. */
   readonly clients: readonly (readonly number[])[]
 }
 
@@ -47,7 +47,6 @@ export function readDigits(distribution: Distribution, clients: number, seed: nu
   }
 }
 
-/** The rows of these numbers. */
 export function rowsOf({ all }: Digits, rows: readonly number[]): Samples {
   const x = new Float32Array(rows.length * PIXELS)
   for (const [index, row] of rows.entries())

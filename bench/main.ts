@@ -1,4 +1,4 @@
-// `make bench`: measures Tributary beside the peers and writes docs/performance.md; bench/report/measure.ts has the options.
+// `make bench`: compares Tributary with other systems and writes docs/performance.md. Options: build/report/measure.ts.
 import { PERFORMANCE } from './performance.ts'
 import { measurePage } from './report/measure.ts'
 

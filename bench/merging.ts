@@ -1,6 +1,4 @@
-/*
- * The merging engine over updates in memory, for benchmarks that simulate many rounds in one process.
- */
+/* Runs the merging engine on in-memory updates, for benchmarks that simulate many rounds in one process. */
 import type { StrategyConfigurationInput } from '#federation/aggregation/configuration.ts'
 import { readStrategyConfiguration } from '#federation/aggregation/configuration.ts'
 import { mergeUpdates } from '#federation/aggregation/merge.ts'
@@ -10,13 +8,13 @@ import { strategyOf } from '#federation/aggregation/strategies.ts'
 export interface LocalUpdate {
   readonly participant: string
   readonly samples: number
-  /** Trained parameters minus those that training started from. */
+  /** Trained parameters minus the parameters at the start of training. */
   readonly difference: Float32Array
-  /** Merges since those. */
+  /** Number of merges since this client started training. */
   readonly staleness?: number
 }
 
-/** The new global parameters; for strategies that keep no state at the server. */
+/** Returns the new global parameters. Supports only strategies without server state. */
 export async function merged(
   strategy: StrategyConfigurationInput,
   base: Float32Array,
@@ -40,7 +38,6 @@ export async function merged(
   return new Float32Array(result.buffer)
 }
 
-/** New parameters minus old ones. */
 export function differenceOf(trained: Float32Array, base: Float32Array): Float32Array {
   return trained.map((value, index) => value - (base[index] ?? 0))
 }

@@ -1,7 +1,7 @@
 /*
- * Models that benchmarks train, as plain ONNX files made here: dense and recurrent networks, and the two of McMahan et al. 2017
- * (arXiv:1602.05629): the 2NN and the CNN with 1,663,370 parameters. Weights are drawn as torch.nn draws them for
- * Linear and Conv2d, uniform within ±1/√(inputs), in the layout of torch, so that both sides start from the same numbers.
+ * Builds the benchmark models as ONNX files: dense and recurrent networks, and the 2NN and CNN (1,663,370 parameters)
+ * of McMahan et al. 2017 (arXiv:1602.05629). Weights use the layout and initialization of torch.nn Linear and Conv2d,
+ * uniform within ±1/√(inputs), so that Tributary and PyTorch can start from the same values.
  */
 import {
   type Attributes,
@@ -29,7 +29,7 @@ export function denseModel(sizes: readonly number[], seed: number): Uint8Array {
   return draft.write([sizes[0] ?? 0], value)
 }
 
-/** 784-200-200-10. */
+/** Layer sizes 784-200-200-10. */
 export function twoLayerNetwork(seed: number): Uint8Array {
   return denseModel([784, 200, 200, 10], seed)
 }
@@ -79,7 +79,7 @@ class Draft {
     return output
   }
 
-  /** An operator with a weight of this shape (outputs first) and a bias. */
+  /** Adds an operator with a weight of the given shape (outputs first) and a bias. */
   layer(
     op: string,
     value: string,
@@ -92,7 +92,7 @@ class Draft {
     return this.add(op, [value, `${name}.weight`, `${name}.bias`], attributes)
   }
 
-  /** An LSTM's state after the last step. */
+  /** Adds an LSTM and returns its hidden state after the last step. */
   recurrent(value: string, { inputs, hidden }: { inputs: number; hidden: number }): string {
     const bound = 1 / Math.sqrt(hidden)
     const weights = { W: [1, 4 * hidden, inputs], R: [1, 4 * hidden, hidden], B: [1, 8 * hidden] }

@@ -1,4 +1,4 @@
-// The pages in docs/ are what their records and their descriptions give.
+// Checks that the generated report pages in docs/ match their recorded results and descriptions.
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 
@@ -15,14 +15,14 @@ describe.each([PERFORMANCE, RELIABILITY])('docs: $title', (page) => {
   const read = (extension: string): string => readFileSync(join(DOCS, fileNameOf(page) + extension), 'utf8')
   const recorded = Recorded.parse(JSON.parse(read('.json')))
 
-  it('describes each recorded part, and shows rows that exist', () => {
+  it('describes every recorded part and refers only to recorded rows', () => {
     expect(Object.keys(page.parts).toSorted()).toEqual(recorded.parts.map(({ name }) => name))
     const rows = recorded.rows.map(({ name }) => name)
     const shown = Object.values(page.parts).flatMap(({ headlines }) => Object.keys(headlines ?? {}))
     expect(shown.filter((name) => !rows.includes(name))).toEqual([])
   })
 
-  it('is written anew when its record or a description changes: main.ts --page', () => {
+  it('is up to date with its results and descriptions (regenerate with main.ts --page)', () => {
     expect(read('.md')).toBe(markdown(page, recorded))
   })
 })

@@ -1,6 +1,6 @@
-// The Python that runs the other side of a benchmark, or of a test, with exactly the packages that it pins: a virtual environment
-// under .tributary/bench-venv, made once for each set of requirements and used again. For benchmarks it is
-// TRIBUTARY_BENCH_PYTHON where that is set; the caller vouches for its packages.
+// Provides a Python interpreter with pinned packages for benchmarks and tests: one cached virtual environment per set
+// of requirements, under .tributary/bench-venv. Benchmarks use TRIBUTARY_BENCH_PYTHON instead if it is set; its
+// packages are not checked.
 import { execFile } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import { access, mkdir, readFile, rename, rm, writeFile } from 'node:fs/promises'
@@ -11,7 +11,7 @@ const run = promisify(execFile)
 const VENVS = new URL('../.tributary/bench-venv/', import.meta.url).pathname
 const INSTALL_MS = 30 * 60_000
 
-/** Peers and what they load send nothing to their makers while they are measured. */
+/** Disables telemetry in the compared frameworks and their libraries. */
 export const NO_TELEMETRY = {
   ORT_DISABLE_TELEMETRY: '1',
   HF_HUB_DISABLE_TELEMETRY: '1',
@@ -20,15 +20,15 @@ export const NO_TELEMETRY = {
 }
 
 /**
- * The path of a Python interpreter that can import `requirements`, lines as pip's requirements files have them
- * ("torch==2.15.0"). Installing takes minutes the first time. Processes that this one starts from then on report to nobody.
+ * Returns the path of a Python interpreter that has `requirements` (pip lines such as "torch==2.15.0"). The first
+ * install takes minutes. Also disables telemetry for all child processes started afterwards.
  */
 export async function peerPython(requirements: readonly string[]): Promise<string> {
   Object.assign(process.env, NO_TELEMETRY)
   return process.env['TRIBUTARY_BENCH_PYTHON'] ?? (await pythonWith(requirements))
 }
 
-/** @param requirements as peerPython's; options of `pip install` may be among them */
+/** @param requirements as for getBenchmarkPython; may include `pip install` options */
 export async function pythonWith(requirements: readonly string[]): Promise<string> {
   Object.assign(process.env, NO_TELEMETRY)
   const venv = join(VENVS, keyOf(requirements))
@@ -39,7 +39,7 @@ export async function pythonWith(requirements: readonly string[]): Promise<strin
   return python
 }
 
-/** The requirements that a file lists: one a line, without comments and empty lines. */
+/** Reads a pip requirements file, skipping comments and empty lines. */
 export async function readRequirements(file: string | URL): Promise<string[]> {
   const lines = (await readFile(file, 'utf8')).split('\n')
   return lines.map((line) => line.replace(/#.*/, '').trim()).filter((line) => line !== '')
@@ -52,7 +52,7 @@ function keyOf(requirements: readonly string[]): string {
     .slice(0, 16)
 }
 
-/** A mark is written last, so that an installation that was interrupted is started anew. */
+/** Writes the `complete` marker last, so that an interrupted install is redone. */
 async function install(venv: string, requirements: readonly string[]): Promise<void> {
   await mkdir(VENVS, { recursive: true })
   console.error(`Installing ${requirements.join(', ')} into ${venv}`)

@@ -1,6 +1,6 @@
 /*
- * What docs/performance.md says of each benchmark, and which of its rows it shows: those that decide whether Tributary
- * keeps up with the peer, missed goals included.
+ * Content of docs/performance.md: a description of each benchmark and the rows to show. These are the rows that best
+ * compare Tributary with the other system, including missed goals.
  */
 import type { Page } from './report/page.ts'
 

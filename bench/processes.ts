@@ -1,46 +1,44 @@
-/*
- * What processes cost, read from Linux' /proc: processor time and memory of whole process trees.
- */
+/* Starts and kills process trees, and reads their CPU time and memory from Linux /proc. */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { readdirSync, readFileSync } from 'node:fs'
 
-/** Clock ticks a second of /proc on Linux. */
+/** Clock ticks per second in /proc. */
 const TICKS = 100
 
 interface Stat {
   readonly pid: number
   readonly parent: number
-  /** Seconds of this process and of the children that it has reaped. */
+  /** CPU seconds of this process and its reaped children. */
   readonly seconds: number
 }
 
-/** Seconds of user and system time that these processes and all below them have used. */
+/** User and system CPU seconds used by these processes and their descendants. */
 export function cpuSeconds(roots: readonly number[]): number {
   return treeOf(roots).reduce((sum, { seconds }) => sum + seconds, 0)
 }
 
 export interface Memory {
-  /** Resident set sizes added up: a page that two of the processes share counts twice. */
+  /** Sum of resident set sizes: a page shared by two processes counts twice. */
   readonly resident: number
-  /** Proportional set sizes: a page that n processes of this machine share counts as 1/n. */
+  /** Sum of proportional set sizes: a page shared by n processes counts as 1/n. */
   readonly proportional: number
 }
 
-/** Megabytes (1e6 bytes) that these processes and all below them hold. */
+/** Memory of these processes and their descendants, in MB (1e6 bytes). */
 export function heldMegabytes(roots: readonly number[]): Memory {
   const held = treeOf(roots).map(({ pid }) => read(`/proc/${pid}/smaps_rollup`))
   const total = (kind: string): number => held.reduce((sum, text) => sum + megabytes(text, kind), 0)
   return { resident: total('Rss'), proportional: total('Pss') }
 }
 
-/** The most megabytes that any process below this one has held, of those with this word in their command. */
+/** Highest peak RSS, in MB, among the processes in the tree of `root` that have `word` as an argument. */
 export function peakMegabytesOf(root: number, word: string): number {
   const found = treeOf([root]).filter(({ pid }) => read(`/proc/${pid}/cmdline`).split('\0').includes(word))
   return Math.max(0, ...found.map(({ pid }) => megabytes(read(`/proc/${pid}/status`), 'VmHWM')))
 }
 
-/** Ends a program that this benchmark has started, with all that it started in turn. */
+/** Kills a child process and all its descendants. */
 export async function end(child: ChildProcess): Promise<void> {
   if (child.pid === undefined || child.exitCode !== null || child.signalCode !== null) return
   const exit = once(child, 'exit')
@@ -49,7 +47,7 @@ export async function end(child: ChildProcess): Promise<void> {
   await exit
 }
 
-/** Starts a program with its own environment; what it prints goes to stderr only when it fails. */
+/** Starts a program with a minimal environment. `output()` returns the tail of its stdout and stderr. */
 export function start(
   command: string,
   args: readonly string[],
@@ -71,7 +69,7 @@ function kill(pid: number): void {
   try {
     process.kill(pid, 'SIGKILL')
   } catch {
-    // It has ended by itself.
+    // The process has already exited.
   }
 }
 
@@ -87,7 +85,7 @@ function treeOf(roots: readonly number[]): Stat[] {
 
 function statOf(pid: number): Stat[] {
   const text = read(`/proc/${pid}/stat`)
-  // The name is in brackets and may hold anything; what follows the last one is numbers.
+  // The command name is in parentheses and may contain any character, so parse from the last ")".
   const fields = text.slice(text.lastIndexOf(')') + 2).split(' ')
   if (fields.length < 15) return []
   const ticks = fields.slice(11, 15).map(Number)
@@ -99,7 +97,7 @@ function megabytes(smaps: string, kind: string): number {
   return (Number(kilobytes ?? 0) * 1024) / 1e6
 }
 
-/** Empty for a process that has ended meanwhile. */
+/** Returns an empty string if the process has exited. */
 function read(path: string): string {
   try {
     return readFileSync(path, 'utf8')

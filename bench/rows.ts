@@ -1,6 +1,6 @@
 /*
- * What a benchmark measured, in the form that `make bench` collects: one row a figure, with the goal that it is held
- * against. A benchmark is a program `bench/<name>/main.ts` that writes these with `--out FILE`; it also prints them.
+ * The result format of benchmarks and fault suites: one row per measurement, with its goal.
+ * Each `<name>/main.ts` prints its rows and writes them to `--out FILE`.
  */
 import { writeFileSync } from 'node:fs'
 import { loadavg } from 'node:os'
@@ -8,26 +8,26 @@ import { parseArgs } from 'node:util'
 
 import { z } from 'zod'
 
-/** The goal where the machine sets a limit that no code can pass. */
+/** Where hardware sets an upper bound, the goal is this fraction of the bound. */
 export const SHARE_OF_LIMIT = 0.8
 
 export const Row = z.strictObject({
-  /** What was measured, against whom, on which inputs: a short phrase. */
+  /** Short description of the measurement, the compared system and the inputs. */
   name: z.string().min(1),
-  /** The figure reached; null when it could not be measured, which the note explains. */
+  /** The measured value, or null if it could not be measured (the note explains why). */
   value: z.number().nullable(),
-  /** `x` for a ratio (how many times better than the peer), else the unit of value and goal: `points`, `MB`, `rounds`. */
+  /** `x` for a ratio to the compared system; otherwise the unit of value and goal: `points`, `MB`, `rounds`. */
   unit: z.string().default('x'),
   goal: z.number(),
-  /** Whether more or less than the goal is right. */
+  /** Whether the goal is a lower or an upper bound. */
   direction: z.enum(['atLeast', 'atMost']).default('atLeast'),
   reached: z.boolean(),
-  /** Both sides' own figures, the load, and why a goal is not reached. */
+  /** Raw figures of both systems, the machine load, and the reason for a missed goal. */
   note: z.string().default(''),
 })
 export type Row = z.output<typeof Row>
 
-/** Figures over something, such as rounds, that are drawn as lines. */
+/** A line chart, such as accuracy by round. */
 export const Plot = z.strictObject({
   title: z.string().min(1),
   x: z.string(),
@@ -41,19 +41,19 @@ export type Plot = z.output<typeof Plot>
 export const Result = z.strictObject({
   rows: z.array(Row).min(1),
   plots: z.array(Plot).default([]),
-  /** Versions of the peers that took part, by name. */
+  /** Versions of the compared systems, by name. */
   versions: z.record(z.string(), z.string()).default({}),
 })
 export type Result = z.output<typeof Result>
 
-/** A row whose goal is judged here, so that no benchmark judges in its own way. */
+/** Builds a row and computes `reached`, so that all benchmarks evaluate goals the same way. */
 export function row(measured: Omit<z.input<typeof Row>, 'reached'>): Row {
   const { value, goal, direction = 'atLeast' } = measured
   const reached = value !== null && (direction === 'atLeast' ? value >= goal : value <= goal)
   return Row.parse({ ...measured, reached })
 }
 
-/** Prints the rows for a person and writes them to the file of `--out`, if there is one. */
+/** Prints the rows and, if `--out` is given, writes them to that file. */
 export function report(
   result: z.input<typeof Result>,
   args: readonly string[] = process.argv.slice(2),
@@ -76,7 +76,7 @@ export function inWords({ name, value, unit, goal, direction, reached, note }: R
   return `${name}: ${figure} (goal ${bound}, ${verdict})${note === '' ? '' : `; ${note}`}`
 }
 
-/** Three significant digits, with the unit. */
+/** Formats a value with its unit: three significant digits, or as an integer from 100 up. */
 export function withUnit(value: number, unit: string): string {
   const digits = Math.abs(value) >= 100 ? value.toFixed(0) : String(Number(value.toPrecision(3)))
   return unit === 'x' ? `${digits}×` : `${digits} ${unit}`

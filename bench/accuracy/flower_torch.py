@@ -1,9 +1,9 @@
-"""The other side of the accuracy benchmark: PyTorch clients, merged by Flower's FedAvg strategy.
+"""Reference for the accuracy benchmark: PyTorch clients, merged by Flower's FedAvg strategy.
 
     python flower_torch.py JOB.json RESULT.json
 
-Split, participants of each round and first parameters come with the job, the same as on our side; only the order of the
-samples within a client's epochs is drawn here.
+The job supplies the same split, participants per round and initial parameters that Tributary uses. Only the sample
+order within a client's epochs is drawn here.
 """
 import json
 import sys

@@ -1,6 +1,6 @@
 /*
- * A federated training that both sides of the accuracy benchmark carry out: the same split, the same participants in
- * each round and the same first parameters, written down so that the other side can read them.
+ * A federated training job that both Tributary and Flower run with the same split, participants per round and initial
+ * parameters. The job is passed to the Python side as files.
  */
 import { execFile } from 'node:child_process'
 import { readFileSync, writeFileSync } from 'node:fs'
@@ -14,7 +14,7 @@ import { type Digits, type Distribution, readDigits } from '../digits.ts'
 const PEER = join(import.meta.dirname, 'flower_torch.py')
 const PARTICIPANTS_STREAM = 3
 
-/** After McMahan et al. 2017: 100 clients, a tenth of them a round. */
+/** Follows McMahan et al. 2017: 100 clients, a tenth of them per round. */
 export interface Setting {
   readonly model: '2NN' | 'CNN'
   readonly distribution: Distribution
@@ -22,7 +22,7 @@ export interface Setting {
   readonly epochs: number
   readonly batchSize: number
   readonly learningRate: number
-  /** Accuracy whose first round is compared. */
+  /** The benchmark compares the first round that reaches this accuracy. */
   readonly target: number
 }
 
@@ -51,7 +51,7 @@ interface PeerResult {
   readonly versions: Record<string, string>
 }
 
-/** Has PyTorch and Flower carry out the job. @param folder for the files of both */
+/** Runs the job with PyTorch and Flower. @param folder directory for the job and result files */
 export async function runPeer(
   { setting, seed, digits, participants }: Job,
   parameters: Float32Array,

@@ -1,9 +1,8 @@
 /*
- * Accuracy by round in the settings of McMahan et al. 2017, on the 5,000 digits that ship with the examples: our compiled
- * training and merging against PyTorch clients and Flower's FedAvg, with the same split, the same participants and the
- * same first parameters, over several seeds. The order of samples within an epoch is each side's own.
- *
- *   node bench/accuracy/main.ts [--seeds 5] [--out FILE]
+ * Compares accuracy by round with PyTorch clients and Flower's FedAvg, in the settings of McMahan et al. 2017, on the
+ * 5,000 example digits and over several seeds. Both use the same split, participants and initial parameters; only the
+ * sample order within an epoch differs.
+ * node bench/accuracy/main.ts [--seeds 5] [--out FILE]
  */
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -27,9 +26,9 @@ const PAPER: Readonly<Record<string, string>> = {
   '2NN non-IID': 'the paper, on 60,000 digits: 97 % after 664 rounds',
   'CNN IID': 'the paper, on 60,000 digits: 99 % after 20 rounds',
 }
-/** Two-sided 95 % of Student's t by degrees of freedom, 1 to 9. */
+/** Two-sided 95 % critical values of Student's t for 1 to 9 degrees of freedom. */
 const STUDENT = [12.71, 4.3, 3.18, 2.78, 2.57, 2.45, 2.36, 2.31, 2.26] as const
-/** Accuracy at the end is the mean of so many last rounds: one round of federated averaging jumps. */
+/** Final accuracy is averaged over this many last rounds, because single FedAvg rounds are noisy. */
 const LAST = 5
 
 interface Curves {
@@ -119,7 +118,7 @@ function plotOf({ model, distribution, rounds }: Setting, curves: readonly Curve
   }
 }
 
-/** A training that does not get there counts as one round more than it had. */
+/** A run that never reaches the target counts as its number of rounds plus one. */
 function roundsTo(accuracies: readonly number[], target: number): number {
   const found = accuracies.findIndex((accuracy) => accuracy >= target)
   return found < 0 ? accuracies.length + 1 : found + 1

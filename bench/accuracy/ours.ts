@@ -1,6 +1,4 @@
-/*
- * Our side: the compiled training of each participant, and the merging engine.
- */
+/* Tributary's side of the accuracy benchmark: compiled training for each participant, then the merging engine. */
 import { roundSeed } from '#edge-agent/train/seed.ts'
 import { compileTraining, LocalTrainer, readModel } from '#training/index.ts'
 
@@ -13,7 +11,7 @@ const EVALUATION_BATCH = 200
 
 interface OpenModel {
   readonly trainer: LocalTrainer
-  /** The first parameters, in the order in which the layers come. */
+  /** Initial parameters, in layer order. */
   readonly parameters: Float32Array
 }
 
@@ -29,7 +27,7 @@ export async function openModel({ model, batchSize }: Setting, seed: number): Pr
   return { trainer: await LocalTrainer.load(compiled), parameters }
 }
 
-/** Accuracy on the test set after each round. */
+/** Returns the test accuracy after each round. */
 export async function runOurs({ trainer, parameters: first }: OpenModel, job: Job): Promise<number[]> {
   const { setting, seed, digits, participants } = job
   const clients = Array.from({ length: CLIENTS }, (_, client) => rowsOf(digits, digits.clients[client] ?? []))

@@ -1,4 +1,4 @@
-// One campaign of `tributary run` on the benchmark's folder: real hub, training pods and agents.
+// Runs one campaign with `tributary run` in the benchmark's directory, using a real hub, training pods and agents.
 import { once } from 'node:events'
 import { globSync } from 'node:fs'
 import { mkdir, writeFile } from 'node:fs/promises'

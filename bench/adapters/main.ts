@@ -1,6 +1,6 @@
-// Fine-tunes MiniLM by adapters to tell four topics of short texts apart: step by step beside PyTorch's PEFT, and as
-// campaigns of two devices beside one that trains the whole model. It fetches the model from huggingface.co.
-//   node bench/adapters/main.ts [--out FILE]
+// Fine-tunes MiniLM with adapters to classify short texts into four topics. Compares the loss per step with PyTorch
+// PEFT, and two-device campaigns with full fine-tuning. Downloads the model from huggingface.co.
+// node bench/adapters/main.ts [--out FILE]
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -43,7 +43,7 @@ function samplesOf(rows: readonly number[][]): Samples {
   return { x, y: Int32Array.from(rows, (each) => each.at(-1) ?? 0), count: rows.length }
 }
 
-/** From the same start, on the same batches. */
+/** Trains both sides from the same initial parameters on the same batches. */
 async function lossCurves(compiled: CompiledModel): Promise<Record<'Tributary' | 'PEFT', number[]>> {
   const { batchSize } = TRAINING
   const rows = (await rowsIn('data/a/samples.csv')).slice(0, STEPS * batchSize)
@@ -81,11 +81,11 @@ async function lossCurves(compiled: CompiledModel): Promise<Record<'Tributary' |
 interface Judged {
   readonly percent: number
   readonly podMegabytes: number
-  /** Of all parameters of the model. */
+  /** Size of all model parameters. */
   readonly bytes: number
 }
 
-/** By the published file, on texts that no device has. */
+/** Runs a campaign and evaluates the published model on held-out texts. */
 async function judged(campaign: Parameters<typeof runCampaign>[1]): Promise<Judged> {
   const { published, podMegabytes } = await runCampaign(folder, campaign)
   await peer('check', published)

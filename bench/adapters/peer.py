@@ -1,10 +1,10 @@
 """The PyTorch side of bench/adapters.
 
-peer.py prepare FOLDER FORTUNES   writes model.onnx, a table of tokens for each of two devices, and one that neither has
-peer.py train FOLDER              takes the steps of start.json with PEFT, and prints their losses
+peer.py prepare FOLDER FORTUNES   writes model.onnx, a token table for each of two devices, and a held-out table
+peer.py train FOLDER              runs the training steps of start.json with PEFT and prints their losses
 peer.py check FILE                fails unless onnx.checker accepts the file
 
-The texts are those of Debian's package fortunes. Their class is the file that its maintainers put them in.
+The texts come from Debian's fortunes package. Each is labeled by the file that the package maintainers put it in.
 """
 import json
 import random
@@ -24,7 +24,7 @@ TEXTS_A_DEVICE = 660
 
 
 class Classifier(torch.nn.Module):
-    """Without Dropout, whose random numbers would differ between the sides."""
+    """Disables dropout, whose random masks would differ between PyTorch and Tributary."""
 
     def __init__(self):
         super().__init__()

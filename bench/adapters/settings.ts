@@ -1,4 +1,4 @@
-// What both sides train with. The peers' Python has the same numbers.
+// Training settings for both sides. Keep them in sync with the Python scripts.
 export const LORA = {
   type: 'LoRA' as const,
   rank: 8,

@@ -1,4 +1,4 @@
-// A hub in a process of its own with a campaign in its first round, and the training pods that send it updates.
+// Runs a hub as a separate process with an open first round, and uploads updates to it as training pods would.
 import { createHash } from 'node:crypto'
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -17,7 +17,7 @@ import { updateValues } from './inputs.ts'
 const LIMIT_MS = 10 * 60_000
 
 export interface Keys extends TestCertificate {
-  /** The same as files. */
+  /** Paths of the PEM files with the same contents. */
   readonly paths: { readonly key: string; readonly certificate: string; readonly authority: string }
 }
 
@@ -38,7 +38,7 @@ export class BenchHub {
   readonly #update: { readonly path: string; readonly size: number; readonly digest: string }
   #parameters = ''
   #round = 1
-  /** One for each port: what a pod does before it sends its update has opened the connection that it sends it over. */
+  /** One client per port, reused: a real pod also uploads over a connection that is already open. */
   readonly #clients = new Map<number, HubHttp>()
   #sender = ''
 
@@ -49,7 +49,7 @@ export class BenchHub {
     this.#update = { path: of.path, size: of.bytes.length, digest: digestOf(of.bytes) }
   }
 
-  /** A hub below `folder` that waits for one update of `values` float32 values from each of `participants` nodes. */
+  /** Starts a hub in `folder` that expects an update of `values` float32 values from each of `participants` nodes. */
   static async start(
     folder: string,
     keys: Keys,
@@ -74,12 +74,12 @@ export class BenchHub {
     return this.#nodes
   }
 
-  /** Processor seconds of the hub so far. */
+  /** CPU seconds that the hub has used so far. */
   async seconds(): Promise<number> {
     return this.#driver.seconds('seconds')
   }
 
-  /** Sends the update of a node as its training pod does. @param port of the hub, or of what stands before it */
+  /** Uploads a node's update as its training pod would. @param port port of the hub, or of a proxy in front of it */
   async send(node: string, port = this.port): Promise<void> {
     const key = { campaign: CAMPAIGN, round: this.#round, participant: node }
     const facts = { ...key, samples: 10, steps: 10, loss: 0.5 }
@@ -87,7 +87,8 @@ export class BenchHub {
     this.#sender = node
     const options = { http: this.#client(port), signal: AbortSignal.timeout(LIMIT_MS), random: Math.random }
     const outcome = await uploadUpdate(update, options)
-    if (outcome.kind !== 'accepted') throw new Error(`the update of ${node}: ${JSON.stringify(outcome)}`)
+    if (outcome.kind !== 'accepted')
+      throw new Error(`update of ${node} was not accepted: ${JSON.stringify(outcome)}`)
   }
 
   #client(port: number): HubHttp {
@@ -105,7 +106,7 @@ export class BenchHub {
     })
   }
 
-  /** Once the round is merged: has every node wanted again. Nobody evaluates, so this takes as long as that is awaited. */
+  /** Opens the next round with all nodes. No node evaluates, so this first waits for the evaluation deadline. */
   async nextRound(): Promise<void> {
     await this.#until((state) => state.current?.phase === RoundState_Phase.DONE)
     const { current } = await this.#state()
@@ -128,7 +129,7 @@ export class BenchHub {
   async #plan(): Promise<void> {
     const participants = this.#nodes.map((node) => ({ node, pod: `pod-${node}` }))
     const { round: planned } = campaignPlan()
-    if (!planned) throw new Error('the plan of the tests opens no round')
+    if (!planned) throw new Error('the test campaign plan has no round')
     const wanted = { participants: [...this.#nodes], minimumUpdates: this.#nodes.length, rounds: 3 }
     const round = { ...planned, ...wanted, round: this.#round, deadlineSeconds: 3600 }
     await this.#call('applyCampaign', campaignPlan({ participants, round, evaluationDeadlineSeconds: 1 }))

@@ -1,4 +1,4 @@
-// A contender in a process of its own: it reads a job from each line of its standard input and answers with a line of JSON.
+// Drives a benchmarked process, which reads one job per stdin line and replies with one line of JSON.
 import { spawn, type ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
 import { createInterface } from 'node:readline'
@@ -15,7 +15,7 @@ export type Answer = z.infer<typeof Answer>
 export class Driver {
   readonly #child: ChildProcess
   readonly #lines: AsyncIterator<string>
-  /** What it said when it was ready. */
+  /** The first line that the process printed, which signals readiness. */
   readonly ready: Answer
 
   private constructor(child: ChildProcess, lines: AsyncIterator<string>, ready: Answer) {
@@ -53,11 +53,11 @@ export class Driver {
 
 async function answerOf(lines: AsyncIterator<string>, asked: string): Promise<Answer> {
   const line = await lines.next()
-  if (line.done) throw new Error(`${asked}: the contender ended without an answer`)
+  if (line.done) throw new Error(`${asked}: process exited without a reply`)
   return Answer.parse(JSON.parse(line.value))
 }
 
-/** Runs every job once a round, one after another, and keeps the best of each. */
+/** Runs all jobs in sequence, `rounds` times, and returns the minimum result of each. */
 export async function bestOf(
   rounds: number,
   jobs: Readonly<Record<string, () => Promise<number>>>,

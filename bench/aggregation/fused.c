@@ -1,5 +1,5 @@
-// The limit that the kernels are held against: a weighted sum of 8 updates a pass in float32, compiled for this processor
-// alone. `fused <updates> <values>`: for each line of standard input it sums once and writes the processor seconds.
+// Upper bound for the kernels: a float32 weighted sum of 8 updates per pass, compiled for the host CPU.
+// `fused <updates> <values>` sums once per stdin line and prints the CPU seconds used.
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

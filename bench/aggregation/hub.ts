@@ -1,5 +1,5 @@
-// A hub in a process of its own, for measuring what it costs: `hub.ts <folder> <values> <key.pem> <certificate.pem>`.
-// Says its port, then for each line of its standard input its processor seconds so far.
+// Runs a hub as a separate process to measure its CPU time: `hub.ts <directory> <values> <key.pem> <certificate.pem>`.
+// Prints its port, then its cumulative CPU seconds for each stdin line.
 import { generateKeyPairSync } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
 import { createInterface } from 'node:readline'
@@ -12,7 +12,7 @@ import { MODEL_URI, testOptions } from '#operator/hub/testing/harness.ts'
 const [directory = '', values = '0', keyPath = '', certificatePath = ''] = process.argv.slice(2)
 const [key, certificate] = await Promise.all([readFile(keyPath, 'utf8'), readFile(certificatePath, 'utf8')])
 const { kernels, native, description } = loadKernels()
-if (!native) throw new Error(`the compiled kernels are what is measured: ${description}`)
+if (!native) throw new Error(`this benchmark requires the native kernels: ${description}`)
 const hub = await runHub({
   ...testOptions({
     directory,

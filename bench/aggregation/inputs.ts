@@ -1,4 +1,4 @@
-// Updates for the benchmarks: the same pseudo-random values for the same number, in memory or as files.
+// Generates benchmark updates, in memory or as files. The values are pseudo-random and deterministic per index.
 import { link, mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 
@@ -16,7 +16,7 @@ export function updatePath(folder: string, index: number): string {
   return join(folder, `${index}.f32`)
 }
 
-/** Writes `distinct` files and gives each of the others the content of one of them, so that a crowd takes little disk. */
+/** Writes `distinct` files and hard-links the remaining updates to them, to save disk space. */
 export async function spoolUpdates(
   folder: string,
   size: { readonly updates: number; readonly values: number; readonly distinct: number },

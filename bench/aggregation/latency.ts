@@ -1,7 +1,7 @@
-// An upload over a link of 50 ms round trip, by the clock: our path with TLS and all of its checks, Python gRPC with TLS, and
-// grpc-js as it comes, whose server keeps HTTP/2's window of 64 KB. Client, link and server are a process each. Ours and
-// Python's clients keep the connection that they have, as a training pod keeps the one over which it fetched the parameters. Our
-// hub has merged a round before.
+// Measures wall-clock upload time over a link with a 50 ms round trip: Tributary with TLS and all checks, Python gRPC
+// with TLS, and default grpc-js, whose server keeps the 64 KB HTTP/2 window. Client, link and server are separate
+// processes. The Tributary and Python clients reuse their connection, as a training pod does after fetching the
+// parameters. The hub is warmed up with one round.
 import { credentials, type ClientWritableStream } from '@grpc/grpc-js'
 import { once } from 'node:events'
 import { mkdtemp, rm } from 'node:fs/promises'
@@ -17,7 +17,7 @@ const ROUND_TRIP_MS = 50
 const VALUES = 10_000_000
 const BYTES = 4 * VALUES
 const CHUNK = 1024 * 1024
-/** Stock grpc-js needs most of a minute for the whole. */
+/** Default grpc-js would take almost a minute for the full size. */
 const STOCK_BYTES = BYTES / 10
 const PEERS = join(import.meta.dirname, 'peers')
 

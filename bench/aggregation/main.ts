@@ -1,5 +1,5 @@
-// What merging costs, side by side with the frameworks that people merge with today; see README of federation/aggregation.
-//   node bench/aggregation/main.ts [--out FILE] [--rounds 9] [--only fedAvg,robust,memory,wire,latency]
+// Compares the cost of merging with other federated learning frameworks; see federation/aggregation/README.md.
+// node bench/aggregation/main.ts [--out FILE] [--rounds 9] [--only fedAvg,robust,memory,wire,latency]
 import { mkdir, mkdtemp, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
@@ -27,7 +27,7 @@ const { values } = parseArgs({
 })
 const requirements = await readRequirements(new URL('peers/requirements.txt', import.meta.url))
 const python = await peerPython(requirements)
-// On a disk, not in memory: spooled updates are what the hub has on its volume.
+// Use a real disk rather than tmpfs, because the hub spools updates to its volume.
 const state = join(import.meta.dirname, '../../.tributary')
 await mkdir(state, { recursive: true })
 const folder = await mkdtemp(join(state, 'bench-'))
@@ -35,7 +35,7 @@ try {
   const rows: Row[] = []
   for (const name of values.only.split(',')) {
     const part = PARTS[name]
-    if (!part) throw new Error(`--only ${name}: one of ${Object.keys(PARTS).join(', ')} is right`)
+    if (!part) throw new Error(`--only ${name}: expected one of ${Object.keys(PARTS).join(', ')}`)
     process.stderr.write(`${name} …\n`)
     const measured = await part({ python, folder, rounds: Number(values.rounds) })
     for (const one of measured) process.stderr.write(`  ${inWords(one)}\n`)

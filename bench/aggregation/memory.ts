@@ -1,7 +1,6 @@
-// Memory of a merge: the highest resident set of the process that merges, while it merges from spooled files. Ours is
-// measured for every strategy with 25 and with 200 updates, in a process that has merged small updates before, as a hub has:
-// what the runtime takes once, for compiling code and for young objects, is not what is asked about. Flower holds all
-// updates, so it is asked only when the machine has the memory for it.
+// Measures the peak RSS of a process that merges spooled files, for every strategy with 25 and 200 updates. The process
+// first merges small updates, as a long-running hub has, to exclude one-time runtime costs (JIT, young generation).
+// Flower holds all updates in memory, so it runs only if the machine has enough.
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { STRATEGIES } from '#operator/hub/testing/formulas.ts'
@@ -15,7 +14,7 @@ const HERE = import.meta.dirname
 const FEW = 25
 const MANY = 200
 const LARGE = 10_000_000
-/** Small enough that all strategies end in minutes; working memory does not depend on it beyond 65,536 values. */
+/** Small enough for all strategies to finish in minutes. Working memory is constant above 65,536 values. */
 const SMALL = 500_000
 const REPEATS = 5
 
@@ -28,7 +27,7 @@ export async function memoryRows(options: MergingOptions): Promise<Row[]> {
   return [await againstFlower(options, program, large), ...(await everyStrategy(program, small))]
 }
 
-/** The highest resident set of a process while it does the last of the jobs. */
+/** Runs the jobs in a new process and returns the peak RSS reported after the last job. */
 async function peakOf(program: string, args: readonly string[], jobs: readonly string[]): Promise<number> {
   const driver = await Driver.start(program, args)
   try {
@@ -83,7 +82,7 @@ async function everyStrategy(program: string, folder: string): Promise<Row[]> {
   return rows
 }
 
-/** Medians with few and with many updates, measured in turn. */
+/** Returns the median peak with few and with many updates, measured alternately. */
 async function usualPeaks(program: string, folder: string, job: string): Promise<[number, number]> {
   const peaks: Record<number, number[]> = { [FEW]: [], [MANY]: [] }
   for (let turn = 0; turn < REPEATS; turn++) {

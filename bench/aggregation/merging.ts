@@ -1,5 +1,5 @@
-// Merging on one thread: processor seconds of FedAvg against Flower, NVFlare and a fused sum in C, and of the robust
-// strategies against Flower and ByzFL. Contenders take turns; the best of each counts.
+// Measures single-threaded merge CPU time: FedAvg against Flower, NVFlare and a fused sum in C, and the robust
+// strategies against Flower and ByzFL. The implementations run alternately, and the best run of each counts.
 import { execFile } from 'node:child_process'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
@@ -10,7 +10,7 @@ import { ourProgram } from './program.ts'
 
 export interface MergingOptions {
   readonly python: string
-  /** For the spooled updates and the compiled sum. */
+  /** Directory for the spooled updates and the compiled C program. */
   readonly folder: string
   readonly rounds: number
 }
@@ -56,7 +56,7 @@ function averageRows(best: Readonly<Record<string, number>>, gigabytes: number):
       row({
         name: `FedAvg of 25 × 40 MB, ${where}, against ${peer}`,
         value: perGigabyte(name) / own,
-        // No code is faster than the bare sum, so no goal asks for more than a share of it.
+        // No implementation can beat the plain C sum, so the goal is capped at a fraction of its speed.
         goal: Math.min(goal, (SHARE_OF_LIMIT * perGigabyte(name)) / perGigabyte('fused')),
         note: `${figure(own)} against ${figure(perGigabyte(name))} processor seconds a GB`,
       }),
@@ -111,7 +111,7 @@ export async function robustRows({ python, folder, rounds }: MergingOptions): Pr
       own[contest.ours] = async () => ours.seconds(contest.ours)
       others[contest.peer] = async () => peers.seconds(contest.peer)
     }
-    // A slow peer decides how often all take turns: Krum in Python takes many seconds.
+    // The Python implementations run fewer rounds, because their Krum takes many seconds.
     const best = await bestOf(rounds, own)
     const theirs = await bestOf(Math.max(1, Math.floor(rounds / 3)), others)
     return CONTESTS.map(({ name, ours: job, peer, peerName, goal }) => {

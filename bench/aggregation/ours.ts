@@ -1,6 +1,6 @@
-// Our side of the merging benchmarks: `ours <updates> <values> [folder]`. It reads the configuration of a strategy from each
-// line of its standard input, merges, and answers with the processor seconds that it took. With a folder, the updates lie
-// in files there. A line that begins with `warm` merges a few small updates often, as a hub has done that runs for long.
+// Tributary's side of the merge benchmarks: `ours <updates> <values> [directory]`. Reads one strategy configuration per
+// stdin line, merges, and prints the CPU seconds used. With a directory, updates are read from files in it. A line that
+// starts with `warm` runs many small merges to warm up the process like a long-running hub.
 import { createInterface } from 'node:readline'
 import { readStrategyConfiguration } from '#federation/aggregation/configuration.ts'
 import { float32File } from '#federation/aggregation/float32-file.ts'
@@ -15,7 +15,7 @@ const WARM = { merges: 100, updates: 25, values: 64 }
 const [updates = 0, values = 0] = process.argv.slice(2, 4).map(Number)
 const folder = process.argv[4]
 const { kernels, native, description } = loadKernels()
-if (!native) throw new Error(`the compiled kernels are what is measured: ${description}`)
+if (!native) throw new Error(`this benchmark requires the native kernels: ${description}`)
 const open =
   folder === undefined
     ? Array.from({ length: updates }, (_, k) => inMemory(updateValues(k, values)))

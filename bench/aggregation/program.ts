@@ -1,10 +1,10 @@
-// Our side of the merging benchmarks as the images have it: one bundle, with the compiled kernels beside it.
+// Builds ours.ts the way the images are built: one bundle, with the native kernels next to it.
 import { mkdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { bundle } from '#e2e/images/bundle.ts'
 import { addonName, buildAddon } from '#kernels/native/build.ts'
 
-/** Builds it in `folder`. @returns the program's path */
+/** Builds the bundle in `folder` and returns its path. */
 export async function ourProgram(folder: string): Promise<string> {
   const program = join(folder, 'ours.mjs')
   await bundle(join(import.meta.dirname, 'ours.ts'), program)

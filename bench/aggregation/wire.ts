@@ -1,6 +1,6 @@
-// From the wire to the merged model: processor seconds of the server for each GB of updates. Our hub works as it is
-// deployed: it speaks TLS, checks identity, digest and numbers, and acknowledges what is on its disk. The peer receives into
-// memory over gRPC, with TLS and without, and merges with Flower. What is counted is the second round of each.
+// Measures server CPU seconds per GB of updates, from the socket to the merged model. The hub runs as deployed: it uses
+// TLS, validates identity, digest and values, and persists each update before acknowledging it. The peer receives into
+// memory over gRPC, with and without TLS, and merges with Flower. Only the second round is measured.
 import { mkdir, mkdtemp, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { HUB_SERVER_NAME } from '#federation/wire/names.ts'

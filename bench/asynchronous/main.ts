@@ -1,10 +1,8 @@
 /*
- * Buffered asynchronous rounds (FedBuff) against synchronous ones with stragglers: real training and real merging of the
- * 2NN on the digits, on a simulated clock. A client's training takes log-normal time, the slowest tenth of clients
- * ten times as long; both ways keep the same number of clients busy, and merge the same number of updates at a time.
- * The product does not run asynchronous rounds yet. What is compared is the simulated time until the model first reaches the target accuracy.
- *
- *   node bench/asynchronous/main.ts [--seeds 5] [--out FILE]
+ * Compares buffered asynchronous rounds (FedBuff) with synchronous rounds by the simulated time to reach a target
+ * accuracy. Training and merging of the 2NN on the digits are real. Client training times are log-normal, and a tenth
+ * of the clients are ten times slower. Both modes keep the same number of clients busy.
+ * node bench/asynchronous/main.ts [--seeds 5] [--out FILE]
  */
 import { parseArgs } from 'node:util'
 
@@ -18,7 +16,7 @@ import { type Course, type Fleet, asynchronous, synchronous, timesOf } from './s
 const CLIENTS = 100
 const BUSY = 20
 const TARGET = 0.8
-/** Simulated time after which a course has failed; one unit is the median training of a client. */
+/** Simulated time limit of a run, in units of the median client training time. */
 const LONGEST = 2000
 
 const { values } = parseArgs({

@@ -1,5 +1,6 @@
 /*
- * Two ways to run rounds over the same clients on a simulated clock. Training and merging are real; only time is not.
+ * Runs synchronous and asynchronous rounds over the same clients. Training and merging are real; the clock is
+ * simulated.
  */
 import { Random } from '#training/runtime/random.ts'
 import type { LocalTrainer } from '#training/index.ts'
@@ -12,14 +13,14 @@ export interface Fleet {
   readonly trainer: LocalTrainer
   readonly parameters: Float32Array
   readonly digits: Digits
-  /** How long each client's training takes. */
+  /** Training time of each client. */
   readonly times: readonly number[]
   readonly seed: number
 }
 
 export interface Course {
   readonly accuracies: readonly { readonly time: number; readonly accuracy: number }[]
-  /** When the target was first reached; undefined: never. */
+  /** Time at which the target accuracy was first reached, if ever. */
   readonly reachedAt: number | undefined
 }
 
@@ -37,7 +38,7 @@ const LEARNING_RATE = 0.05
 const EPOCHS = 1
 const MAX_STALENESS = 20
 
-/** Log-normal with median 1; every tenth client takes ten times as long. */
+/** Draws log-normal times with median 1; a tenth of the clients take ten times as long. */
 export function timesOf(clients: number, seed: number): number[] {
   const random = new Random(seed, TIMES_STREAM)
   const slow = Math.round(clients * SLOWEST_SHARE)
@@ -71,7 +72,7 @@ interface Running {
   readonly parameters: Float32Array
 }
 
-/** Whoever is done hands in and another client starts at once; every `bufferSize` updates are merged. */
+/** When a client finishes, it submits its update and another client starts. Merges after every `bufferSize` updates. */
 export async function asynchronous(
   fleet: Fleet,
   rule: Rule & { busy: number; bufferSize: number },
@@ -93,7 +94,8 @@ export async function asynchronous(
     time = done.endsAt
     const update = await train(fleet, done)
     const staleness = version - done.version
-    // A client may hand in twice before a merge: each time is an update of its own. What is too old is refused.
+    // A client may submit twice before a merge, and each submission counts separately. Overly stale updates are
+    // dropped.
     const participant = `${update.participant} ${buffer.length}`
     if (staleness <= MAX_STALENESS) buffer.push({ ...update, participant, staleness })
     if (buffer.length === rule.bufferSize) {
@@ -122,7 +124,7 @@ async function train(
   return { participant, samples: samples.count, difference: differenceOf(trained.parameters, parameters) }
 }
 
-/** Measures the model as often as it changes, and says when there is nothing more to see. */
+/** Evaluates the model after each merge and reports when the target or the time limit is reached. */
 class Watch implements Course {
   readonly accuracies: { time: number; accuracy: number }[] = []
   reachedAt: number | undefined

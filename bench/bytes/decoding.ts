@@ -1,6 +1,6 @@
-// What an encoded update costs a hub from its arrival to the merged model: it is decoded twice, to be checked and to be merged. Prints
-// processor seconds a GB of float32 values, all threads and the one that serves requests, with the compiled kernels and without.
-//   node bench/bytes/decoding.ts [repetitions]
+// Measures the hub's cost for an encoded update, which is decoded twice: to validate it and to merge it. Prints CPU
+// seconds per GB of float32 values, for all threads and for the main thread, with and without native kernels.
+// node bench/bytes/decoding.ts [repetitions]
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -71,7 +71,7 @@ interface Cost {
   readonly longestBlockMs: number
 }
 
-/** The best of some runs, as other work on the machine only ever adds. */
+/** Takes the minimum of several runs, because background load can only add time. */
 async function best(work: () => Promise<void>): Promise<Cost> {
   const gigabytes = (UPDATES * 4 * layout.length) / 1e9
   const runs: Cost[] = []

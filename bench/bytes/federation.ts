@@ -1,5 +1,5 @@
-// A small federation in one process: six nodes with shares of 4,000 digits, trained by the compiled trainer, merged by the mean.
-// What travels up may pass through a codec, and what is merged may be rounded; everything else is the same for the same seed.
+// A small in-process federation: six nodes share 4,000 digits, train with the compiled trainer and merge by averaging.
+// Uploads may use a codec and merged parameters may be quantized; everything else is fixed by the seed.
 import { readFileSync } from 'node:fs'
 import { gunzipSync } from 'node:zlib'
 
@@ -37,24 +37,26 @@ export interface Rounds {
   readonly rounds: number
   readonly learningRate: number
   readonly seed: number
-  /** What an earlier campaign of so many rounds has published; a new model when absent. */
+  /** Continue from the result of an earlier campaign with this many rounds. Default: a new model. */
   readonly after?: { readonly rounds: number; readonly parameters: Float32Array }
-  /** Int8 and the like, with error feedback; the exact difference when absent. */
+  /** Upload codec, used with error feedback. Default: exact updates. */
   readonly codec?: UploadCodec
-  /** How merged parameters are rounded, those of the last round against the first ones; not at all when absent. */
+  /**
+   * Quantization of merged parameters; the last round is quantized relative to the starting parameters. Default: none.
+   */
   readonly download?: 'Int8' | 'Int4'
 }
 
 export interface Trained {
-  /** Share of the test digits that are read right, after each round. */
+  /** Test accuracy after each round. */
   readonly accuracy: number[]
   /** The parameters after each round. */
   readonly merged: Float32Array[]
-  /** Of the last round: what a node sent before encoding, and the parameters before and after. */
+  /** From the last round: one node's update before encoding, and the parameters before and after the merge. */
   readonly update: Float32Array
   readonly base: Float32Array
   readonly next: Float32Array
-  /** What the last parameters were rounded to, if they were. */
+  /** Quantized delta of the last round, if `download` is set. */
   readonly delta?: Uint8Array | undefined
 }
 
@@ -133,7 +135,7 @@ async function localUpdate(
 }
 
 interface Transfer {
-  /** Of every node; the sender's is replaced. */
+  /** Error-feedback residuals of all nodes. The sender's entry is replaced. */
   readonly residuals: (Float32Array | undefined)[]
   readonly node: number
   readonly round: number
@@ -157,7 +159,7 @@ function seedOf(seed: number, round: number, node: number): number {
   return (seed * 1000 + round) * 100 + node
 }
 
-/** The digits in an order drawn from the seed: the first 1,000 to test, the others dealt out to the nodes. */
+/** Shuffles the digits by seed, holds out the first 1,000 for testing, and splits the rest across the nodes. */
 function digits(seed: number): { test: Samples; nodes: Samples[] } {
   const lines = gunzipSync(readFileSync(DATA)).toString().trim().split('\n')
   const order = Uint32Array.from(lines.keys())

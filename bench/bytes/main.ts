@@ -1,7 +1,7 @@
-// What travels, in bytes, on the updates and versions of real trainings (McMahan's CNN and 2NN on 4,000 digits, six nodes): an
-// update against NVFlare's quantisers at equal or lower error, a new version against zstd with the old one as its
-// dictionary, and what rounding costs in accuracy, of updates and of merged parameters.
-//   node bench/bytes/main.ts [--models CNN,2NN] [--seeds 5] [--out FILE]
+// Measures transfer sizes on real training runs (McMahan's CNN and 2NN, 4,000 digits, six nodes): updates against
+// NVFlare's quantizers at equal or lower error, a new version against zstd with the old version as dictionary, and the
+// accuracy lost by quantizing updates and merged parameters.
+// node bench/bytes/main.ts [--models CNN,2NN] [--seeds 5] [--out FILE]
 import { execFileSync } from 'node:child_process'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -37,13 +37,13 @@ const CODECS: UploadCodec[] = [
   { type: 'TopK', fraction: 0.01 },
   { type: 'SparseTernary', fraction: 0.01 },
 ]
-/** Of NVFlare's quantisers, the ones with as many bits. */
+/** Pairs each codec with the NVFlare quantizer of the same bit width. */
 const AGAINST = [
   { type: 'Int8', peer: 'blockwise8' },
   { type: 'Int4', peer: 'normfloat4' },
 ] as const
 
-/** What may cost accuracy, with the bytes that it saves. */
+/** Lossy settings whose effect on accuracy is measured. */
 const LOSSY: readonly { name: string; changes: Pick<Rounds, 'codec' | 'download'> }[] = [
   { name: 'Int8 with error feedback', changes: { codec: { type: 'Int8', rank: RANK } } },
   { name: 'merged parameters rounded by Int4', changes: { download: 'Int4' } },
@@ -152,7 +152,7 @@ async function downloads(where: string, { base, next }: Trained, layout: Layout)
   ]
 }
 
-/** What `zstd -19 --patch-from` does. */
+/** Compressed size, equivalent to `zstd -19 --patch-from`. */
 function zstdWithDictionary(base: Float32Array, next: Float32Array): number {
   const params = {
     [constants.ZSTD_c_compressionLevel]: 19,
@@ -201,16 +201,16 @@ async function costs(update: Float32Array, layout: Layout): Promise<Record<strin
     table.push({
       codec: JSON.stringify(codec),
       bytes: encoded.length,
-      'bits a value': ((8 * encoded.length) / update.length).toFixed(2),
+      'bits per value': ((8 * encoded.length) / update.length).toFixed(2),
       'relative error': relativeError(values, update).toPrecision(3),
-      'encoding, CPU-s a GB': (encoding / gigabytes).toFixed(1),
-      'decoding, CPU-s a GB': (decoding / gigabytes).toFixed(1),
+      'encoding, CPU s/GB': (encoding / gigabytes).toFixed(1),
+      'decoding, CPU s/GB': (decoding / gigabytes).toFixed(1),
     })
   }
   return table
 }
 
-/** The best of some runs, as other work on the machine only ever adds. */
+/** Takes the minimum of several runs, because background load can only add time. */
 async function processorSeconds(work: () => void | Promise<void>): Promise<number> {
   let best = Infinity
   for (let repetition = 0; repetition < REPETITIONS; repetition++) {
@@ -232,7 +232,7 @@ async function decoded(
 
 function exactly(got: Float32Array, want: Float32Array): void {
   if (!Buffer.from(bytesOf(got)).equals(bytesOf(want)))
-    throw new Error('the node has other bits than the hub')
+    throw new Error("decoded parameters are not bit-identical to the hub's")
 }
 
 function relativeError(got: Float32Array, want: Float32Array): number {

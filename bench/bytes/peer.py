@@ -1,8 +1,8 @@
 """The Python side of bench/bytes.
 
-peer.py export FOLDER              writes McMahan's 2nn.onnx and cnn.onnx (2017), initialised from seed 0
+peer.py export FOLDER              writes McMahan's 2nn.onnx and cnn.onnx (2017), initialized from seed 0
 peer.py quantize FILE SHAPES TYPE  NVFlare's ModelQuantizer on the float32 values of FILE, cut into tensors of the JSON
-                                   SHAPES; prints the bytes of everything that it would send, and the relative error
+                                   SHAPES; prints the total bytes that it would send and the relative error
 """
 import json
 import logging

@@ -1,6 +1,7 @@
-// What a node fetches of a new version that has the one before, for the table in docs/rollouts.md: three families of models, trained on
-// digits, as the .onnx files that are published. Every file is made again from its difference, and compared.
-//   node bench/bytes/versions.ts
+// Measures the download size of a new version on a node that has the previous one, for the table in docs/rollouts.md.
+// Uses the published .onnx files of three model families trained on digits, and verifies each file rebuilt from its
+// delta.
+// node bench/bytes/versions.ts
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -22,7 +23,7 @@ const FAMILIES: readonly Family[] = [
   { name: 'recurrent (LSTM)', model: recurrentNetwork(1), learningRate: 0.5 },
   { name: 'convolutional (CNN)', model: convolutionalNetwork(1), learningRate: 0.05 },
 ]
-/** Of the campaign that makes each version. */
+/** Rounds of training between two versions. */
 const ROUNDS = 5
 
 const folder = mkdtempSync(join(tmpdir(), 'tributary-versions-'))
@@ -38,7 +39,7 @@ try {
   rmSync(folder, { recursive: true, force: true })
 }
 
-/** The next version by each way of transfer.download, from the same one before. */
+/** Trains the next version from the same base with each transfer.download setting. */
 async function compare(federation: Federation, { name, model, learningRate }: Family): Promise<void> {
   const { manifest } = federation
   const settings = { rounds: ROUNDS, learningRate, seed: 1 }
@@ -51,9 +52,10 @@ async function compare(federation: Federation, { name, model, learningRate }: Fa
     const next = await publishModel(model, manifest, bytesOf(trained.next))
     const rounding = trained.delta && { parameters: manifest.parameters, deltas: [trained.delta] }
     const delta = await encodeModelDelta(base, next, rounding)
-    if (!delta) throw new Error(`${name}: a difference does not pay`)
+    if (!delta) throw new Error(`${name}: the delta is too large to be worth sending`)
     const rebuilt = await applyModelDelta(base, delta, next.length)
-    if (!Buffer.from(rebuilt).equals(next)) throw new Error(`${name}: the node has another file than the hub`)
+    if (!Buffer.from(rebuilt).equals(next))
+      throw new Error(`${name}: the rebuilt file differs from the hub's`)
     const share = percent(delta.length / next.length)
     const accuracy = percent(trained.accuracy.at(-1))
     say(`  ${download ?? 'exact'}: difference ${delta.length} bytes (${share}), accuracy ${accuracy}`)

@@ -1,8 +1,7 @@
 /*
- * From a sensor's message to the actuator's: broker, collector and agent as processes of their own, and the traffic example's model, which sees
- * ten rows of nine columns.
- *
- *   node bench/devices/main.ts [--out FILE]
+ * Measures latency from a sensor message to the actuator message. Broker, collector and agent run as separate
+ * processes, with the traffic example's model (ten rows of nine columns).
+ * node bench/devices/main.ts [--out FILE]
  */
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { Socket } from 'node:net'
@@ -30,14 +29,14 @@ const ROWS = 10
 const DEVICES = 20
 const A_SECOND = 100
 const SECONDS = 60
-/** The first windows need rows, and code gets faster. */
+/** Lets the first windows fill and the JIT warm up. */
 const WARM_UP_SECONDS = 10
-/** For the last answers. */
+/** Time to wait for the last predictions. */
 const PATIENCE_MS = 2_000
 const GOAL_MS = 25
 
 const folder = mkdtempSync(join(tmpdir(), 'tributary-devices-'))
-// By itself Mosquitto waits up to 40 ms for more to send.
+// By default Mosquitto delays small packets by up to 40 ms (Nagle's algorithm).
 const broker = await Mosquitto.start({ settings: ['set_tcp_nodelay true'] })
 const distribution = await ScriptedDistribution.start()
 const processes: EdgeProcess[] = []
@@ -47,7 +46,7 @@ try {
   await delay(WARM_UP_SECONDS * 1000)
   const idle = heldMegabytes([processes.at(-1)?.pid ?? NaN]).resident
   const client = await connectAsync(address)
-  // As if each device had a connection of its own.
+  // Send immediately, as if each device had its own connection.
   if (client.stream instanceof Socket) client.stream.setNoDelay(true)
   const { latencies, processorMs } = await exchange(client)
   latencies.sort((one, other) => one - other)
@@ -75,7 +74,7 @@ try {
 }
 
 async function startPrograms(address: string): Promise<void> {
-  // As in the image: a process that reads TypeScript holds a compiler in each thread.
+  // Use the bundle, as the image does: running TypeScript directly loads a compiler into each thread.
   await bundleImages()
   const program = bundlePath('edge-agent')
   const window = { rows: ROWS, order: 'ColumnsFirst' }
@@ -105,14 +104,14 @@ async function startPrograms(address: string): Promise<void> {
 }
 
 interface Exchanged {
-  /** How long each answer took, in milliseconds. */
+  /** Latency of each prediction, in milliseconds. */
   readonly latencies: number[]
-  /** Of the programs, for a message. */
+  /** CPU time of the child processes per message. */
   readonly processorMs: number
 }
 
 async function exchange(client: MqttClient): Promise<Exchanged> {
-  /** By device and time, as answers name them. */
+  /** Send times, keyed by the device and timestamp that the prediction echoes. */
   const sentMs = new Map<string, number>()
   const latencies: number[] = []
   client.on('message', (_topic, payload) => {
@@ -121,7 +120,7 @@ async function exchange(client: MqttClient): Promise<Exchanged> {
     if (startMs !== undefined) latencies.push(performance.now() - startMs)
   })
   await client.subscribeAsync('roads/+/plan')
-  // Until agent and collector are there.
+  // Wait until the agent and collector respond.
   while (latencies.length === 0) {
     send(client, 'first', sentMs)
     await delay(100)
@@ -141,7 +140,7 @@ async function exchange(client: MqttClient): Promise<Exchanged> {
   return { latencies, processorMs: (1000 * (programSeconds() - startSeconds)) / (A_SECOND * SECONDS) }
 }
 
-/** Processor time of all that was started here. */
+/** CPU seconds of all child processes. */
 function programSeconds(): number {
   const { user, system } = process.cpuUsage()
   return cpuSeconds([process.pid]) - (user + system) / 1e6

@@ -1,5 +1,5 @@
-// A light agent: it follows the hub as real ones do, by the same code, and fetches each version as they do. It forgets
-// the bytes, and says that it serves them.
+// A simulated agent. It uses the real agent's code to follow the hub and downloads each version, then discards the
+// bytes and reports the version as served.
 import { createHash } from 'node:crypto'
 import { buffer } from 'node:stream/consumers'
 import { pino } from 'pino'
@@ -21,7 +21,7 @@ export interface AgentOptions {
   readonly say: (said: Omit<Said, 'atMs'>) => void
 }
 
-/** Enough for the gates of the model. */
+/** Metrics that pass the model's rollout gates. */
 function goodAnswers(version: number): ServedDetails {
   const counts = ['errorRate', 'latencyP95Seconds'].map((metric) => ({
     version,
@@ -66,7 +66,7 @@ export class Agent {
     follower.run().catch(() => undefined)
   }
 
-  /** From now on. */
+  /** Reports a failure from now on, with a message of the given length. */
   fail(characters: number): void {
     this.#failure = `${this.#options.node} `.padEnd(characters, 'x')
   }
@@ -97,7 +97,7 @@ export class Agent {
     return true
   }
 
-  /** @returns digest of the model that the manifest names */
+  /** Downloads the version manifest and its model, and returns the model's digest. */
   async #load(manifest: string, signal: AbortSignal): Promise<string> {
     signal.throwIfAborted()
     const envelope = JSON.parse((await this.#fetch(manifest, signal)).toString()) as { payload: string }

@@ -1,4 +1,4 @@
-// Light agents on every node: what it costs the hub that they come, rest, get a new version, and come back.
+// Runs a simulated agent on every node and measures the hub's cost for startup, idling, a rollout and reconnection.
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { NAMESPACE } from '#charts/testing/helm.ts'
@@ -25,7 +25,7 @@ export class Agents {
   readonly #count: number
   #megabytesBefore = 0
   readonly #served = new Set<string>()
-  /** Of what was said. */
+  /** Number of events already processed. */
   #read = 0
 
   constructor(lab: Laboratory, count: number) {
@@ -33,7 +33,7 @@ export class Agents {
     this.#count = count
   }
 
-  /** They begin one after the other, as the pods of a DaemonSet do, and load what their node should serve. */
+  /** Starts the agents gradually, like DaemonSet pods, and waits until all serve the first version. */
   async begin(): Promise<Cost> {
     const { client, crowds, install } = this.#lab
     this.#megabytesBefore = residentMegabytes(install.pidOf('hub'))
@@ -43,14 +43,14 @@ export class Agents {
         const uid = (await client.get(nodes, { name: node }))?.metadata.uid
         const bound = { apiVersion: 'v1', kind: 'Node', name: node, uid }
         crowds.tell(node, { kind: 'serve', node, token: await tokenOf(client, ACCOUNT, bound) })
-        // Real ones have a processor each. Here all would run out of time if too many began at once.
+        // Real agents have their own CPU. Here they would all time out if too many started at once.
         while (index - this.#serving() > MOST_BEGINNING) await sleep(100)
       })
       await this.#allServe(1)
     })
   }
 
-  /** Agents that have loaded a version. */
+  /** Counts the agents that have loaded a version. */
   #serving(): number {
     const { said } = this.#lab.crowds
     for (; this.#read < said.length; this.#read++) {
@@ -60,7 +60,7 @@ export class Agents {
     return this.#served.size
   }
 
-  /** Of the hub's memory, by what it has grown since they began. */
+  /** Growth of the hub's memory since the agents started, per agent. */
   kilobytesEach(): number {
     const grown = residentMegabytes(this.#lab.install.pidOf('hub')) - this.#megabytesBefore
     return (grown * 1000) / this.#count
@@ -70,7 +70,7 @@ export class Agents {
     return this.#costOf(() => sleep(seconds * 1000))
   }
 
-  /** What a campaign merged last becomes the next version. */
+  /** Publishes the given round of a campaign as the next version and waits for the rollout. */
   async publish(campaign: string, round: number): Promise<Cost> {
     const { client, install, server } = this.#lab
     const model = await this.#model()
@@ -91,7 +91,7 @@ export class Agents {
     }
   }
 
-  /** The hub is killed and starts again: until it has heard all agents. */
+  /** Kills and restarts the hub, then waits until all agents have reconnected. */
   async comeBack(): Promise<Cost> {
     const { crowds, install } = this.#lab
     const before = await snapshot(install, this.#lab.recorder)
@@ -99,11 +99,11 @@ export class Agents {
     await this.#allSay((said) => said.kind === 'heard', crowds.said.length)
     await this.#allUpdated()
     const after = await snapshot(install, this.#lab.recorder)
-    // The hub is another process now: all that it has used counts.
+    // The hub is a new process, so its CPU time counts from zero.
     return between({ ...before, cpu: { ...before.cpu, hub: 0 } }, after)
   }
 
-  /** Every agent fails with a message of so many characters. */
+  /** Makes every agent report a failure with a message of the given length. */
   async fail(characters: number): Promise<Cost> {
     return this.#costOf(async () => {
       this.#lab.crowds.tellAll({ kind: 'fail', characters })
@@ -123,12 +123,12 @@ export class Agents {
     await this.#allUpdated()
   }
 
-  /** Waits until each agent has said this, counted from a place in all that was said. */
+  /** Waits until every agent has emitted a matching event at or after index `from`. */
   async #allSay(isIt: (said: Said) => boolean, from: number): Promise<void> {
     const { said } = this.#lab.crowds
     const heard = new Set<string>()
     let next = from
-    await waitFor({ what: 'word of all agents', timeoutMs: LONGEST_MS }, () => {
+    await waitFor({ what: 'an event from every agent', timeoutMs: LONGEST_MS }, () => {
       for (const one of said.slice(next)) if (isIt(one)) heard.add(one.node)
       next = said.length
       if (heard.size < this.#count) {
@@ -139,7 +139,7 @@ export class Agents {
     })
   }
 
-  /** The status of the model says so, which is what people see. */
+  /** Waits until the EdgeModel status, which users see, reports all nodes as updated. */
   async #allUpdated(): Promise<void> {
     await this.#statusSays(`${this.#count}/${this.#count}`)
   }
@@ -148,13 +148,13 @@ export class Agents {
     await waitFor({ what: `status.updated ${updated}`, timeoutMs: LONGEST_MS }, async () => {
       const found = (await this.#model()).status?.updated
       if (found === updated) return true
-      throw new Error(`it is ${found ?? 'absent'}`)
+      throw new Error(`currently ${found ?? 'absent'}`)
     })
   }
 
   async #model(): Promise<EdgeModelResource> {
     const model = await this.#lab.client.get(edgeModels, { namespace: CITY, name: MODEL })
-    if (!model) throw new Error(`EdgeModel ${MODEL} is gone`)
+    if (!model) throw new Error(`EdgeModel ${MODEL} not found`)
     return model
   }
 }

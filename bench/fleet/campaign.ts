@@ -1,4 +1,4 @@
-// One campaign on the fleet, and what each of its rounds cost.
+// Runs one campaign on the fleet and measures the cost of each round.
 import { waitFor } from '#e2e/cluster/wait.ts'
 import { federatedRounds } from '#operator/resources.ts'
 import { between, snapshot } from './figures.ts'
@@ -13,12 +13,12 @@ const LONGEST_ROUND_MS = 600_000
 export interface RoundCost {
   readonly round: number
   readonly cost: Cost
-  /** From the last update of the round before that the hub accepted to the first node that trains again. */
+  /** Time from the previous round's last accepted update until the first node starts training again. */
   readonly gapSeconds: number | undefined
   readonly accepted: number
 }
 
-/** Runs the campaign to its end; resolves with what its rounds cost. */
+/** Runs the campaign to completion and returns the cost of each round. */
 export async function runCampaign(
   lab: Laboratory,
   options: CampaignOptions,
@@ -44,10 +44,10 @@ export async function runCampaign(
   return rounds
 }
 
-/** After its last round: until no pod is left. */
+/** Measures the cleanup after the last round, until all training pods are deleted. */
 export async function costOfEnd({ install, recorder, kubelets }: Laboratory): Promise<Cost> {
   const before = await snapshot(install, recorder)
-  await waitFor({ what: 'the end of all training pods', timeoutMs: LONGEST_ROUND_MS }, () =>
+  await waitFor({ what: 'deletion of all training pods', timeoutMs: LONGEST_ROUND_MS }, () =>
     Promise.resolve(kubelets.pods === 0 ? true : undefined),
   )
   return between(before, await snapshot(install, recorder))

@@ -1,5 +1,5 @@
-// A process that holds many light participants and agents, so that their work delays nobody who measures. Its parent
-// says who begins and who ends; they say what happens to them.
+// A worker process that hosts many simulated participants and agents, so that their load does not delay the measuring
+// process. The parent sends start and stop commands and receives events.
 import tls from 'node:tls'
 import { Agent } from './agent.ts'
 import { Participant } from './participant.ts'
@@ -15,7 +15,7 @@ export type Order =
   | { readonly kind: 'place'; readonly place: Place }
   | { readonly kind: 'participate'; readonly node: string; readonly campaign: string; readonly token: string }
   | { readonly kind: 'serve'; readonly node: string; readonly token: string }
-  /** The agents say that they cannot load what they should serve, for a reason of so many characters. */
+  /** Makes all agents report a load failure with a message of this length. */
   | { readonly kind: 'fail'; readonly characters: number }
   | { readonly kind: 'end'; readonly node: string; readonly campaign: string }
 
@@ -55,7 +55,7 @@ function obey(order: Order): void {
   }
 }
 
-/** All trust the same authority, and a context for each connection would take a third of this process's time. */
+/** All connections trust the same CA. A TLS context per connection would take a third of this process's CPU time. */
 function shareTlsContext(ca: string): void {
   const context = tls.createSecureContext({ ca })
   tls.createSecureContext = () => context
@@ -66,7 +66,7 @@ function say(said: Omit<Said, 'atMs'>): void {
 }
 
 function here(): Place {
-  if (!place) throw new Error('the first order must name the place')
+  if (!place) throw new Error('the first command must be "place"')
   return place
 }
 

@@ -1,4 +1,4 @@
-// The processes that hold the light participants and agents, and everything that these have said.
+// Manages the worker processes that host simulated participants and agents, and collects their events.
 import { fork } from 'node:child_process'
 import type { ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import type { Order, Place } from './crowd.ts'
 import type { Said } from './said.ts'
 
-/** A process that was stopped hears nothing. */
+/** Ignores send errors, which occur after a worker has been stopped. */
 const ignored = (): void => undefined
 
 export class Crowds {
@@ -15,14 +15,14 @@ export class Crowds {
 
   constructor(count: number, place: Place) {
     this.#processes = Array.from({ length: count }, () => {
-      const child = fork(join(import.meta.dirname, 'crowd.ts'), { execArgv: [] })
+      const child = fork(join(import.meta.dirname, './crowd.ts'), { execArgv: [] })
       child.on('message', (said: Said) => this.said.push(said))
       child.send({ kind: 'place', place } satisfies Order, ignored)
       return child
     })
   }
 
-  /** To the process that has this node. */
+  /** Sends a command to the worker that hosts this node. */
   tell(node: string, order: Order): void {
     const sum = Buffer.from(node).reduce((total, byte) => total + byte)
     this.#processes[sum % this.#processes.length]?.send(order, ignored)
@@ -32,7 +32,7 @@ export class Crowds {
     for (const child of this.#processes) child.send(order, ignored)
   }
 
-  /** What participants and agents complained of, most frequent first; @param from place in `said` */
+  /** Summarizes the reported errors, most frequent first. @param from index of the first event to include */
   troubles(from: number): string[] {
     const counts = new Map<string, number>()
     for (const { kind, detail } of this.said.slice(from))

@@ -1,4 +1,4 @@
-// One fleet of any size, and what each step costs, in words: for whoever looks for what is slow.
+// Runs a fleet of any size and prints the cost of each step, for finding bottlenecks.
 import { mkdirSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { Agents } from './agents.ts'
@@ -12,7 +12,7 @@ import { Profiles } from './profiles.ts'
 
 const CAMPAIGN = 'campaign'
 const REST_SECONDS = 30
-/** Of each step, the most frequent ones. */
+/** Number of most frequent errors to print per step. */
 const TROUBLES = 5
 
 export interface Exploration {
@@ -37,7 +37,7 @@ export async function explore(wanted: Exploration): Promise<void> {
       if (round.round === 1 && rounds > 1) teller.profiles?.begin()
     })
     if (rounds > 1) await teller.endProfiles('rounds')
-    say(`the campaign's end: ${inWords(await costOfEnd(lab))}`)
+    say(`campaign cleanup: ${inWords(await costOfEnd(lab))}`)
     if (agents > 0) await serve(new Agents(lab, agents), rounds, teller)
     for (const part of ['operator', 'hub'] as const)
       say(`peak memory of the ${part}: ${peakMegabytes(lab.install.pidOf(part)).toFixed(0)} MB`)
@@ -49,9 +49,9 @@ export async function explore(wanted: Exploration): Promise<void> {
 async function serve(agents: Agents, round: number, teller: Teller): Promise<void> {
   await teller.step('begin', () => agents.begin())
   await teller.step('rest', () => agents.rest(REST_SECONDS))
-  say(`the hub's memory for each: ${agents.kilobytesEach().toFixed(0)} kB`)
+  say(`hub memory per agent: ${agents.kilobytesEach().toFixed(0)} kB`)
   await teller.step('update', () => agents.publish(CAMPAIGN, round))
-  say(`agents return to a hub that was killed: ${inWords(await agents.comeBack())}`)
+  say(`agents reconnect after a hub restart: ${inWords(await agents.comeBack())}`)
   teller.troubles()
   await teller.step('fail', () => agents.fail(512))
 }
@@ -72,7 +72,7 @@ class Teller {
     this.troubles()
   }
 
-  /** Of the agents. */
+  /** Runs, profiles and prints one step of the agent scenario. */
   async step(what: string, work: () => Promise<Cost>): Promise<void> {
     this.profiles?.begin()
     say(`agents ${what}: ${inWords(await work())}`)
@@ -84,7 +84,7 @@ class Teller {
     if (this.profiles) say(await this.profiles.end(step))
   }
 
-  /** Of participants and agents since they were last told. */
+  /** Prints the participant and agent errors since the last call. */
   troubles(): void {
     const { crowds } = this.#lab
     for (const trouble of crowds.troubles(this.#told).slice(0, TROUBLES)) say(`  ${trouble}`)

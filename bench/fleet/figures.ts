@@ -1,5 +1,5 @@
-// What operator and hub cost between two moments: processor time and memory from /proc, reconcile passes from the
-// operator's metrics, and their calls from the recorder between them.
+// Measures the cost of operator and hub between two snapshots: CPU time and memory from /proc, reconciles from the
+// operator's metrics, and gRPC calls from the recording proxy between them.
 import { readFileSync } from 'node:fs'
 import type { Install, Part } from '#e2e/faults/idle/install.ts'
 import { cpuSeconds } from '../processes.ts'
@@ -15,7 +15,7 @@ export interface Snapshot {
   readonly largestMessage: { readonly method: string; readonly bytes: number }
 }
 
-/** Reconciles of all kinds, and the seconds that they took together. */
+/** Number and total duration of reconciles, across all kinds. */
 interface Passes {
   readonly count: number
   readonly seconds: number
@@ -56,7 +56,7 @@ export function between(before: Snapshot, after: Snapshot): Cost {
   }
 }
 
-/** The most that the process ever held, in megabytes. */
+/** Peak RSS of the process, in MB. */
 export function peakMegabytes(pid: number): number {
   return megabytesOf(pid, 'VmHWM')
 }
@@ -78,7 +78,7 @@ export function inWords(cost: Cost): string {
   return [
     `${seconds.toFixed(1)} s`,
     `CPU operator ${cpu.operator.toFixed(2)} s, hub ${cpu.hub.toFixed(2)} s`,
-    `${passes.count} passes of ${mean.toFixed(0)} ms`,
+    `${passes.count} reconciles of ${mean.toFixed(0)} ms`,
     `${calls} calls, ${megabytes.toFixed(1)} MB, largest ${largestMessage.method} ${(largestMessage.bytes / 1024).toFixed(0)} KiB`,
     failed.length === 0 ? 'none failed' : `FAILED ${failed.join(', ')}`,
   ].join('; ')
@@ -92,7 +92,7 @@ async function passesOf(healthPort: number): Promise<Passes> {
   }
 }
 
-/** Over all labels; 0 if there is none. */
+/** Sums a metric over all its labels; returns 0 if it is absent. */
 export async function metricOf(healthPort: number, name: string): Promise<number> {
   const metrics = await (await fetch(`http://127.0.0.1:${String(healthPort)}/metrics`)).text()
   return metrics

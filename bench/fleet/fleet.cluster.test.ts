@@ -1,4 +1,4 @@
-// What must hold for a fleet of any size, on one that is small: bench/fleet/main.ts measures the large one.
+// Checks fleet invariants on a small fleet. bench/fleet/main.ts measures the large one.
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { Agents } from './agents.ts'
 import { runCampaign } from './campaign.ts'
@@ -20,21 +20,21 @@ afterAll(async () => {
   await lab.stop()
 })
 
-it('every node that a round asks trains in it while agents come, and no call between operator and hub fails', async () => {
+it('accepts an update from every selected node while agents start, with no failed operator-to-hub calls', async () => {
   const campaign = { name: 'small', profile: 'selected', asked: ASKED, rounds: 2 } as const
   const [rounds, coming] = await Promise.all([runCampaign(lab, campaign), agents.begin()])
   expect(rounds.map(({ accepted }) => accepted)).toEqual([ASKED, ASKED])
   expect([...rounds.map(({ cost }) => cost.failures), coming.failures]).toEqual([{}, {}, {}])
 })
 
-it('all agents come back to a hub that was killed', async () => {
+it('reconnects all agents after the hub is killed', async () => {
   await agents.comeBack()
   expect(lab.install.ended()).toEqual([])
 })
 
-it('a message does not grow with the number of agents that fail', async () => {
+it('keeps operator-to-hub messages small when all agents fail', async () => {
   const { largestMessage, failures } = await agents.fail(512)
-  // Fifty of them are named, with their messages.
+  // Only fifty failed agents are listed with their messages.
   expect(largestMessage.bytes).toBeLessThan(50 * 1024)
   expect(failures).toEqual({})
 })

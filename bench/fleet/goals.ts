@@ -1,5 +1,5 @@
-// Everything about a fleet of 10,000 nodes that has a goal. No other system stands beside it: the goals are limits within
-// which one hub and one operator carry such a fleet.
+// Measures all goals for a fleet of 10,000 nodes. There is no comparison with another system: the goals are resource
+// budgets for one hub and one operator.
 import { setTimeout as sleep } from 'node:timers/promises'
 import { waitFor } from '#e2e/cluster/wait.ts'
 import type { Row } from '../rows.ts'
@@ -104,7 +104,7 @@ async function withFleet<T>(nodes: number, work: (lab: Laboratory) => Promise<T>
   }
 }
 
-/** In the first round the pods are made. */
+/** Omits the first round, which includes pod creation. */
 async function steadyRounds(lab: Laboratory): Promise<RoundCost[]> {
   const campaign = { name: CAMPAIGN, profile: 'selected', asked: ASKED, rounds: ROUNDS } as const
   const rounds = await runCampaign(lab, campaign, ({ round, cost }) => {
@@ -113,7 +113,7 @@ async function steadyRounds(lab: Laboratory): Promise<RoundCost[]> {
   return rounds.slice(1)
 }
 
-/** All nodes may train, so most of those that are drawn have no pod yet. */
+/** All nodes are eligible, so most of the sampled nodes have no training pod yet. */
 async function drawnRounds(lab: Laboratory): Promise<Found> {
   await costOfEnd(lab)
   await lab.apply([profileObject('everyone')])
@@ -147,7 +147,7 @@ function roundFigures(rounds: readonly RoundCost[], small: readonly RoundCost[])
   ]
 }
 
-/** Beside all agents. */
+/** Runs 2,000 training pods while all agents are connected. */
 async function manyPods(lab: Laboratory): Promise<Found> {
   if (!lab.limits) throw new Error('no memory limit could be set')
   const saidBefore = lab.crowds.said.length
@@ -174,7 +174,7 @@ async function littleMemory({ install, limits }: Laboratory): Promise<Found> {
   await limits.set('hub', chartLimit('hub') / 4)
   await install.restart('hub')
   const { hub } = install.healthPorts
-  await waitFor({ what: 'the hub with little memory', timeoutMs: 120_000 }, async () => {
+  await waitFor({ what: 'hub readiness with reduced memory', timeoutMs: 120_000 }, async () => {
     const answer = await fetch(`http://127.0.0.1:${String(hub)}/readyz`)
     return answer.ok ? true : undefined
   })

@@ -1,5 +1,5 @@
-// Plays scheduler and kubelets: a pod that the operator makes runs at once, as a light participant with the token that
-// its kubelet would ask for; a pod that is deleted ends.
+// Simulates the scheduler and kubelets. Each pod that the operator creates starts immediately as a simulated
+// participant with a real pod-bound token, and stops when the pod is deleted.
 import type { KubeClient } from '#operator/kube/api.ts'
 import { startInformer } from '#operator/kube/informer.ts'
 import type { Informer } from '#operator/kube/informer.ts'
@@ -41,7 +41,7 @@ export class Kubelets {
     })
   }
 
-  /** Pods that there are. */
+  /** Number of existing pods. */
   get pods(): number {
     return this.#informer.cache.size
   }

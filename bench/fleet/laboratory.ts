@@ -1,5 +1,5 @@
-// A fleet on one machine: a real API server with the chart's objects and many nodes, the real operator and hub as
-// processes, a recorder between them. Scheduler, kubelets and what would run on the nodes are played by the laboratory.
+// A fleet on one machine: a real API server with the chart's objects and many nodes, and the real operator and hub as
+// processes with a recording proxy between them. The scheduler, kubelets and edge workloads are simulated.
 import { createHash } from 'node:crypto'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -23,7 +23,7 @@ import { CITY, MODEL, modelObjects, profileObject } from './objects.ts'
 import { profiled } from './profiles.ts'
 import { Recorder } from './recorder.ts'
 
-/** Values of the model. */
+/** Parameter count of the model. */
 const PARAMETERS = 5_994
 
 export interface Laboratory {
@@ -33,7 +33,7 @@ export interface Laboratory {
   readonly recorder: Recorder
   readonly crowds: Crowds
   readonly kubelets: Kubelets
-  /** Undefined where none could be set. */
+  /** Undefined if cgroup limits are unavailable on this machine. */
   readonly limits: MemoryLimits | undefined
   apply(objects: readonly object[]): Promise<void>
   stop(): Promise<void>
@@ -41,11 +41,11 @@ export interface Laboratory {
 
 export interface LaboratoryOptions {
   readonly nodes: number
-  /** So many of the nodes take part in campaigns. */
+  /** Number of nodes that take part in campaigns. */
   readonly selected: number
-  /** Processes that hold participants and agents. */
+  /** Number of worker processes that host participants and agents. */
   readonly crowds: number
-  /** Where profiles of hub and operator go, if they are wanted. */
+  /** Directory for CPU profiles of hub and operator. Profiling is off if unset. */
   readonly profilesIn?: string | undefined
 }
 
@@ -129,7 +129,7 @@ async function modelIsAdmitted(client: KubeClient): Promise<void> {
   })
 }
 
-/** What every participant sends: float32 values that differ from the parameters a little. */
+/** Writes the update that every participant uploads: small float32 deltas. */
 function updateIn(folder: string): { path: string; size: number; digest: string } {
   const values = Float32Array.from({ length: PARAMETERS }, (_, index) => Math.sin(index) * 1e-3)
   const bytes = Buffer.from(values.buffer)

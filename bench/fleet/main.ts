@@ -1,11 +1,9 @@
 /*
- * Thousands of nodes on one machine: what do they cost the operator and the hub?
- *
- *   node bench/fleet/main.ts [--out FILE]        everything that has a goal, 10,000 nodes, a quarter of an hour
- *   node bench/fleet/main.ts --nodes 1000 [--selected N] [--asked N] [--rounds 4] [--agents N] [--profile FOLDER]
- *
- * Of the nodes, `selected` may train, and `asked` of these are drawn for each round: all unless told. Processor profiles
- * of operator and hub are of all rounds after the first.
+ * Measures the load that thousands of nodes, simulated on one machine, put on the operator and the hub.
+ * node bench/fleet/main.ts [--out FILE] (all goals, 10,000 nodes, about 15 minutes)
+ * node bench/fleet/main.ts --nodes 1000 [--selected N] [--asked N] [--rounds 4] [--agents N] [--profile DIR]
+ * `selected` nodes are eligible to train, and `asked` of them are sampled per round; both default to all. CPU profiles
+ * of operator and hub cover all rounds after the first.
  */
 import { parseArgs } from 'node:util'
 import { report } from '../rows.ts'

@@ -1,5 +1,5 @@
-// Hub and operator may take what the chart gives their pods. Each has a control group of its own, and the kernel ends
-// whoever takes more. The hub finds its limit there as in a container.
+// Applies the chart's memory limits to hub and operator. Each gets its own cgroup, so the kernel OOM-kills it above the
+// limit and the hub detects its limit as it would in a container.
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { parse } from 'yaml'
@@ -8,14 +8,14 @@ import { ensureNodeCgroup, limitMemory, removeCgroup } from '#e2e/cluster/netns/
 import type { Part } from '#e2e/faults/idle/install.ts'
 
 const UNITS: Readonly<Record<string, number>> = { Mi: 2 ** 20, Gi: 2 ** 30 }
-/** Writes the shell's own pid, which the command then has. */
+/** Adds the shell's pid to the cgroup; the command inherits that pid through exec. */
 const ENTER = 'echo $$ > "$0" && exec "$@"'
 
 export class MemoryLimits {
   readonly #groups: string[] = []
   readonly #entrances = new Map<Part, string>()
 
-  /** Rejects where this process may not make control groups. */
+  /** Rejects if this process is not allowed to create cgroups. */
   async set(part: Part, bytes: number): Promise<void> {
     const group = `tributary-fleet-${process.pid}-${this.#groups.length}`
     this.#groups.push(group)
@@ -23,19 +23,19 @@ export class MemoryLimits {
     this.#entrances.set(part, await limitMemory(group, bytes))
   }
 
-  /** The same command, below the limit that was set last. */
+  /** Wraps the command so that it runs under the most recently set limit. */
   launched(part: Part, command: readonly string[]): readonly string[] {
     const entrance = this.#entrances.get(part)
     return entrance === undefined ? command : ['/bin/sh', '-c', ENTER, entrance, ...command]
   }
 
-  /** When none of the processes is left. */
+  /** Call only after all limited processes have exited. */
   async remove(): Promise<void> {
     for (const group of this.#groups) await removeCgroup(group)
   }
 }
 
-/** Bytes that the chart gives the part's pod unless told otherwise. */
+/** The chart's default memory limit for the component, in bytes. */
 export function chartLimit(part: Part): number {
   const values = parse(readFileSync(join(CHART, 'values.yaml'), 'utf8')) as Record<
     Part,

@@ -1,11 +1,11 @@
-// Nodes as kubelets report them, about 4 kB each. Nothing runs on them: their kubelets are in kubelets.ts.
+// Creates realistic Node objects of about 4 kB each. Their kubelets are simulated in kubelets.ts.
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { KubeClient } from '#operator/kube/api.ts'
 import { nodes } from '#operator/kube/resources.ts'
 import type { Node } from '#operator/kube/resources.ts'
 
 export const EDGE = { tier: 'edge' }
-/** Of the nodes whose device profile takes part in campaigns. */
+/** Label of the nodes that take part in campaigns. */
 export const SELECTED = { 'fleet.example.com/selected': 'yes' }
 
 const ZONES = 40
@@ -17,14 +17,14 @@ export function nodeName(index: number): string {
   return `edge-${String(index).padStart(5, '0')}.fleet.example.com`
 }
 
-/** @param selected so many of them have the label SELECTED */
+/** @param selected number of nodes that get the SELECTED label */
 export async function makeNodes(client: KubeClient, count: number, selected: number): Promise<void> {
   await eachOf(count, 24, async (index) => {
     await client.create(nodes, aNode(index, index < selected))
   })
 }
 
-/** Every kubelet writes its status once in five minutes even if nothing changes. */
+/** Updates each node's status every five minutes, as kubelets do even when nothing changes. */
 export async function keepBeating(client: KubeClient, count: number, signal: AbortSignal): Promise<void> {
   const together = Math.ceil((count * STEP_SECONDS) / HEARTBEAT_SECONDS)
   for (let first = 0; !signal.aborted; first += together) {
@@ -48,7 +48,7 @@ export async function keepBeating(client: KubeClient, count: number, signal: Abo
   }
 }
 
-/** Calls `work` with 0 to count - 1, so many at a time. */
+/** Calls `work` for 0 to count - 1 with bounded concurrency. */
 export async function eachOf(
   count: number,
   atATime: number,

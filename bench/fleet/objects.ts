@@ -1,4 +1,4 @@
-// What people would apply: a model that all nodes serve, and profiles of the devices that may train it.
+// The objects that a user would apply: a model served on all nodes, device profiles and campaigns.
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { API_VERSION } from '#crds/names.ts'
@@ -7,7 +7,7 @@ import { EDGE, SELECTED } from './nodes.ts'
 export const CITY = 'city'
 export const MODEL = 'digits'
 
-/** Profiles by the nodes that they match. */
+/** Node selector labels by profile name. */
 export const PROFILES = { selected: SELECTED, everyone: EDGE }
 
 export function modelObjects(): object[] {
@@ -46,7 +46,7 @@ export function profileObject(name: keyof typeof PROFILES): object {
 export interface CampaignOptions {
   readonly name: string
   readonly profile: keyof typeof PROFILES
-  /** Nodes a round. */
+  /** Participants per round. */
   readonly asked: number
   readonly rounds: number
 }

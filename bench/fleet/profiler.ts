@@ -1,5 +1,5 @@
-// Loaded before a program (--import) that is to be profiled: SIGUSR2 begins, the next one ends and writes the file that
-// FLEET_PROFILE names.
+// Preload with --import to profile a program. SIGUSR2 starts profiling; the next SIGUSR2 stops it and writes the
+// profile to the path in FLEET_PROFILE.
 import { writeFileSync } from 'node:fs'
 import { Session } from 'node:inspector/promises'
 

@@ -1,4 +1,4 @@
-// Processor profiles of operator and hub: begun and ended from here, and read for what took most of the time.
+// Starts and stops CPU profiling of operator and hub, and summarizes the hottest functions.
 import { readFileSync, renameSync } from 'node:fs'
 import type { Profiler } from 'node:inspector'
 import { join } from 'node:path'
@@ -8,7 +8,7 @@ import type { Install, Part } from '#e2e/faults/idle/install.ts'
 const PARTS = ['operator', 'hub'] as const
 const SHOWN = 12
 
-/** The same command, ready to be profiled. */
+/** Wraps the command so that it preloads the profiler. */
 export function profiled(folder: string, part: Part, command: readonly string[]): readonly string[] {
   const [node = '', ...rest] = command
   return [
@@ -30,7 +30,7 @@ export class Profiles {
     this.#signal()
   }
 
-  /** Writes them under the step's name; resolves with what took most of the time, for people. */
+  /** Stops profiling, saves the profiles under the step's name, and returns a readable summary. */
   async end(step: string): Promise<string> {
     this.#signal()
     const texts = PARTS.map(async (part) => {
@@ -45,7 +45,7 @@ export class Profiles {
     return (await Promise.all(texts)).join('\n')
   }
 
-  /** The first begins a profile, the second ends it. */
+  /** Toggles profiling in both processes. */
   #signal(): void {
     for (const part of PARTS) process.kill(this.#install.pidOf(part), 'SIGUSR2')
   }
@@ -55,13 +55,13 @@ function fileOf(folder: string, part: Part): string {
   return join(folder, `${part}.cpuprofile`)
 }
 
-/** Functions by the time that they and what they call took; idle time is left out. */
+/** Lists the top functions by self time and by total time, excluding idle time. */
 function mostOf({ nodes, samples = [], timeDeltas = [] }: Profiler.Profile): string[] {
   const own = new Map<number, number>()
   for (const [index, id] of samples.entries()) own.set(id, (own.get(id) ?? 0) + (timeDeltas[index] ?? 0))
   const byId = new Map(nodes.map((node) => [node.id, node]))
   const totals = new Map<string, { self: number; total: number }>()
-  /** A function that calls itself counts once. */
+  /** Counts the total time of a recursive function only once. */
   const visit = (node: Profiler.ProfileNode, above: ReadonlySet<string>): number => {
     const name = nameOf(node)
     const self = own.get(node.id) ?? 0
@@ -81,7 +81,7 @@ function mostOf({ nodes, samples = [], timeDeltas = [] }: Profiler.Profile): str
       .toSorted(([, a], [, b]) => b[by] - a[by])
       .slice(0, SHOWN)
       .map(([name, times]) => `  ${(times[by] / 1e6).toFixed(2).padStart(6)} s  ${name}`)
-  return ['by themselves:', ...lines('self'), 'our functions, with what they call:', ...lines('total')]
+  return ['self time:', ...lines('self'), 'total time of Tributary functions:', ...lines('total')]
 }
 
 function nameOf({ callFrame: { functionName, url, lineNumber } }: Profiler.ProfileNode): string {

@@ -1,4 +1,4 @@
-// What the recorder says of calls that are answered, refused, or not answered at all.
+// Tests how the recorder counts successful, rejected and unanswered calls.
 import { status } from '@grpc/grpc-js'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { startMuxServer } from '#federation/coordinator/server/server.ts'
@@ -55,7 +55,7 @@ afterAll(async () => {
 
 const asking = (campaign: string) => ({ modelUid: '', campaign, round: 1 })
 
-it('answers pass unchanged, and the largest message is weighed', async () => {
+it('forwards responses unchanged and records the largest message', async () => {
   expect(await patient.publishVersion(asking('large'))).toEqual(LARGE)
   const { failures, largestMessage } = recorder.read()
   expect(failures).toEqual({})
@@ -65,12 +65,12 @@ it('answers pass unchanged, and the largest message is weighed', async () => {
   })
 })
 
-it('a call that the hub refuses counts as failed', async () => {
+it('counts a call that the hub rejects as failed', async () => {
   await expect(patient.publishVersion(asking('unknown'))).rejects.toThrow('NOT_FOUND')
   await expect.poll(() => recorder.read().failures).toEqual({ 'PublishVersion: 5': 1 })
 })
 
-it('a call that the operator gives up counts as failed', async () => {
+it('counts a call that times out in the operator as failed', async () => {
   const failures = async (): Promise<object> => {
     await hasty.publishVersion(asking('silence')).catch(() => undefined)
     return recorder.read().failures

@@ -1,5 +1,5 @@
-// Stands between the operator and the hub and counts: calls, those that failed, and the largest message. Both speak as
-// they always do; the recorder shows the hub's own certificate and passes every frame on.
+// A transparent proxy between operator and hub that counts calls and failures and records the largest message. It
+// presents the hub's own certificate and forwards every frame unchanged.
 import { connect, constants, createSecureServer } from 'node:http2'
 import type {
   ClientHttp2Session,
@@ -11,7 +11,7 @@ import type { AddressInfo } from 'node:net'
 import { HUB_SERVER_NAME } from '#federation/wire/names.ts'
 import type { Install } from '#e2e/faults/idle/install.ts'
 
-/** Whole messages of megabytes pass without waiting for each other's side. */
+/** Large enough that flow control does not stall messages of several megabytes. */
 const WINDOW_BYTES = 16 * 1024 * 1024
 const PREFIX_BYTES = 5
 
@@ -20,9 +20,9 @@ type Place = Pick<Install, 'hub' | 'hubTls'>
 export interface Calls {
   readonly done: number
   readonly failed: number
-  /** `method: status` of those that failed, with their number. */
+  /** Failure counts, keyed by `method: status`. */
   readonly failures: Readonly<Record<string, number>>
-  /** Both directions. */
+  /** Total of both directions. */
   readonly bytes: number
   readonly largestMessage: { readonly method: string; readonly bytes: number }
 }
@@ -55,7 +55,7 @@ export class Recorder {
     return (this.#server.address() as AddressInfo).port
   }
 
-  /** Since the recorder began; the largest message since it was last asked for. */
+  /** Returns cumulative counts, and the largest message since the previous call. */
   read(): Calls {
     const failures = Object.fromEntries(this.#failures)
     const failed = [...this.#failures.values()].reduce((sum, count) => sum + count, 0)
@@ -69,7 +69,7 @@ export class Recorder {
     this.#server.close()
   }
 
-  /** A session to the hub for each of the operator's: when one ends, the other does. */
+  /** Opens one hub session per operator session. Closing either closes the other. */
   #pass(session: ServerHttp2Session): void {
     const { host, port, authority } = this.#install.hub
     const hub = connect(`https://${host}:${String(port)}`, {
@@ -95,7 +95,7 @@ export class Recorder {
     let trailers: IncomingHttpHeaders = {}
     request.on('response', (answer, flags) => {
       status = grpcStatus(answer)
-      // A call that fails at once has its status in the first headers, and nothing after them.
+      // A call that fails immediately has its status in the response headers and no trailers.
       const isOver = (flags & constants.NGHTTP2_FLAG_END_STREAM) !== 0
       if (!operator.destroyed) operator.respond(answer, { endStream: isOver, waitForTrailers: !isOver })
     })
@@ -124,7 +124,7 @@ export class Recorder {
   }
 
   #ended(method: string, status: string): void {
-    // The stream of changes ends when one of the two does.
+    // The Watch stream ends only when the operator or hub stops, so it is not counted.
     if (method === 'Watch') return
     this.#done += 1
     if (status === '0') return
@@ -132,7 +132,7 @@ export class Recorder {
     this.#failures.set(what, (this.#failures.get(what) ?? 0) + 1)
   }
 
-  /** Reads the lengths that gRPC puts before each message. */
+  /** Tracks message sizes by parsing the gRPC length prefixes. */
   #weigh(method: string, stream: NodeJS.ReadableStream): void {
     let prefix = Buffer.alloc(0)
     let left = 0

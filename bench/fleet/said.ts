@@ -1,11 +1,11 @@
-/** What happened on a node. */
+/** An event reported by a simulated participant or agent. */
 export interface Said {
   readonly kind: 'train' | 'accepted' | 'evaluated' | 'heard' | 'serves' | 'trouble'
   readonly node: string
-  /** Of training; of what an agent serves, the version. */
+  /** The round for training events, or the model version for `serves`. */
   readonly number: number
-  /** What the trouble is. */
+  /** Error text for `trouble` events. */
   readonly detail: string
-  /** Time of day. */
+  /** Unix time. */
   readonly atMs: number
 }

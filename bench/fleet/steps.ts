@@ -1,18 +1,18 @@
-// The steps of a measurement, one after the other. One that fails leaves its rows unmeasured and says why; a hub that
-// ended is started again for those that follow.
+// Runs measurement steps in sequence. A failed step records its rows as unmeasured, with the reason. A hub or operator
+// that has exited is restarted before the next step.
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Install } from '#e2e/faults/idle/install.ts'
 import { inWords, row } from '../rows.ts'
 import type { Row } from '../rows.ts'
 
-/** At most this much. */
+/** An upper bound. */
 export interface Goal {
   readonly name: string
   readonly goal: number
   readonly unit: string
 }
 
-/** For each goal of a step. */
+/** One measurement per goal of a step. */
 export type Found = readonly { readonly value: number; readonly note: string }[]
 
 export class Steps {
@@ -38,7 +38,7 @@ export class Steps {
     for (const part of this.#install.ended()) await this.#install.restart(part)
   }
 
-  /** Nothing that a step waits for comes any more then. */
+  /** Rejects when the hub or operator exits, because the step could then never finish. */
   async #untilEnded(signal: AbortSignal): Promise<never> {
     while (this.#install.ended().length === 0) await sleep(500, undefined, { signal })
     throw new Error(`the ${this.#install.ended().join(' and ')} was killed`)

@@ -1,4 +1,4 @@
-// Tokens for the hub, from the API server, as kubelets ask for them.
+// Requests service account tokens for the hub from the API server, as kubelets do.
 import { TOKEN_AUDIENCE } from '#federation/wire/names.ts'
 import type { KubeClient } from '#operator/kube/api.ts'
 import { resourceType } from '#operator/kube/types.ts'
@@ -9,7 +9,7 @@ interface TokenRequest extends KubeObject {
   readonly status?: { readonly token: string }
 }
 
-/** @param bound the pod or node that the token speaks for, and with which it ends */
+/** @param bound the pod or node that the token is bound to; deleting it invalidates the token */
 export async function tokenOf(client: KubeClient, account: ObjectRef, bound: object): Promise<string> {
   const type = resourceType<TokenRequest>({
     ...{ apiVersion: 'v1', kind: 'TokenRequest', plural: `serviceaccounts/${account.name}/token` },

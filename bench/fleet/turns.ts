@@ -1,12 +1,12 @@
-// Real agents have a processor each. Thousands in one process that connect at once starve each other, miss the hub's
-// pings and connect again, for ever. So only some of a crowd connect or fetch at a time.
+// Limits how many agents in a worker connect or download at once. Real agents have their own CPU, but thousands in one
+// process would starve each other, miss the hub's pings and reconnect forever.
 import { Limiter } from '#federation/coordinator/server/limiter.ts'
 import { Backoff, sleep } from '#federation/wire/backoff.ts'
 import { keepStreamOpen, type StreamOptions } from '#federation/wire/stream.ts'
 
 export const TURNS = new Limiter({ running: 100, waiting: Infinity, waitMs: 3_600_000 })
 
-/** As keepStreamOpen, but each try holds a turn until the hub has answered or the try has failed. */
+/** Like keepStreamOpen, but each attempt holds a limiter slot until the hub responds or the attempt fails. */
 export async function keepOpenInTurns<Request, Response>(
   stream: StreamOptions<Request, Response>,
 ): Promise<never> {

@@ -1,6 +1,6 @@
-// Training on a GPU beside PyTorch eager on CUDA, in turns and by the clock. A short epoch shows what it costs to move
-// parameters there and back, a long one what a step costs. Without a GPU nothing is measured.
-//   node bench/gpu/main.ts [--out FILE]
+// Compares wall-clock GPU training time with PyTorch eager on CUDA. A short epoch shows the cost of copying parameters
+// to and from the GPU; a long epoch shows the cost per step. Measures nothing without a GPU.
+// node bench/gpu/main.ts [--out FILE]
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -14,7 +14,7 @@ import { Contender } from '../training/contender.ts'
 import { race } from '../training/race.ts'
 
 const LIMIT_SECONDS = 300
-/** With more than one, races go by the clock. */
+/** With more than one thread, the comparison uses wall-clock time. */
 const THREADS = 2
 const CASES = ['cnn', 'resnet', 'transformer', 'adapters'].flatMap((model) => [
   { name: `${model}, a step, against PyTorch on CUDA`, model, steps: 200 },
@@ -23,7 +23,7 @@ const CASES = ['cnn', 'resnet', 'transformer', 'adapters'].flatMap((model) => [
 
 async function whyNotMeasured(): Promise<string | undefined> {
   if ((await tryRun('nvidia-smi', ['--list-gpus'])) === undefined) return 'this machine has no GPU with CUDA'
-  // It could name a driver in software.
+  // The variable might select a software Vulkan driver.
   if (process.env['VK_ICD_FILENAMES'] !== undefined) return 'VK_ICD_FILENAMES is set'
   return await whyNoGpu()
 }

@@ -1,5 +1,5 @@
-// What an agent needs to load a model: memory, as a multiple of the file's size, at the worst moment and from then on.
-//   node bench/idle/loading.ts [MEBIBYTES...]
+// Measures an agent's peak and steady memory when loading a model, as a multiple of the file size.
+// node bench/idle/loading.ts [MEBIBYTES...]
 import { execFileSync } from 'node:child_process'
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -10,7 +10,7 @@ import { floatTensor } from '#training/model/graph.ts'
 import { modelBytes, node, x } from '#training/testdata/models.ts'
 
 const MIB = 1024 * 1024
-/** One layer's matrix has 16 MiB. */
+/** Gives each layer a 16 MiB weight matrix. */
 const WIDTH = 2048
 const LAYER_MIB = (WIDTH * WIDTH * 4) / MIB
 
@@ -36,7 +36,7 @@ function measure(sizes: number[]): void {
 
 function denseModel(layers: number): Uint8Array {
   const names = Array.from({ length: layers }, (_, layer) => (layer === layers - 1 ? 'y' : `h${layer}`))
-  // Equal layers would be kept once.
+  // Identical layers would be deduplicated.
   const weights = (layer: number) =>
     floatTensor(new Float32Array(WIDTH * WIDTH).fill(layer / 1000), [WIDTH, WIDTH])
   return modelBytes({
@@ -46,7 +46,7 @@ function denseModel(layers: number): Uint8Array {
   })
 }
 
-/** In a process of its own, as the highest use of memory is kept for its life. */
+/** Runs in a separate process, because peak RSS is tracked over a process's lifetime. */
 async function load(path: string): Promise<void> {
   const before = memory('VmRSS')
   const bytes = readFileSync(path)

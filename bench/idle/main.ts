@@ -1,10 +1,8 @@
 /*
- * What an edge process holds while nothing happens: a training pod that waits for its first round, and an agent, against
- * Flower's SuperNode with the SuperExec that it starts. On a node of its own each
- * side shares pages with nobody else, so resident sizes are compared; the note has the proportional ones, in which the six
- * Python processes of this machine share their libraries.
- *
- *   node bench/idle/main.ts [--out FILE]
+ * Compares the idle memory of a training pod (waiting for its first round) and of an agent with a Flower SuperNode and
+ * its SuperExec. On a real node neither side would share pages, so the comparison uses RSS. The note also gives the
+ * proportional sizes, in which the six Python processes here share their libraries.
+ * node bench/idle/main.ts [--out FILE]
  */
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -43,7 +41,7 @@ try {
   rmSync(folder, { recursive: true, force: true })
 }
 
-/** The least that a program in Node.js holds if it speaks to the hub. */
+/** Measures the baseline memory of a Node.js process that loads only the modules needed to reach the hub. */
 async function bareMegabytes(): Promise<number> {
   const program =
     "require('tls').createSecureContext(); require('https'); require('http2'); setInterval(() => {}, 1000)"

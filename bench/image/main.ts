@@ -1,10 +1,8 @@
 /*
- * What a node downloads before it can train: our edge-agent image, compressed, against a client image with PyTorch and
- * Flower. The peer's is a lower bound: the compressed packages alone, as PyPI serves them, without Python and without
- * an operating system. PyPI's PyTorch for x86-64 carries CUDA; what a build without it would be is in the note, estimated
- * by leaving the CUDA packages out.
- *
- *   node bench/image/main.ts [--out FILE]
+ * Compares the compressed edge-agent image with the download size of a PyTorch and Flower client. The latter is a lower
+ * bound: only the compressed PyPI packages, without Python or an operating system. PyPI's x86-64 PyTorch includes CUDA,
+ * so the note also gives the size without the CUDA packages.
+ * node bench/image/main.ts [--out FILE]
  */
 import { execFileSync } from 'node:child_process'
 import { mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs'

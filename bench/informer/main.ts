@@ -1,6 +1,6 @@
-// What the node cache costs: lists and watches many realistic nodes on a real API server and prints time and memory,
-// once with the fields that the operator uses and once with whole objects.
-//   node --expose-gc bench/informer/main.ts [--nodes 10000] [--out FILE]
+// Measures the time and memory of the node cache by listing and watching many realistic nodes on a real API server,
+// once with only the fields that the operator uses and once with whole objects.
+// node --expose-gc bench/informer/main.ts [--nodes 10000] [--out FILE]
 import { parseArgs } from 'node:util'
 
 import { createClock } from '#operator/kube/clock.ts'
@@ -16,7 +16,7 @@ import { report, row } from '../rows.ts'
 const CONCURRENCY = 16
 const clock = createClock({ now: Date.now, monotonic: () => performance.now() })
 
-/** About 5 KB as JSON, as a kubelet with a few dozen images reports. */
+/** About 5 KB of JSON, typical for a node with a few dozen images. */
 function aNode(index: number): Node {
   const condition = (type: string, status: 'True' | 'False') => ({
     type,
@@ -101,7 +101,7 @@ async function measure(cluster: FaultyCluster, name: string, keep: (node: Node) 
     'list ms': Math.round(listMs),
     'heap MB after list': (heapListed - heapBefore).toFixed(1),
     'heap MB after events': heap.toFixed(1),
-    'µs CPU a patch and its event': Math.round((cpu.user + cpu.system) / count),
+    'CPU µs per patch and event': Math.round((cpu.user + cpu.system) / count),
     'RSS MB': Math.round(process.memoryUsage().rss / 2 ** 20),
   }
   console.table([figures])

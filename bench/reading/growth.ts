@@ -1,4 +1,4 @@
-// How time and memory grow with ten times the rows and with ten times the columns, in every format.
+// Measures how read time and memory scale with ten times the rows or columns, in every format.
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 
@@ -14,13 +14,13 @@ const TURNS = 3
 
 interface Size {
   readonly rows: number
-  /** Without the label. */
+  /** Excludes the label column. */
   readonly columns: number
 }
 
 const TALL = { rows: 30_000, columns: 5 }
 const WIDE = { rows: 40, columns: 3000 }
-/** SQLite allows 2,000 columns. An archive with an array for each column is rarely wider. */
+/** SQLite allows 2,000 columns, and an .npz archive with one array per column is rarely wider. */
 const LESS_WIDE = { rows: 600, columns: 199 }
 
 const WRITERS: typeof FORMATS = { ...FORMATS, 'npz with one matrix': writeMatrix }
@@ -32,7 +32,8 @@ export function measureGrowth(folder: string): Row[] {
       const { columns, sum } = makeTable(size)
       write(file, columns)
       const turns = Array.from({ length: TURNS }, () => measureOurs(file))
-      if (turns.some((turn) => turn.sum !== sum)) throw new Error(`${format}: other numbers were read`)
+      if (turns.some((turn) => turn.sum !== sum))
+        throw new Error(`${format}: the values read differ from those written`)
       return turns
     }
     const wide = format === 'SQLite' || format === 'npz' ? LESS_WIDE : WIDE
@@ -56,7 +57,7 @@ function compare(format: string, along: keyof Size, size: Size, measure: (size: 
   })
 }
 
-/** Quarters, so that the sum is exact. */
+/** Uses multiples of 0.25 so that the sum is exact. */
 function makeTable({ rows, columns }: Size): { columns: Columns; sum: number } {
   let sum = 0
   const entries = Array.from({ length: columns + 1 }, (_, column) => {

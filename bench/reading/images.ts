@@ -1,4 +1,4 @@
-// Eight images of 224 × 224 × 3 from an .npz file that NumPy wrote, beside numpy.load.
+// Compares with numpy.load on an .npz file of eight 224 × 224 × 3 images written by NumPy.
 import { execFileSync } from 'node:child_process'
 import { join } from 'node:path'
 
@@ -22,7 +22,7 @@ export function measureImages(folder: string, python: string): Row[] {
       numpy: measurePeer(python, 'numpy', file),
     }))
     if (turns.some(({ ours, numpy }) => ours.sum !== numpy.sum))
-      throw new Error(`${kind}: they read other numbers`)
+      throw new Error(`${kind}: Tributary and NumPy read different values`)
     const theirs = median(turns.map(({ numpy }) => numpy.seconds))
     return row({
       name: `processor time for eight images of 224 × 224 × 3 from .npz, ${kind}`,

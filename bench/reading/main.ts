@@ -1,8 +1,8 @@
 /*
- * A node's table of numbers from its CSV file into memory, against pandas and polars, all as float32: processor time, as a node has other
- * work for its cores, and memory. Each reads in a process of its own, in turns. Also images from .npz, and how the cost grows in every format.
- *
- *   node bench/reading/main.ts [--out FILE]
+ * Compares reading a numeric CSV file as float32 with pandas and polars, by memory and by CPU time (a node's cores have
+ * other work). The readers run alternately, each in its own process. Also measures .npz images and scaling in every
+ * format.
+ * node bench/reading/main.ts [--out FILE]
  */
 import { appendFileSync, mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -21,7 +21,7 @@ const FILE_BYTES = 150e6
 const TURNS = 5
 const PEERS = ['pandas', 'polars'] as const
 
-/** How people's numbers look. */
+/** Typical number formats in real files. */
 const KINDS: Readonly<Record<string, (random: Random) => string>> = {
   'two decimals': (random) => (uniform(random) * 100).toFixed(2),
   'all digits of a float64': (random) => String(uniform(random)),
@@ -51,7 +51,7 @@ async function compare(): Promise<void> {
   }
 }
 
-/** Gives back how many numbers it wrote. */
+/** Returns the number of values written. */
 function writeTable(file: string, number: (random: Random) => string): number {
   const random = new Random(1, 1)
   writeFileSync(file, `${COLUMNS.join(',')}\n`)
@@ -78,7 +78,8 @@ function rowsOf(kind: string, { file, numbers, python }: Given): Row[] {
   }))
   for (const { ours, pandas, polars } of turns)
     for (const { sum } of [pandas, polars])
-      if (Math.abs(sum / ours.sum - 1) > 1e-9) throw new Error(`${kind}: they read other numbers`)
+      if (Math.abs(sum / ours.sum - 1) > 1e-9)
+        throw new Error(`${kind}: the readers returned different values`)
   const megabytes = statSync(file).size / 1e6
   const rate = (name: keyof (typeof turns)[0]) => median(turns.map((turn) => megabytes / turn[name].seconds))
   const memory = (name: keyof (typeof turns)[0]) =>

@@ -1,4 +1,4 @@
-// What reading costs a process of its own.
+// Measures the cost of reading a data set in a separate process.
 import { execFileSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -8,15 +8,15 @@ import { readDatasetConfiguration } from '#edge-agent/train/dataset-configuratio
 import { readDataset, toSamples } from '#edge-agent/train/dataset.ts'
 import type { TrainingManifest } from '#training/index.ts'
 
-/** A reader that is not linear would take hours. */
+/** A reader with superlinear cost could take hours. */
 const TIMEOUT_MS = 120_000
 
 export interface Reading {
-  /** Of the processor. */
+  /** CPU time. */
   readonly seconds: number
-  /** At the worst moment, beyond what the process had before. */
+  /** Peak RSS above the level before reading, in bytes. */
   readonly memory: number
-  /** Of all numbers: whoever reads others is not compared. */
+  /** Sum of all values, used to check that the readers agree. */
   readonly sum: number
 }
 
@@ -36,7 +36,7 @@ function run(program: string, args: readonly string[]): Reading {
   return JSON.parse(execFileSync(program, args, { encoding: 'utf8', timeout: TIMEOUT_MS })) as Reading
 }
 
-/** Everything that a training pod does between the file and its samples. */
+/** Runs every step that a training pod takes from file to samples. */
 async function read(path: string): Promise<Reading> {
   const configuration = readDatasetConfiguration(JSON.stringify({ path, labelColumns: ['label'] }), '/')
   const before = memoryOf('VmRSS')

@@ -1,4 +1,4 @@
-"""Reads a file of numbers as float32 and prints the processor time that took, and the highest use of memory.
+"""Reads a file of numbers as float32 and prints the CPU time and peak memory.
 
     python peer.py pandas|polars FILE.csv
     python peer.py numpy FILE.npz

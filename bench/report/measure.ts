@@ -1,10 +1,9 @@
 /*
- * Runs the programs of a page one after another, each as a process of its own, and writes the page, its JSON and its
- * plots. A program that fails leaves the rows that it had.
- *
- *   main.ts [<folder>/<part> …]      all parts unless told which
- *   main.ts --collect FOLDER         runs none, takes FOLDER/<part>.json that each wrote with --out
- *   main.ts --page                   runs none, writes the page anew from its JSON
+ * Runs a report page's programs in sequence, each in its own process, and writes the page, its JSON and its plots. A
+ * program that fails keeps its previously recorded rows.
+ * `main.ts [<directory>/<part> …]` runs the given parts (default: all).
+ * `main.ts --collect DIR` runs nothing and reads DIR/<part>.json, as written with --out.
+ * `main.ts --page` runs nothing and regenerates the page from its JSON.
  */
 import { spawnSync } from 'node:child_process'
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -21,7 +20,7 @@ import { bars, lines } from './svg.ts'
 const ROOT = join(import.meta.dirname, '../..')
 const DOCS = join(ROOT, 'docs')
 
-/** @param packages whose versions the page names */
+/** @param packages the packages whose versions the page lists */
 export function measurePage(page: Page, packages: readonly string[]): void {
   const { positionals, values } = parseArgs({
     allowPositionals: true,
@@ -44,19 +43,19 @@ export function measurePage(page: Page, packages: readonly string[]): void {
   })
   writeFileSync(json, `${JSON.stringify(recorded, null, 2)}\n`)
   write(page, recorded)
-  if (failed.length > 0) process.stderr.write(`failed, and kept as they were: ${failed.join(', ')}\n`)
+  if (failed.length > 0) process.stderr.write(`failed (previous results kept): ${failed.join(', ')}\n`)
   const missed = page.mustReach && measured.some(({ result }) => result.rows.some((row) => !row.reached))
   if (failed.length > 0 || missed) process.exitCode = 1
 }
 
-/** In the order of the page, then those that it does not know. */
+/** Returns the parts to run in page order, followed by parts that the page does not list. */
 function chosen({ folder, parts }: Page, paths: readonly string[]): string[] {
   const wanted = paths.map((path) => basename(path))
   const present = readdirSync(join(ROOT, folder))
     .filter((name) => existsSync(join(ROOT, folder, name, 'main.ts')))
     .sort()
   for (const name of wanted) {
-    if (!present.includes(name)) throw new Error(`${folder}/${name}: there are ${present.join(', ')}`)
+    if (!present.includes(name)) throw new Error(`${folder}/${name}: expected one of ${present.join(', ')}`)
   }
   return [...new Set([...Object.keys(parts), ...present])].filter(
     (name) => present.includes(name) && (wanted.length === 0 || wanted.includes(name)),

@@ -1,25 +1,23 @@
-/*
- * A page of figures as Markdown, from what was recorded: a table for each part, with the goals that were missed.
- */
+/* Renders recorded results as a Markdown page, with one table per part and missed goals marked. */
 import { type Row, withUnit } from '../rows.ts'
 import type { Part, Recorded } from './record.ts'
 
 export interface Page {
   readonly title: string
-  /** What measures everything; with `T=<folder>/<part>` one part. */
+  /** The command that measures all parts, or one part with `T=<directory>/<part>`. */
   readonly command: string
   readonly folder: string
   readonly intro: string
-  /** By name, in the order of the page. */
+  /** Parts by name, in page order. */
   readonly parts: Readonly<Record<string, About>>
   /** Whether the command fails when a goal is missed. */
   readonly mustReach?: boolean
 }
 
 export interface About {
-  /** What is measured and how, and why goals are missed: a few short sentences. */
+  /** A few short sentences on what is measured, how, and why any goals are missed. */
   readonly text: string
-  /** The rows that the page shows, by their recorded names; all unless given. */
+  /** The rows to show, keyed by their recorded names. Default: all rows. */
   readonly headlines?: Headlines
 }
 
@@ -45,7 +43,7 @@ export function markdown(page: Page, recorded: Recorded): string {
   return `${[...head, ...sections.flatMap((part) => section(page, part))].join('\n')}\n`
 }
 
-/** The page, its JSON and the folder of its plots have this name. */
+/** Base name of the page, its JSON file and its plot directory. */
 export function fileNameOf({ title }: Page): string {
   return title.toLowerCase()
 }
@@ -71,7 +69,7 @@ function reachedOf(rows: readonly Pick<Row, 'reached'>[]): string {
   return `${rows.filter(({ reached }) => reached).length} of ${rows.length}`
 }
 
-/** Leaves out headlines whose row was not recorded. */
+/** Skips headlines that have no recorded row. */
 function headlineTable(headlines: Headlines, rows: readonly Row[]): string[] {
   const lines = Object.entries(headlines).flatMap(([name, shown]) =>
     rows.filter((row) => row.name === name).map((row) => line([...shown, ...judged(row)])),

@@ -1,6 +1,6 @@
 /*
- * What lies as JSON beside a page of figures: every row, where it was measured and with what. A part that is measured
- * again replaces its own rows and leaves the others.
+ * The JSON file next to a report page: every row, with the machine and versions used. Measuring a part again replaces
+ * only that part's rows.
  */
 import { z } from 'zod'
 
@@ -9,7 +9,7 @@ import { Plot, type Result, Row } from '../rows.ts'
 const Part = z.strictObject({
   name: z.string(),
   date: z.string(),
-  /** Where it was measured, if not on the record's machine. */
+  /** Set only if the part was measured on a different machine from the rest. */
   machine: z.string().optional(),
   rows: z.array(Row).min(1),
   plots: z.array(Plot).default([]),
@@ -21,9 +21,9 @@ export const Recorded = z.strictObject({
   versions: z.record(z.string(), z.string()),
   command: z.string(),
   date: z.string(),
-  /** The rows of all parts, for whoever wants one list. */
+  /** The rows of all parts as one flat list. */
   rows: z.array(Row.pick({ name: true, value: true, goal: true, reached: true })),
-  /** In the order of their names. */
+  /** Sorted by name. */
   parts: z.array(Part),
 })
 export type Recorded = z.output<typeof Recorded>

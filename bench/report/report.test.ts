@@ -29,43 +29,43 @@ const plot: Plot = {
   ],
 }
 
-describe('a row', () => {
+describe('result rows', () => {
   it.each([
     { given: fast, reached: true },
     { given: heavy, reached: false },
     { given: unknown, reached: false },
-  ])('$given.name is judged by the direction of its goal', ({ given, reached }) => {
+  ])('evaluates $given.name by the direction of its goal', ({ given, reached }) => {
     expect(given.reached).toBe(reached)
   })
 
-  it('in words has figure, goal and verdict', () => {
+  it('formats a row with its value, goal and verdict', () => {
     expect(inWords(fast)).toBe('a <fast> kernel: 6× (goal ≥ 3×, reached)')
     expect(inWords(unknown)).toBe('upload: not measured (goal ≥ 2×, NOT REACHED); the peer does not start')
   })
 })
 
-describe('a result', () => {
+describe('benchmark results', () => {
   const folder = mkdtempSync(join(tmpdir(), 'tributary-result-'))
   afterAll(() => {
     rmSync(folder, { recursive: true })
   })
 
-  it('is written where the collector looks for it', () => {
+  it('writes the result to the --out file', () => {
     const out = join(folder, 'part.json')
     report({ rows: [heavy] }, ['--out', out])
     expect(Result.parse(JSON.parse(readFileSync(out, 'utf8'))).rows).toEqual([heavy])
   })
 
-  it('without rows is refused', () => {
+  it('rejects a result without rows', () => {
     expect(() => Result.parse({ rows: [] })).toThrow('rows')
   })
 })
 
-describe('the record', () => {
+describe('results file', () => {
   const first = withMeasured(undefined, [{ name: 'one', result }], where)
   const second = withMeasured(first, [{ name: 'two', result: { ...result, rows: [fast] } }], where)
 
-  it('keeps what other parts measured, and replaces what was measured again', () => {
+  it('replaces a remeasured part and keeps the other parts', () => {
     const third = withMeasured(second, [{ name: 'one', result: { ...result, rows: [heavy] } }], where)
     expect(third.parts.map(({ name, rows }) => [name, rows.map((one) => one.name)])).toEqual([
       ['one', ['memory']],
@@ -78,7 +78,7 @@ describe('the record', () => {
     expect(third.versions).toEqual({ node: '24', peer: '1' })
   })
 
-  it('names the machine of a part that was measured elsewhere', () => {
+  it('records the machine of a part that was measured on a different machine', () => {
     const elsewhere = withMeasured(second, [{ name: 'two', result }], { ...where, machine: 'n' })
     expect(elsewhere.machine).toBe('m')
     expect(elsewhere.parts.map(({ machine }) => machine)).toEqual([undefined, 'n'])
@@ -86,19 +86,19 @@ describe('the record', () => {
     expect(withMeasured(elsewhere, all, { ...where, machine: 'n' }).machine).toBe('n')
   })
 
-  it('is read again as it was written', () => {
+  it('survives a JSON round trip', () => {
     expect(Recorded.parse(JSON.parse(JSON.stringify(second)))).toEqual(second)
   })
 })
 
-describe('a page', () => {
+describe('Markdown page', () => {
   const recorded = withMeasured(undefined, [{ name: 'one', result }], where)
   const page: Page = {
     ...{ title: 'Speed', command: 'make speed', folder: 'speed', intro: 'Measured.' },
     parts: { one: { text: 'About one.' } },
   }
 
-  it('shows all rows of a part, and why goals were missed', () => {
+  it('shows all rows of a part and the reasons for missed goals', () => {
     const text = markdown(page, recorded)
     expect(text).toContain('| goals | 1 of 3 reached |')
     expect(text).toContain('About one.\n\n`make speed T=speed/one`, 2026-01-02\n')
@@ -106,7 +106,7 @@ describe('a page', () => {
     expect(text).toContain('| upload | not measured | ≥ 2×, **missed**: the peer does not start |')
   })
 
-  it('shows only the headlines of a part that has some, beside their peers', () => {
+  it('shows only the headline rows, with the compared system, when a part defines headlines', () => {
     const headlines = { memory: ['peak memory', 'Flower'], unheard: ['x', 'y'] } as const
     const text = markdown({ ...page, parts: { one: { text: '', headlines } } }, recorded)
     expect(text).toContain('| peak memory | Flower | 1.5× | ≤ 1.02×, **missed** |')
@@ -116,12 +116,12 @@ describe('a page', () => {
   })
 })
 
-describe('a plot', () => {
-  it('escapes what it shows', () => {
+describe('SVG plots', () => {
+  it('escapes XML characters in labels', () => {
     expect(bars('one', [fast])).toContain('a &lt;fast&gt; kernel')
   })
 
-  it('draws a bar to the right of the goal for better, to the left for worse, none for nothing', () => {
+  it('draws better results right of the goal, worse results left of it, and no bar when unmeasured', () => {
     const starts = [fast, heavy, unknown].map((one) => /<rect x="([0-9.]+)"/.exec(bars('one', [one]))?.[1])
     const middle = /<line x1="([0-9.]+)"/.exec(bars('one', []))?.[1]
     expect(starts[0]).toBe(middle)
@@ -129,7 +129,7 @@ describe('a plot', () => {
     expect(starts[2]).toBeUndefined()
   })
 
-  it('puts later points to the right and larger ones higher', () => {
+  it('draws later points further right and larger values higher', () => {
     const [, points = ''] = /points="([^"]+)"/.exec(lines(plot)) ?? []
     const [[x1, y1], [x2, y2]] = points.split(' ').map((pair) => pair.split(',').map(Number)) as [
       [number, number],

@@ -1,18 +1,16 @@
-/*
- * Where and with what something was measured: what every report of figures says at its head.
- */
+/* Describes the machine and software versions for a report's header. */
 import { readFileSync } from 'node:fs'
 import { availableParallelism, cpus, totalmem } from 'node:os'
 
 const MANIFEST = new URL('../../package.json', import.meta.url)
 
-/** The processor, how many of it, and the memory. */
+/** Returns the CPU model, CPU count and memory size. */
 export function machine(): string {
   const processor = cpus()[0]?.model ?? 'unknown processor'
   return `${processor}, ${availableParallelism()} processors, ${Math.round(totalmem() / 2 ** 30)} GiB, shared with other work`
 }
 
-/** Node.js and these packages, as package.json pins them. */
+/** Returns the Node.js version and the versions that package.json pins for these packages. */
 export function ownVersions(packages: readonly string[]): Record<string, string> {
   const manifest = JSON.parse(readFileSync(MANIFEST, 'utf8')) as { dependencies: Record<string, string> }
   const pinned = packages.map((name) => [name, manifest.dependencies[name] ?? 'unknown'] as const)

@@ -1,6 +1,6 @@
 /*
- * Plots as plain SVG: how far each figure is from its goal, as bars on a logarithmic scale, and lines over rounds.
- * No dependency, no script inside, readable on light and dark pages.
+ * Renders plain SVG charts: log-scale bars of each result relative to its goal, and line charts. The output has no
+ * scripts and is readable on light and dark backgrounds.
  */
 import { type Plot, type Row, withUnit } from '../rows.ts'
 
@@ -22,10 +22,10 @@ const WIDTH = 860
 const LINE_HEIGHT = 22
 const NAMES = 400
 const SCALE = { left: NAMES + 10, right: WIDTH - 90 }
-/** A bar at the goal ends in the middle; four times better or worse is an end of the scale. */
+/** The goal is at the center; the scale ends at four times better or worse. */
 const OCTAVES = 2
 
-/** One bar a row: the middle line is the goal, to the right of it is better. */
+/** Draws one bar per row. The center line is the goal, and further right is better. */
 export function bars(title: string, rows: readonly Row[]): string {
   const height = 56 + rows.length * LINE_HEIGHT
   const middle = (SCALE.left + SCALE.right) / 2
@@ -51,14 +51,14 @@ function bar(row: Row, top: number): string {
   return `${name}${shape}${text(SCALE.right + 8, top + 13, withUnit(row.value, row.unit), {})}`
 }
 
-/** Above 1: better than the goal. Figures without a ratio to their goal (0, or below) count as at its edge. */
+/** Ratio to the goal; above 1 is better. Without a positive ratio, returns 1 if the goal is reached, else 0.25. */
 function advantage({ value, goal, direction, reached }: Row): number {
   const ratio = direction === 'atLeast' ? (value ?? 0) / goal : goal / (value ?? 0)
   if (Number.isFinite(ratio) && ratio > 0) return ratio
   return reached ? 1 : 0.25
 }
 
-/** Lines over a shared scale. */
+/** Draws all series on shared axes. */
 export function lines({ title, x, y, lines: series }: Plot): string {
   const area = { left: 70, right: WIDTH - 230, top: 40, bottom: 300 }
   const points = series.flatMap(({ points: all }) => all)

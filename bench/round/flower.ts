@@ -1,5 +1,6 @@
 /*
- * The other side of the empty round: Flower's SuperLink and two SuperNodes as processes, and an app that trains nothing.
+ * Flower's side of the empty-round benchmark: a SuperLink and two SuperNodes as processes, with an app that does not
+ * train.
  */
 import type { ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
@@ -12,13 +13,13 @@ import { cpuSeconds, end, heldMegabytes, type Memory, start } from '../processes
 const REQUIREMENTS = new URL('requirements.txt', import.meta.url)
 const APP = new URL('flower/', import.meta.url).pathname
 const CONTROL = '127.0.0.1:8000'
-/** Its programs take long to import, longer on a busy machine. */
+/** Flower's imports are slow, especially on a busy machine. */
 const START_MS = 120_000
 
 export interface Rounds {
-  /** Seconds of each round. */
+  /** Wall-clock seconds of each round. */
   readonly wall: readonly number[]
-  /** Seconds of processor time a round, of everything but the command that submits the run. */
+  /** CPU seconds per round of all processes except the command that submits the run. */
   readonly cpu: number
 }
 
@@ -32,7 +33,7 @@ export class Flower {
     this.#folder = folder
   }
 
-  /** A SuperLink and two SuperNodes that are ready. @param folder empty, for its files */
+  /** Starts a SuperLink and two SuperNodes and waits until they are ready. @param folder an empty working directory */
   static async begin(folder: string): Promise<Flower> {
     const python = await peerPython(await readRequirements(REQUIREMENTS))
     const flower = new Flower(dirname(python), folder)
@@ -56,12 +57,12 @@ export class Flower {
     }
   }
 
-  /** Memory, in MB, of one SuperNode with what it starts. */
+  /** Memory of one SuperNode and its child processes, in MB. */
   nodeMemory(): Memory {
     return heldMegabytes([this.#processes[1]?.pid ?? 0])
   }
 
-  /** Runs rounds; the first one is not counted. */
+  /** Runs the rounds. The wall-clock times exclude the first round. */
   async run(rounds: number, values: number): Promise<Rounds> {
     const out = join(this.#folder, 'rounds.json')
     const pids = this.#processes.map(({ pid }) => pid ?? 0)
@@ -70,7 +71,7 @@ export class Flower {
     const args = ['run', join(this.#folder, 'app'), 'bench', '--stream', '--run-config', config]
     const submitted = start(join(this.#bin, 'flwr'), args, { env: this.#environment() })
     const [code] = (await once(submitted, 'exit')) as [number | null]
-    if (code !== 0) throw new Error(`flwr run ended with ${code}:\n${submitted.output()}`)
+    if (code !== 0) throw new Error(`flwr run exited with code ${code}:\n${submitted.output()}`)
     const wall = JSON.parse(readFileSync(out, 'utf8')) as number[]
     return { wall: wall.slice(1), cpu: (cpuSeconds(pids) - before) / rounds }
   }

@@ -1,6 +1,6 @@
 /*
- * A hub with the real compiler as a process of its own, on loopback: settings as JSON in the only argument, its port on
- * stdout. Tokens say who they are (operator/hub/testing); everything else is what a cluster runs.
+ * Runs a hub with the real compiler as a separate process on loopback. Takes its settings as one JSON argument and
+ * prints its port. Authentication uses the fake tokens of hub/testing; everything else is production code.
  */
 import { createPrivateKey } from 'node:crypto'
 import { readFile } from 'node:fs/promises'

@@ -1,8 +1,8 @@
 /*
- * What a round costs when nobody trains: two clients, a model of 10 MB, everything as processes on one machine. Ours
- * runs over TLS and puts every update on the disk before it counts; Flower runs without TLS and keeps its state in memory.
- *
- *   node bench/round/main.ts [--rounds 6] [--out FILE]
+ * Measures the overhead of a round without training: two clients and a 10 MB model, as processes on one machine.
+ * Tributary uses TLS and persists every update before accepting it; Flower runs without TLS and keeps its state in
+ * memory.
+ * node bench/round/main.ts [--rounds 6] [--out FILE]
  */
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -14,7 +14,7 @@ import { Flower, type Rounds } from './flower.ts'
 import { Tributary } from './tributary.ts'
 
 const VALUES = 2_500_000
-/** Ours are so short that more are needed for a steady figure. */
+/** Tributary's rounds are so short that a stable figure needs more of them. */
 const OURS_A_ROUND_OF_THEIRS = 5
 
 const { values } = parseArgs({

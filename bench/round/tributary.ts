@@ -1,7 +1,7 @@
 /*
- * Our side of the empty round: a hub and two training pods as processes, over TLS, driven by what the operator would
- * say. The pods run the bundle that the image carries. There is no way to train nothing: they make one step on eight
- * samples and evaluate two, so our figure has more in it than the peer's.
+ * Tributary's side of the empty-round benchmark: a hub and two training pods as processes over TLS, with this file
+ * acting as the operator. The pods run the same bundle as the image. Training cannot be skipped, so they take one step
+ * on eight samples and evaluate two; Tributary therefore does more work than Flower here.
  */
 import type { ChildProcess } from 'node:child_process'
 import { generateKeyPairSync } from 'node:crypto'
@@ -48,7 +48,7 @@ export class Tributary {
     this.#folder = folder
   }
 
-  /** A hub that has admitted the model, and two pods that wait for their first round. @param folder empty */
+  /** Starts a hub with the model admitted and two pods waiting for round 1. @param folder an empty working directory */
   static async begin(folder: string): Promise<Tributary> {
     const tributary = new Tributary(folder)
     try {
@@ -71,7 +71,7 @@ export class Tributary {
     return heldMegabytes([this.#processes[1]?.pid ?? 0])
   }
 
-  /** Runs rounds; the first one, in which the pods load the graphs, is not counted. */
+  /** Runs the rounds. The first round, in which the pods load the graphs, is not counted. */
   async run(rounds: number): Promise<Rounds> {
     const pids = this.#processes.map(({ pid }) => pid ?? 0)
     const wall: number[] = []
@@ -86,7 +86,7 @@ export class Tributary {
     return { wall: wall.slice(1), cpu: (cpuSeconds(pids) - before) / (rounds - 1) }
   }
 
-  /** Memory, in MB, of an agent that follows the hub and serves nothing yet. */
+  /** Memory, in MB, of an agent that is connected to the hub but serves no model yet. */
   async agentMemory(settleMs: number): Promise<Memory> {
     const program = join(import.meta.dirname, '../../dist/edge-agent/main.mjs')
     const publicKey = generateKeyPairSync('ed25519')
@@ -98,7 +98,7 @@ export class Tributary {
       env: { TRIBUTARY_SIGNING_PUBLIC_KEY: publicKey },
     })
     await new Promise((resolve) => setTimeout(resolve, settleMs))
-    if (agent.exitCode !== null) throw new Error(`the agent ended:\n${agent.output()}`)
+    if (agent.exitCode !== null) throw new Error(`the agent exited:\n${agent.output()}`)
     return heldMegabytes([agent.pid ?? 0])
   }
 
@@ -171,7 +171,7 @@ export class Tributary {
     await call(control.applyCampaign.bind(control), plan, operatorToken)
   }
 
-  /** Waits for a change that makes it so, as the operator does. */
+  /** Watches the hub's changes, as the operator does, until the condition holds. */
   async #until(condition: (state: CampaignState) => boolean): Promise<void> {
     const { control } = this.#open()
     const timeout = AbortSignal.timeout(ROUND_MS)
@@ -204,7 +204,7 @@ async function waitFor(look: () => string | undefined, child: Running): Promise<
     const found = look()
     if (found !== undefined) return found
     if (child.exitCode !== null || performance.now() > deadline)
-      throw new Error(`not started:\n${child.output()}`)
+      throw new Error(`process did not start:\n${child.output()}`)
     await new Promise((resolve) => setTimeout(resolve, 50))
   }
 }

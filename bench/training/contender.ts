@@ -1,11 +1,11 @@
-// A process that takes training steps when told to: ours or the peer's, asked and answered in lines of JSON. One that
-// ends, or does not answer in time and is ended for it, is started again for the next question.
+// Drives a Tributary or PyTorch process that runs training steps on request, using JSON lines. A process that exits, or
+// is killed after a timeout, is restarted for the next request.
 import { type ChildProcess, spawn } from 'node:child_process'
 import { createInterface } from 'node:readline'
 
 import { z } from 'zod'
 
-/** Seconds a step, of the whole process or by the wall clock; bytes at most so far. */
+/** CPU and wall-clock seconds per step, and the peak memory so far in bytes. */
 export interface Measured {
   cpu: number
   wall: number
@@ -23,7 +23,7 @@ const Answer = z.object({
 interface Running {
   child: ChildProcess
   lines: AsyncIterator<string>
-  /** What it measures, in its first line. */
+  /** The PyTorch version from the process's first output line. */
   torch: string
 }
 
@@ -39,7 +39,7 @@ export class Contender {
     this.commandLine = commandLine
   }
 
-  /** The version of what it measures. */
+  /** Returns the PyTorch version that the process reports. */
   async version(): Promise<string> {
     return (await this.started()).torch
   }
@@ -66,7 +66,7 @@ export class Contender {
   private async started(): Promise<Running> {
     if (this.running) return this.running
     const child = spawn(this.program, this.commandLine, { stdio: ['pipe', 'pipe', 'ignore'] })
-    // A process that has ended is noticed by the end of its output.
+    // An exit is detected when stdout closes, so these errors can be ignored.
     child.stdin.on('error', () => undefined)
     child.on('error', () => undefined)
     const lines = createInterface({ input: child.stdout })[Symbol.asyncIterator]()
@@ -83,6 +83,6 @@ export class Contender {
     limit.removeEventListener('abort', end)
     if (!line.done) return Answer.parse(JSON.parse(line.value))
     this.running = undefined
-    throw new Error(limit.aborted ? `no answer within ${limitSeconds} s` : 'the process has ended')
+    throw new Error(limit.aborted ? `no reply within ${limitSeconds} s` : 'the process exited')
   }
 }

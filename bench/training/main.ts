@@ -1,9 +1,8 @@
-// Training steps of LocalTrainer against PyTorch on the CPU: eager with its best optimiser, and compiled where that
-// works in time. Both sides run as processes of their own and take turns, so that they meet the same load; a figure is
-// the best of the rounds, as many as the time allows. One thread is measured in processor time, two threads by the
-// wall clock, memory at its peak in processes that train nothing else.
-//   node bench/training/main.ts [--models 2nn,cnn] [--rounds 9] [--seconds 330] [--threads 1,2] [--no-compile]
-//     [--out FILE]
+// Compares LocalTrainer's CPU training steps with PyTorch: eager with its fastest optimizer variant, and compiled where
+// that finishes in time. Both run as separate processes and alternate so that they see the same load; the best round
+// counts. One thread is measured in CPU time, two threads in wall-clock time, and peak memory in fresh processes.
+// node bench/training/main.ts [--models 2nn,cnn] [--rounds 9] [--seconds 330] [--threads 1,2] [--no-compile]
+// [--out FILE]
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -15,7 +14,7 @@ import { inWords, report, type Row } from '../rows.ts'
 import { Contender } from './contender.ts'
 import { type Case, compareMemory, type Pair, race, type Rules } from './race.ts'
 
-/** Steps of an epoch at batch 10, by what they take, so that a round takes about as long for each; at 50 half of it. */
+/** Steps per epoch at batch size 10 (halved at 50), chosen so that a round takes about as long for each model. */
 const STEPS: Readonly<Record<string, number>> = {
   '2nn': 200,
   cnn: 20,
@@ -27,16 +26,16 @@ const STEPS: Readonly<Record<string, number>> = {
   tcn: 60,
   transformer: 60,
 }
-/** Models made here; PyTorch exports the others. */
+/** Models built in TypeScript; PyTorch exports the others. */
 const OWN_MODELS: Readonly<Record<string, (seed: number) => Uint8Array>> = {
   '2nn': twoLayerNetwork,
   cnn: convolutionalNetwork,
 }
-/** torch.compile takes up to a minute for each: for one batch of the models that matter most. */
+/** torch.compile takes up to a minute per case, so it runs only for the main models at one batch size. */
 const COMPILED = ['2nn', 'cnn', 'transformer']
 const COMPILE_SECONDS = 60
 const LIMIT_SECONDS = 120
-/** For a case, when those before it used up the time of all. */
+/** Minimum time per case, for when earlier cases have used up the total budget. */
 const LEAST_SECONDS = 1
 
 const { values: options } = parseArgs({
@@ -74,7 +73,7 @@ async function withPair<T>(threads: number, use: (pair: Pair) => Promise<T>): Pr
   }
 }
 
-/** Goals of the issue: faster everywhere, and by so much on McMahan's models by SGD. */
+/** Target speedup: at least 1 everywhere, and higher for McMahan's models with SGD. */
 function goalOf({ model, optimizer, batch, threads }: Case): number {
   if (optimizer === 'SGD' && model === '2nn' && batch === 10 && threads === 1) return 4
   if (optimizer === 'SGD' && model === 'cnn') return threads === 1 ? 1.3 : 1.5
@@ -100,7 +99,7 @@ function told(row: Row): Row {
   return row
 }
 
-/** Cases one after another in the same two processes; what one leaves of its time is for those after it. */
+/** Runs the cases in sequence in the same two processes. Unused time carries over to later cases. */
 async function raceAll(cases: readonly Case[]): Promise<Row[]> {
   const rows: Row[] = []
   const end = performance.now() + Number(options.seconds) * 1000

@@ -1,5 +1,5 @@
-"""The PyTorch side of bench/training: exports the models and takes their training steps. Answers one line of JSON
-for each line of JSON on standard input; time is the processor time of the whole process.
+"""The PyTorch side of bench/training: exports the models and runs their training steps. Replies to each JSON line
+on stdin with one JSON line. CPU time covers the whole process.
 
 {"do": "export", "model": "cnn", "file": "cnn.onnx"}
 {"do": "measure", "model": "cnn", "optimizer": "SGD", "batch": 10, "way": "eager", "steps": 20}
@@ -17,7 +17,7 @@ warnings.filterwarnings("ignore")
 
 
 class LastStep(nn.Module):
-    """A recurrent layer, of which the last output is classified."""
+    """A recurrent layer followed by a classifier on its last output."""
 
     def __init__(self, layer, hidden, classes):
         super().__init__()
@@ -78,7 +78,7 @@ class Encoder(nn.Module):
 
 
 class Text(nn.Module):
-    """A model of MiniLM's size with random weights, which makes tokens of any numbers."""
+    """A MiniLM-sized model with random weights that maps arbitrary input values to tokens."""
 
     def __init__(self):
         super().__init__()
@@ -97,7 +97,7 @@ def with_adapters(net):
         r=8, lora_alpha=16, target_modules=["query", "value"], modules_to_save=["classifier"]))
 
 
-# name: (how to make it, a sample's shape, classes)
+# name: (factory, sample shape, number of classes)
 MODELS = {
     "2nn": (lambda: nn.Sequential(nn.Linear(784, 200), nn.ReLU(), nn.Linear(200, 200), nn.ReLU(), nn.Linear(200, 10)),
             (784,), 10),
@@ -136,7 +136,7 @@ RUNS = {}
 
 
 def prepare(model, optimizer, batch, way, size):
-    """A function that takes steps over a data set of `size` batches in memory, as local epochs do."""
+    """Returns a function that trains on an in-memory data set of `size` batches, like a local epoch."""
     torch.manual_seed(1)
     make, shape, classes = MODELS[model]
     net, loss = (with_adapters(make()) if model == "adapters" else make()).to(DEVICE), nn.CrossEntropyLoss()
@@ -185,5 +185,5 @@ print(json.dumps({"torch": torch.__version__}), flush=True)
 for line in sys.stdin:
     try:
         print(json.dumps(answer(**json.loads(line)) or {}), flush=True)
-    except Exception as error:  # What PyTorch cannot do is an answer too.
+    except Exception as error:  # Report PyTorch failures to the caller.
         print(json.dumps({"error": str(error)[:300]}), flush=True)

@@ -1,5 +1,5 @@
-// Ours and the peer's ways of one training, measured in turns so that they meet the same load, until the rounds or the
-// time for them are used up. What fails is told, and does not stop the others.
+// Measures one training case with Tributary and each PyTorch mode, alternating so that they see the same load, until
+// the rounds or the time run out. A failure is reported in the row and does not stop the other modes.
 import { loadavg } from 'node:os'
 
 import { type Row, row } from '../rows.ts'
@@ -18,18 +18,18 @@ export interface Pair {
 }
 
 export interface Rules {
-  /** The model's file. */
+  /** Path of the model file. */
   file: string
-  /** Of an epoch, which is what is measured. */
+  /** Steps in the measured epoch. */
   steps: number
-  /** The peer's ways; the best one counts. */
+  /** The PyTorch modes to try; the fastest counts. */
   ways: readonly string[]
-  /** What the peer is called in the table. */
+  /** Name of the compared system in the report. */
   peer: string
   rounds: number
-  /** No round but the first three begins later, and none but the first when twice as much has passed. */
+  /** Time budget. Rounds 2 and 3 may start until twice this time has passed; the first round always runs. */
   seconds: number
-  /** For one measurement, preparations included. */
+  /** Timeout for one measurement, including setup. */
   limitSeconds: number
   goal: number
 }
@@ -41,7 +41,7 @@ interface Best extends Measured {
 type Results = ReadonlyMap<string, Best | Error>
 
 const OURS = 'ours'
-/** A single measurement under load says nothing. */
+/** A single measurement on a loaded machine is unreliable. */
 const LEAST_ROUNDS = 3
 
 export async function race(pair: Pair, each: Case, rules: Rules): Promise<Row> {

@@ -1,6 +1,6 @@
-// Our side of bench/training, in a process of its own, which speaks as peer.py does: one line of JSON for each line
-// on standard input. A step is a step of LocalTrainer.trainEpochs, everything that it does around the graph included.
-//   node bench/training/worker.ts THREADS [gpu]
+// Tributary's side of bench/training. Like peer.py, it replies to each stdin line with one line of JSON. Step times
+// cover all of LocalTrainer.trainEpochs, including the work outside the graph.
+// node bench/training/worker.ts THREADS [gpu]
 import { readFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { createInterface } from 'node:readline/promises'
@@ -18,7 +18,7 @@ interface Order {
   steps: number
 }
 
-/** Takes an epoch of steps. */
+/** Runs one epoch. */
 type Epoch = () => Promise<void>
 
 const threads = Number(process.argv[2])
@@ -41,7 +41,7 @@ async function prepare({ model, file, optimizer, batch, steps }: Order): Promise
     : LocalTrainer.load(compiled, { kernels }))
   const parameters = new Float32Array(compiled.initialParameters.buffer)
   const samples = someSamples(steps * batch, manifest.input.shape.slice(1), manifest.label.classes ?? 1)
-  // As in a training pod.
+  // Reuse the buffers across epochs, as a training pod does.
   const memory = new TrainingMemory()
   return async () => {
     await trainer.trainEpochs({ parameters, samples, memory, epochs: 1, learningRate: 0.001, seed: 1 })

@@ -1,4 +1,4 @@
-// The method that stock grpc-js is measured with: a stream of bytes, which are not looked at.
+// The gRPC method used to benchmark default grpc-js: a client stream of opaque bytes.
 import { makeGenericClientConstructor, type MethodDefinition } from '@grpc/grpc-js'
 
 const same = (bytes: Buffer): Buffer => bytes

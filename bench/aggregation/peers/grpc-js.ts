@@ -1,5 +1,5 @@
-// A gRPC server as grpc-js makes it when nothing is set: it takes a stream of bytes and says its port. For each line of its
-// standard input it answers, as every contender does.
+// A grpc-js server with default settings that discards a byte stream. It prints its port and replies to each stdin
+// line, as Driver expects.
 import { Server, ServerCredentials, type ServerReadableStream, type sendUnaryData } from '@grpc/grpc-js'
 import { createInterface } from 'node:readline'
 import { SEND } from './grpc-js-service.ts'

@@ -1,6 +1,6 @@
 """Merges the same kind of updates with Flower, NVFlare and ByzFL: `merge.py <clients> <values>`.
 
-Reads the name of a job from each line of standard input, does it, and writes the processor seconds that it took.
+Reads one job name per stdin line, runs the job, and prints the CPU seconds used.
 """
 
 import importlib.util
@@ -29,7 +29,7 @@ def samples(client):
 
 
 class Inputs:
-    """Each peer's own form of the updates, made when it is first asked for."""
+    """The updates in each framework's own format, built lazily."""
 
     def __init__(self):
         self.forms = {}
@@ -64,7 +64,7 @@ def flower_fit():
 
 
 def flower_holding():
-    """The same for its memory: nothing is kept but what the strategy is given."""
+    """Variant for measuring memory: keeps only the strategy's input."""
     from flwr.server.strategy import FedAvg
 
     given = [fit_result(client, update(client)) for client in range(CLIENTS)]
@@ -114,7 +114,7 @@ def flower(name, *arguments):
 
 def byzfl(name, *arguments):
     if "byzfl" not in sys.modules:
-        # The package's own first file imports its image data sets and with them torchvision; its aggregators do not.
+        # Bypass the package's __init__, which imports its image data sets and torchvision; the aggregators need neither.
         package = types.ModuleType("byzfl")
         package.__path__ = list(importlib.util.find_spec("byzfl").submodule_search_locations)
         sys.modules["byzfl"] = package

@@ -1,6 +1,6 @@
 """Receives updates as a Python gRPC server and merges them with Flower: `receive.py [key.pem certificate.pem]`.
 
-Writes its port, then for each line of standard input its processor seconds so far; `merge` merges what arrived first.
+Prints its port, then its cumulative CPU seconds for each stdin line. The line `merge` first merges the received updates.
 """
 
 import json
@@ -44,7 +44,7 @@ if len(sys.argv) > 1:
     port = server.add_secure_port("127.0.0.1:0", grpc.ssl_server_credentials([pair]))
 else:
     port = server.add_insecure_port("127.0.0.1:0")
-import flwr.server.strategy  # noqa: E402  Imported before the clock is read.
+import flwr.server.strategy  # noqa: E402  Import before timing starts.
 
 server.start()
 print(json.dumps({"port": port}), flush=True)

@@ -1,6 +1,6 @@
 """Sends updates over gRPC in chunks of 1 MB: `send.py <address> <updates> <values> [authority.pem <server name>]`.
 
-For each line of standard input it sends them one after another and writes the seconds that this took.
+For each stdin line, sends the updates in sequence and prints the elapsed seconds.
 """
 
 import io

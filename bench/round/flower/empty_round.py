@@ -1,6 +1,6 @@
-"""A Flower app whose clients give the model back as they got it: what a round costs when nobody trains.
+"""A Flower app whose clients return the model unchanged, to measure the overhead of a round.
 
-Prints a line with the seconds that each round took, and one for the processor time of the server's own process.
+Records the duration of each round.
 """
 import json
 import os
