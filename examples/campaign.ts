@@ -1,6 +1,4 @@
-/*
- * An example's campaign, opened for the comparison, and its arms: every node alone, all data in one place, federated.
- */
+/* Loads an example's campaign and builds the runs to compare: each node alone, all data pooled, and federated. */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 

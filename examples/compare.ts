@@ -1,10 +1,8 @@
 /*
- * The comparison that people want of an example: every node alone, all data in one place, federated.
- *
- *   node examples/compare.ts digits [--seeds 1,2,3]
- *
- * A seed decides the common test set, which node has what, and every shuffle of the training. Exit code 1 when
- * the federated model is not above every node alone or more than one point below the pooled one, for any seed.
+ * Compares three ways to train an example: each node alone, all data pooled, and federated.
+ * node examples/compare.ts digits [--seeds 1,2,3]
+ * The seed determines the shared test set, the split across nodes and all shuffling. Exits with code 1 if, for any
+ * seed, the federated model does not beat every single node or is more than one point below the pooled model.
  */
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -25,7 +23,7 @@ import { prepare as prepareTraffic } from './traffic/samples.ts'
 
 interface Example {
   readonly prepare: (request: PrepareRequest) => PreparedData
-  /** Answers that need no training, by name: what a model has to beat. */
+  /** Predictors that need no training, by name. A model has to beat them. */
   readonly baselines: Readonly<Record<string, (test: Samples) => Int32Array>>
 }
 
@@ -84,7 +82,7 @@ export async function compare(example: string, seed: number, campaign: Campaign)
   }
 }
 
-/** What falls short of the claim, in words; empty when nothing does. */
+/** Describes each way in which the federated model misses the criteria above; empty if it meets them. */
 export function shortfalls({ seed, results }: Comparison): string[] {
   const last = (name: string): number => results.find((result) => result.name === name)?.metrics.at(-1) ?? NaN
   const [federated, pooled] = [last('federated'), last('pooled')]
@@ -111,7 +109,7 @@ async function main(): Promise<void> {
   const campaign = await openExample(example)
   const { rounds, training } = campaign.spec
   print(
-    `${example}: every arm trains for ${rounds} rounds of ${training.epochs} epochs; accuracy on the common test set`,
+    `${example}: every model trains for ${rounds} rounds of ${training.epochs} epochs; accuracy on the common test set`,
   )
   const comparisons: Comparison[] = []
   for (const seed of seeds) {

@@ -1,6 +1,4 @@
-/*
- * The committed models are the documented ones, fit into a ConfigMap, and can be trained as their manifests say.
- */
+/* Checks that the committed models match their documented digests, fit into a ConfigMap and are trainable. */
 import { createHash } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -16,14 +14,14 @@ import { assertTrainable, readModel } from '#training/index.ts'
 const CONFIG_MAP_LIMIT = 1024 * 1024
 
 describe.each([{ example: 'counts' }, { example: 'digits' }, { example: 'traffic' }])(
-  'the example $example',
+  '$example example',
   ({ example }) => {
     const folder = join(import.meta.dirname, example)
     const model = readFileSync(join(folder, 'model.onnx'))
     const spec = (kind: string): unknown =>
       (parse(readFileSync(join(folder, `manifests/${kind}.yaml`), 'utf8')) as { spec: unknown }).spec
 
-    it('has the model whose digest the manifest and the README name', () => {
+    it('has a model that matches the digest in the manifest and the README', () => {
       const digest = `sha256:${createHash('sha256').update(model).digest('hex')}`
       expect(EdgeModelSpec.parse(spec('edge-model')).source.digest).toBe(digest)
       expect(readFileSync(join(folder, 'README.md'), 'utf8')).toContain(digest)
@@ -34,7 +32,7 @@ describe.each([{ example: 'counts' }, { example: 'digits' }, { example: 'traffic
       await assertTrainable(readModel(model))
     })
 
-    it('has manifests that go together', () => {
+    it('has consistent data set names, paths and model URI across its manifests', () => {
       const round = FederatedRoundSpec.parse(spec('federated-round'))
       const profile = DeviceProfileSpec.parse(spec('device-profile'))
       expect(profile.datasets.map(({ name }) => name)).toContain(round.dataset)

@@ -8,7 +8,7 @@ const SERIES = [
 ]
 
 describe('table', () => {
-  it('has a line for each round and leaves out what is not known yet', () => {
+  it('prints one line per round and leaves missing values blank', () => {
     expect(table(SERIES).split('\n')).toEqual([
       'round  federated  edge-1 alone',
       '    1     50.0 %        50.0 %',
@@ -19,7 +19,7 @@ describe('table', () => {
 })
 
 describe('plot', () => {
-  it('puts the lowest figure at the bottom, the highest at the top, and the first series in front', () => {
+  it('puts the lowest value at the bottom, the highest at the top, and the first series in front', () => {
     expect(plot(SERIES, { height: 3, width: 5 }).split('\n')).toEqual([
       '100.0 % ┤    ●',
       '        ┤  ●',
@@ -29,7 +29,7 @@ describe('plot', () => {
     ])
   })
 
-  it('shows a single round, equal figures and figures that are missing', () => {
+  it('handles a single round, equal values and missing values', () => {
     expect(plot([{ name: 'loss', values: [0.5] }], { height: 2, width: 3 })).toContain('50.0 % ┤●')
     expect(plot([{ name: 'loss', values: [NaN, 0.5] }], { height: 2, width: 3 })).toContain('50.0 % ┤  ●')
     expect(plot([{ name: 'loss', values: [] }])).toBe('(nothing to plot yet)')

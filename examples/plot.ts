@@ -1,18 +1,16 @@
-/*
- * A table and a plot of figures a round for a terminal. Plain text only, so that a log shows what a terminal shows.
- */
+/* Renders per-round values as a table and a plot. Uses plain text only, so that logs and terminals look the same. */
 export interface Series {
   readonly name: string
-  /** One figure a round, from round 1 on. */
+  /** One value per round, starting at round 1. */
   readonly values: readonly number[]
 }
 
 export interface PlotOptions {
-  /** Lines of the plot's area. */
+  /** Height of the plot area, in lines. */
   readonly height?: number
-  /** Characters of the plot's area. */
+  /** Width of the plot area, in characters. */
   readonly width?: number
-  /** How a figure is written. */
+  /** Formats a value. */
   readonly format?: (value: number) => string
 }
 
@@ -29,7 +27,7 @@ export function table(series: readonly Series[], format: (value: number) => stri
   return alignRight(cells)
 }
 
-/** Lines of cells, each column as wide as its widest cell. */
+/** Right-aligns each column to the width of its widest cell. */
 export function alignRight(cells: readonly (readonly string[])[]): string {
   const widths = (cells[0] ?? []).map((_, column) =>
     Math.max(...cells.map((line) => line[column]?.length ?? 0)),
@@ -40,7 +38,7 @@ export function alignRight(cells: readonly (readonly string[])[]): string {
     .join('\n')
 }
 
-/** Where two series meet, the first one is seen. */
+/** Where series overlap, the first is drawn on top. */
 export function plot(series: readonly Series[], options: PlotOptions = {}): string {
   const { height = 12, width = 60, format = percent } = options
   const values = series.flatMap((one) => one.values).filter((value) => Number.isFinite(value))

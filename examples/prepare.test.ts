@@ -1,6 +1,6 @@
 /*
- * What every example's `prepare` guarantees: the same bytes for the same request, every sample in exactly one
- * place, and nothing of the test set on a node.
+ * Tests the guarantees of each example's `prepare`: output is deterministic, every sample is in exactly one file, and
+ * no test sample is on a node.
  */
 import { createHash } from 'node:crypto'
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
@@ -14,11 +14,11 @@ import type { PreparedData, PreparedFile } from './prepared.ts'
 import { DAYS, readSegments } from './traffic/history.ts'
 import { prepare as prepareTraffic } from './traffic/samples.ts'
 
-/** 80 segments, every 20 minutes of the 700 that have a history and a forecast. */
+/** 80 segments, sampled every 20 minutes over the 700 minutes that have both a history and a label. */
 const ROWS_A_DAY = 80 * 35
 const NODES = ['edge-a', 'edge-b', 'edge-c', 'edge-d']
 
-/** For a machine that is busy with other tests; alone it takes a second. */
+/** Allows for a machine that is busy with other tests; on an idle machine this takes a second. */
 const PATIENCE_MS = 60_000
 
 let folder: string
@@ -42,14 +42,14 @@ const EXAMPLES = [
   },
 ]
 
-describe.each(EXAMPLES)('prepare of $name', ({ name, prepare, columns, label, classes, rows }) => {
+describe.each(EXAMPLES)('prepare ($name)', ({ name, prepare, columns, label, classes, rows }) => {
   let data: PreparedData
 
   beforeAll(() => {
     data = prepare({ nodes: NODES, outDir: join(folder, name), seed: 1 })
   }, PATIENCE_MS)
 
-  it('writes one file a node and one test set, and nothing else', () => {
+  it('writes only one file per node and one test set', () => {
     const files = readdirSync(join(folder, name), { recursive: true, encoding: 'utf8' }).toSorted()
     expect(files).toEqual([...NODES.flatMap((node) => [node, join(node, 'samples.csv')]), 'test.csv'])
   })
@@ -59,13 +59,13 @@ describe.each(EXAMPLES)('prepare of $name', ({ name, prepare, columns, label, cl
     const counts = filesOf(data).map((file) => rowsOf(file).length)
     expect(counts).toEqual(filesOf(data).map((file) => file.rows))
     expect(Math.min(...counts)).toBeGreaterThanOrEqual(100)
-    // No two samples are equal, so that as many different rows as rows means that none is anywhere twice.
+    // All samples are distinct, so a duplicate row would mean that a sample was written twice.
     const all = filesOf(data).flatMap(rowsOf)
     expect(all).toHaveLength(rows)
     expect(new Set(all).size).toBe(rows)
   })
 
-  it('divides the same samples whatever the seed', () => {
+  it('splits the same samples differently for a different seed', () => {
     const other = prepare({ nodes: NODES, outDir: join(folder, `${name}-other`), seed: 2 })
     expect(digestsOf(other)).not.toEqual(digestsOf(data))
     const difference = new Set(filesOf(other).flatMap(rowsOf)).symmetricDifference(
@@ -74,7 +74,7 @@ describe.each(EXAMPLES)('prepare of $name', ({ name, prepare, columns, label, cl
     expect(difference.size).toBe(0)
   })
 
-  it('has the label last and only numbers, none of them far from 1', () => {
+  it('writes numeric values from 0 to 20, with the label in the last column', () => {
     const [header = ''] = readFileSync(data.test.path, 'utf8').split('\n', 1)
     expect(header.split(',')).toHaveLength(columns)
     expect(header.split(',').at(-1)).toBe(label)
@@ -90,7 +90,7 @@ describe.each(EXAMPLES)('prepare of $name', ({ name, prepare, columns, label, cl
     )
   })
 
-  it('writes the same bytes again', () => {
+  it('writes identical bytes for the same request', () => {
     const again = prepare({ nodes: NODES, outDir: join(folder, `${name}-again`), seed: 1 })
     expect(digestsOf(again)).toEqual(digestsOf(data))
   })
@@ -99,13 +99,13 @@ describe.each(EXAMPLES)('prepare of $name', ({ name, prepare, columns, label, cl
     { nodes: [], message: /0 nodes: expected/ },
     { nodes: ['a', 'a', 'b', 'c'], message: /node a is named twice/ },
     { nodes: ['a', '../b', 'c', 'd'], message: /node "\.\.\/b": expected the name of a Kubernetes node/ },
-  ])('refuses the nodes $nodes', ({ nodes, message }) => {
+  ])('rejects the node list $nodes', ({ nodes, message }) => {
     expect(() => prepare({ nodes, outDir: join(folder, 'refused'), seed: 1 })).toThrow(message)
   })
 })
 
-describe('the traffic data', () => {
-  it('give each district as many segments and neighbours within the district alone', () => {
+describe('traffic data', () => {
+  it('gives each district 20 segments, with neighbors only inside the district', () => {
     const segments = readSegments()
     const districts = Map.groupBy(segments, ({ district }) => district)
     expect([...districts.values()].map((own) => own.length)).toEqual([20, 20, 20, 20])
@@ -115,7 +115,7 @@ describe('the traffic data', () => {
     }
   })
 
-  it('hold out a whole day of all districts', () => {
+  it('holds out one whole day across all districts', () => {
     const data = prepareTraffic({ nodes: NODES, outDir: join(folder, 'days'), seed: 3 })
     expect(data.test.rows).toBe(ROWS_A_DAY)
     expect([...data.nodes.values()].map(({ rows }) => rows)).toEqual(

@@ -1,6 +1,6 @@
 /*
- * What the examples' `prepare` functions have in common: one folder a node with the samples that lie on it, and
- * a test set for the whole that no node has. The same request always writes the same bytes.
+ * Shared code for the examples' `prepare` functions, which write one directory of samples per node and a held-out test
+ * set. The same request always produces the same bytes.
  */
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
@@ -9,10 +9,10 @@ import { gunzipSync } from 'node:zlib'
 import type { Random } from '#training/runtime/random.ts'
 
 export interface PrepareRequest {
-  /** Names of the edge nodes; each gets a folder. */
+  /** Names of the edge nodes; each gets a directory. */
   readonly nodes: readonly string[]
   readonly outDir: string
-  /** Decides what is held out as the test set, and for digits which node has which. */
+  /** Selects the test set and, for digits, the split across nodes. */
   readonly seed: number
 }
 
@@ -27,18 +27,18 @@ export interface PreparedData {
   readonly test: PreparedFile
 }
 
-/** Of an example: beside this file, or in the folder `examples` beside a bundle. */
+/** An example's directory: next to this file, or under `examples` next to a bundle. */
 export function exampleFolder(name: string): string {
   const [here, below] = [import.meta.dirname, join(import.meta.dirname, 'examples')]
   return join(existsSync(below) ? below : here, name)
 }
 
-/** Name of the data file in a node's folder. */
+/** Name of the data file in a node's directory. */
 export const SAMPLES_FILE = 'samples.csv'
 
 const MAXIMUM_BYTES = 64 * 1024 * 1024
 
-/** Lines of a plain or gzip-compressed text file, without the header line if `header` says there is one. */
+/** Reads the lines of a plain or gzipped text file, skipping the header line if there is one. */
 export function readLines(path: string, header: 'with header' | 'no header'): string[] {
   const bytes = readFileSync(path)
   const text = path.endsWith('.gz') ? gunzipSync(bytes, { maxOutputLength: MAXIMUM_BYTES }) : bytes
@@ -63,7 +63,7 @@ export function writePrepared(
   return { nodes: new Map(nodes), test: write(join(request.outDir, 'test.csv'), rows.test) }
 }
 
-/** The items in an order that the random numbers decide. */
+/** Returns a shuffled copy. */
 export function shuffled<T>(items: readonly T[], random: Random): T[] {
   const order = Uint32Array.from(items.keys())
   random.shuffle(order)
@@ -80,7 +80,7 @@ export function checkNodes(nodes: readonly string[]): void {
   }
 }
 
-/** For the command line: `node examples/<example>/prepare.ts <folder> <node>…`. */
+/** Entry point for `node examples/<example>/prepare.ts <folder> <node>…`. */
 export function prepareFromCommandLine(prepare: (request: PrepareRequest) => PreparedData): void {
   const [outDir, ...nodes] = process.argv.slice(2)
   if (outDir === undefined || nodes.length === 0) {

@@ -1,21 +1,19 @@
-/*
- * Judges a trained model as anybody would who got the ONNX file: run it on the test set and count.
- */
+/* Evaluates a trained model as a user of the ONNX file would: by running it on the test set. */
 import * as ort from '#training/runtime/onnx-runtime.ts'
 
 import type { Samples } from '#training/index.ts'
 
 export interface Scores {
   readonly accuracy: number
-  /** Mean over the classes of the part of their samples that were found. */
+  /** Mean per-class recall. */
   readonly balancedAccuracy: number
-  /** Mean over the classes of the harmonic mean of precision and recall; 0 for a class that is never predicted. */
+  /** Mean per-class F1 score; a class that is never predicted scores 0. */
   readonly macroF1: number
 }
 
 const BATCH = 500
 
-/** The class with the highest output for each sample. */
+/** Returns the class with the highest output for each sample. */
 export async function predict(
   model: Uint8Array,
   samples: Samples,

@@ -1,5 +1,5 @@
-// Between devices that speak CoAP and an MQTT broker. What a resource holds is published to coap/<name>; what comes to coap/<name>/set is
-// put there. A device that does not answer is asked again.
+// Bridges CoAP devices and an MQTT broker. Polls each resource and publishes its value to coap/<name>, and PUTs
+// messages from coap/<name>/set to the resource. A device that does not respond is polled again.
 import { once } from 'node:events'
 import { setTimeout as delay } from 'node:timers/promises'
 
@@ -8,14 +8,14 @@ import { connectAsync } from 'mqtt'
 
 export interface BridgeOptions {
   readonly broker: string
-  /** Addresses by names, such as coap://192.0.2.31/pressure. */
+  /** Resource URLs by name, such as coap://192.0.2.31/pressure. */
   readonly resources: ReadonlyMap<string, URL>
-  /** So often each is asked. */
+  /** Polling interval. */
   readonly everyMs: number
   readonly signal: AbortSignal
 }
 
-/** Ends with the signal. Rejects when the broker is away at the start. */
+/** Runs until the signal aborts. Rejects if the broker is unreachable at startup. */
 export async function runBridge({ broker, resources, everyMs, signal }: BridgeOptions): Promise<void> {
   const client = await connectAsync(broker)
   const report = (error: unknown) => process.stderr.write(`${String(error)}\n`)
@@ -36,10 +36,10 @@ export async function runBridge({ broker, resources, everyMs, signal }: BridgeOp
   await client.endAsync(true)
 }
 
-/** @param payload is put there, if there is one */
+/** Sends a PUT if `payload` is given, otherwise a GET. */
 async function ask({ hostname, port, pathname, href }: URL, payload?: Buffer): Promise<Buffer> {
   const host = hostname.replace(/^\[(.+)\]$/, '$1')
-  // An agent of its own: one that others use closes its socket when they have done.
+  // Use one agent per request: a shared agent closes its socket when its other requests finish.
   const agent = new Agent({ type: host.includes(':') ? 'udp6' : 'udp4' })
   const method = payload ? 'PUT' : 'GET'
   const request = agent.request({ hostname: host, port: Number(port || 5683), pathname, method })

@@ -1,6 +1,4 @@
-/*
- * Nodes cut from the log, as it is, the samples that somebody has prepared for the traffic example.
- */
+/* Checks that windowing the raw log yields the same samples as the traffic example's prepared files. */
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -23,7 +21,7 @@ afterAll(() => {
   rmSync(folder, { recursive: true })
 })
 
-it('the log gives the samples that others are prepared from, with the same labels', async () => {
+it('yields the same samples and labels from the raw log as the traffic example', async () => {
   const [counts, traffic] = [await openExample('counts'), await openExample('traffic')]
   const log = prepare({ nodes: NODES, outDir: join(folder, 'counts'), seed: 1 })
   const prepared = prepareTraffic({ nodes: NODES, outDir: join(folder, 'traffic'), seed: 1 })
@@ -34,7 +32,7 @@ it('the log gives the samples that others are prepared from, with the same label
   expect(own.count).toBe(other.count)
   const differ = [...own.y].filter((label, sample) => label !== other.y[sample])
   expect(differ).toEqual([])
-  // The second series is the density, once in vehicles a kilometre and once scaled.
+  // The second series is the density: vehicles per kilometer in the log, scaled in the prepared files.
   const density = (samples: typeof own) => [...samples.x.subarray(10, 20)]
   expect(density(own).map((value) => Math.round((1000 * value) / 60) / 1000)).toEqual(
     density(other).map((value) => Math.round(1000 * value) / 1000),

@@ -1,6 +1,6 @@
 /*
- * What the stations of the simulated city log: a row a minute for each road segment, in the units that people read. Nobody has made
- * samples of them. A node has its district's log of three days; the fourth day is the test set.
+ * Generates the raw station logs of the simulated city: one row per minute and road segment, in everyday units and
+ * without preprocessing. Each node gets three days of its district's log; the fourth day is the test set.
  */
 import { join } from 'node:path'
 
@@ -21,16 +21,16 @@ const HEADER = 'time,segment,speed,density,entered,left,waiting,service,limit,le
 const DATA = join(exampleFolder('traffic'), 'data')
 const SPLIT_STREAM = 102
 const FIRST_MINUTE = Date.UTC(2026, 2, 1, 7)
-/** Of the level of service: one minute alone is mostly signal phase. */
+/** Averaging window for the level of service. A single minute mostly reflects the traffic light phase. */
 const MEAN_MINUTES = 5
 
 interface Station {
   readonly district: string
-  /** Metres a second. */
+  /** Meters per second. */
   readonly limit: number
-  /** What does not change. */
+  /** The station's constant CSV columns. */
   readonly site: string
-  /** Of the last minutes: how dense the traffic was, and its speed as a part of the limit. */
+  /** Density and speed (as a fraction of the limit) in the most recent minutes. */
   readonly minutes: { readonly density: number; readonly speed: number }[]
 }
 
@@ -57,7 +57,7 @@ function* logOf(day: number): Generator<{ district: string; row: string }> {
     const [minute = '', name = '', metresASecond = '', density = '', entered, left, waiting] = line.split(',')
     const station = stations.get(name)
     if (!station) throw new Error(`day ${day}: unknown segment ${name}`)
-    // Where nobody drove there is no speed.
+    // Speed is empty for a minute without vehicles.
     const speed = metresASecond === '' ? '' : (Number(metresASecond) * 3.6).toFixed(1)
     const service = serviceOf(station, Number(metresASecond), Number(density)).toFixed(4)
     const measured = [speed, density, entered, left, waiting, service]
@@ -80,7 +80,7 @@ function readStations(): Map<string, Station> {
   )
 }
 
-/** Mean speed of the vehicles of the last minutes, as a part of the limit; 1 on an empty road. */
+/** Records a minute and returns the recent mean vehicle speed as a fraction of the limit; 1 on an empty road. */
 function serviceOf({ minutes, limit }: Station, speed: number, density: number): number {
   minutes.push({ density, speed: Math.min(speed / limit, 1) })
   if (minutes.length > MEAN_MINUTES) minutes.shift()
@@ -88,7 +88,7 @@ function serviceOf({ minutes, limit }: Station, speed: number, density: number):
   return vehicles > 0 ? minutes.reduce((sum, minute) => sum + minute.density * minute.speed, 0) / vehicles : 1
 }
 
-/** Such as 2026-03-02 07:00. */
+/** Formats a time such as 2026-03-02 07:00. */
 function timeOf(day: number, minute: number): string {
   const time = new Date(FIRST_MINUTE + (day * 24 * 60 + minute) * 60_000)
   return time.toISOString().slice(0, 16).replace('T', ' ')

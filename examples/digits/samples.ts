@@ -1,7 +1,7 @@
 /*
- * Handwritten digits, split as they would be between people with different habits: of each digit, the nodes hold
- * shares drawn from a Dirichlet distribution with all parameters 0.5, so that some nodes hardly know some digits.
- * 1,000 of the 5,000 digits are held out first; every other digit lies on exactly one node.
+ * Splits handwritten digits across nodes with label skew: each digit's shares are drawn from Dirichlet(0.5), so some
+ * nodes have almost no samples of some digits. 1,000 of the 5,000 samples are held out first; each remaining sample
+ * goes to exactly one node.
  */
 import { join } from 'node:path'
 
@@ -47,7 +47,7 @@ export function prepare(request: PrepareRequest): PreparedData {
   })
 }
 
-/** Pixels from 0 (paper) to 1 (ink), three decimals: one grey level is 0.004. */
+/** Scales pixels from 0 (paper) to 1 (ink). Three decimals suffice, as one gray level is 0.004. */
 function readDigits(): Digit[] {
   const texts = Array.from({ length: BRIGHTEST + 1 }, (_, grey) =>
     String(Number((grey / BRIGHTEST).toFixed(3))),
@@ -60,7 +60,7 @@ function readDigits(): Digit[] {
   })
 }
 
-/** Draws again when a node would get next to nothing. */
+/** Redraws the split until every node has at least MIN_ROWS samples. */
 function splitByLabel(digits: readonly Digit[], nodes: number, random: Random): Digit[][] {
   for (;;) {
     const parts = Array.from({ length: nodes }, (): Digit[] => [])
@@ -73,14 +73,16 @@ function splitByLabel(digits: readonly Digit[], nodes: number, random: Random): 
   }
 }
 
-/** Gamma variables of shape 0.5 are halves of squared normal ones; their shares are Dirichlet(0.5, …, 0.5). */
+/**
+ * Samples Dirichlet(0.5, …, 0.5) by normalizing squared normal variables, which are Gamma-distributed with shape 0.5.
+ */
 function dirichlet(count: number, random: Random): number[] {
   const weights = Array.from({ length: count }, () => normal(random) ** 2)
   const sum = weights.reduce((total, weight) => total + weight, 0)
   return weights.map((weight) => weight / sum)
 }
 
-/** A standard normal number (Box and Muller, 1958). */
+/** Samples a standard normal variable (Box-Muller transform). */
 export function normal(random: Random): number {
   const [a, b] = [uniform(random), uniform(random)]
   return Math.sqrt(-2 * Math.log(1 - a)) * Math.cos(2 * Math.PI * b)

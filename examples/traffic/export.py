@@ -2,8 +2,8 @@
 
     python3 -m venv venv && venv/bin/pip install -r requirements.txt && venv/bin/python export.py
 
-Only an ML engineer runs this, once; Tributary itself needs no Python. The exporter's settings matter: with them
-the file keeps every layer as it was written, which is what training starts from.
+Run this once to create the model; Tributary itself needs no Python. Keep the exporter settings: they preserve
+every layer as written, which training requires.
 """
 import pathlib
 

@@ -1,7 +1,6 @@
 /*
- * The simulated city as numbers: its road segments, which of them are neighbours, and what was measured on each
- * in every minute of a day. All scales are fixed constants, so that every node makes the same number of the same
- * observation without having seen anybody else's.
+ * Reads the simulated city's road segments, their neighbors and their per-minute measurements. All scales are fixed
+ * constants, so every node encodes an observation the same way without seeing other nodes' data.
  */
 import { join } from 'node:path'
 
@@ -16,21 +15,21 @@ interface Road {
   readonly from: string
   readonly to: string
   readonly district: string
-  /** Metres a second. */
+  /** Meters per second. */
   readonly limit: number
 }
 
 export interface Segment extends Road {
-  /** Places of the segments that lead here or that one can go on to, in the same district; its own if there are none. */
+  /** Indices of the adjacent segments in the same district, or this segment's own index if there are none. */
   upstream: readonly number[]
   downstream: readonly number[]
 }
 
 /** One value for each minute and segment: `series[minute * segments + segment]`. */
 export interface Measurements {
-  /** Mean speed as a part of the speed limit; 1 where no vehicle was. */
+  /** Mean speed as a fraction of the speed limit; 1 if there were no vehicles. */
   readonly speed: Float64Array
-  /** Vehicles a kilometre. */
+  /** Vehicles per kilometer. */
   readonly density: Float64Array
   readonly entered: Float64Array
   readonly left: Float64Array

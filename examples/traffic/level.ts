@@ -1,16 +1,15 @@
-/*
- * What a forecast is of: the level of congestion of a road segment over some minutes.
- */
+/* The forecast target: the congestion level of a road segment over several minutes. */
 export const LEVELS = ['free', 'slow', 'jammed'] as const
 export const HISTORY_MINUTES = 10
 
-/** Mean speed as a part of the limit: levels of service A and B, C and D, E and F of the Highway Capacity Manual. */
+/** Speed thresholds, as fractions of the limit, between Highway Capacity Manual levels of service A-B, C-D and E-F. */
 const FREE_FROM = 0.67
 const JAMMED_BELOW = 0.4
 
 /**
- * Mean speed of the vehicles, not of the minutes: a minute counts by how dense the traffic was. An empty road is free.
- * @param speed as a part of the limit, minute by minute  @param density of the same minutes, in any unit
+ * Returns the mean vehicle speed, weighting each minute by its traffic density. An empty road counts as free-flowing.
+ * @param speed per minute, as a fraction of the limit
+ * @param density for the same minutes, in any unit
  */
 export function serviceOf(speed: ArrayLike<number>, density: ArrayLike<number>): number {
   let [vehicles, weighted] = [0, 0]

@@ -41,7 +41,7 @@ def district_of(x, y):
 
 def read_segments(net_file):
     """Every road segment, with the middle of its lane: traffic keeps right, so that each direction of an
-    avenue on the border of two districts lies clearly in one of them."""
+    avenue on the border of two districts falls clearly within one of them."""
     root, segments = ET.parse(net_file).getroot(), []
     signals = {j.get("id") for j in root.findall("junction") if j.get("type") == "traffic_light"}
     for edge in root.findall("edge"):
@@ -103,7 +103,7 @@ def bump(t_s, hour, width_h):
 
 
 def demand(t_s, day):
-    """Vehicles per hour for each (origin, destination) pair of districts at a time of a day."""
+    """Vehicles per hour for each (origin, destination) pair of districts at a given time of day."""
     morning, evening = bump(t_s, 8.4, 0.9), bump(t_s, 17.3, 1.1)
     noon = bump(t_s, 12.7, 1.0)
     event_in = bump(t_s, day["event_h"] - 0.6, 0.35)
@@ -153,7 +153,7 @@ def write_trips(path, segments, day, rng):
     return trips
 
 
-# Something that blocks a lane: how often in a day, how long, in which district.
+# Incidents that block a lane: count per day, duration and district.
 INCIDENTS = (("northeast", 22, (180, 480)), ("northwest", 8, (180, 420)),
              ("southwest", 6, (180, 420)), ("southeast", 4, (1200, 3600)))
 
@@ -195,7 +195,7 @@ def number_text(value, digits):
 
 
 def write_day(edges_file, target):
-    """A compact CSV: minute, segment, mean speed (empty where no vehicle was), density, in, out, waiting."""
+    """A compact CSV: minute, segment, mean speed (empty without vehicles), density, in, out, waiting."""
     text = io.StringIO()
     out = csv.writer(text, lineterminator="\n")
     out.writerow(["minute", "segment", "speed_mps", "density_vpkm", "entered", "left", "waiting_s"])

@@ -1,13 +1,11 @@
-/*
- * The forecast that needs no model: in ten minutes it will be as it was in the last five.
- */
+/* The persistence baseline: predicts that congestion in ten minutes equals that of the last five minutes. */
 import type { Samples } from '#training/index.ts'
 
 import { HISTORY_MINUTES, levelOf } from './level.ts'
 
 const LAST_MINUTES = 5
 
-/** Series 0 is the segment's speed, series 1 its density: see `prepare.ts`. */
+/** Series 0 is the segment's speed and series 1 its density; see SERIES in samples.ts. */
 export function persistence({ x, count }: Samples): Int32Array {
   const size = x.length / count
   return Int32Array.from({ length: count }, (_, sample) => {

@@ -1,4 +1,4 @@
-// node examples/traffic/prepare.ts <folder> <node>…: writes what each node owns.
+// node examples/traffic/prepare.ts <folder> <node>…: writes each node's samples.
 import { prepareFromCommandLine } from '../prepared.ts'
 import { prepare } from './samples.ts'
 

@@ -1,7 +1,4 @@
-/*
- * What nodes hear from the roadside gives the samples that somebody has prepared for the example: from the message to the row on the disk,
- * and from there to the sample.
- */
+/* Checks that roadside messages, stored by the collector and read back, yield the example's prepared samples. */
 import { mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
@@ -24,11 +21,11 @@ import { readDay, readSegments } from './history.ts'
 import { reportsOf } from './reports.ts'
 import { samplesOf } from './samples.ts'
 
-/** A part of the data, to be quick: the others are alike. */
+/** One day and district keep the test fast; the others have the same structure. */
 const [DAY, DISTRICT] = [1, 'northwest']
 const BEGIN = Date.UTC(2026, 2, 1, 7)
 const HOUR_MS = 3_600_000
-/** To which the example's files are rounded. */
+/** Rounding error of the example's files. */
 const ROUNDING = 0.0005 + 1e-6
 
 const specOf = (kind: string): unknown =>
@@ -42,7 +39,7 @@ afterAll(() => {
   rmSync(folder, { recursive: true })
 })
 
-it('one message a minute and road gives the samples of the files', async () => {
+it('yields the prepared samples from one message per minute and road segment', async () => {
   const spec = DeviceProfileSpec.parse(specOf('device-profile'))
   const { datasets } = withFiles({ namespace: 'city', name: 'traffic', spec }, folder)
   const [dataset] = datasets

@@ -1,6 +1,6 @@
 /*
- * What controllers at the roadside of the simulated city report: one message a minute for each road segment. With the manifests in
- * sensors/ nodes cut the samples of the example from them.
+ * Generates the messages of the simulated city's roadside controllers: one per minute and road segment. With the
+ * manifests in sensors/, nodes turn these messages into the example's samples.
  */
 import { MINUTES_A_DAY, readDay, readSegments } from './history.ts'
 import { SERIES, serviceAt, seriesOf } from './samples.ts'
@@ -15,7 +15,7 @@ export interface Report {
 
 const MINUTE_MS = 60_000
 
-/** @param beginMs when the day begins, by Unix time; samples are those of the example where it is a full 20 minutes */
+/** @param beginMs Unix time at which the day starts; must be a multiple of 20 minutes to match the example's samples */
 export function* reportsOf(day: number, beginMs: number): Generator<Report> {
   const segments = readSegments()
   const measurements = readDay(day, segments)

@@ -1,7 +1,7 @@
 /*
- * Samples for the forecast: the last ten minutes of a road segment and its neighbours, and how congested the
- * segment is ten minutes later. A node owns a district and sees nothing beyond its border. A whole day is
- * held out as the test set, so that no test sample shares a minute with a training sample.
+ * Builds the forecast samples: ten minutes of history for a road segment and its neighbors, labeled with the segment's
+ * congestion ten minutes later. Each node sees only its own district. A whole day is held out as the test set, so that
+ * test and training samples never overlap in time.
  */
 import { Random } from '#training/runtime/random.ts'
 
@@ -18,9 +18,11 @@ import {
 import { HISTORY_MINUTES, levelOf, serviceOf } from './level.ts'
 
 const AHEAD_MINUTES = 10
-/** The level is that of the five minutes around the minute that is forecast: one alone is mostly signal phase. */
+/**
+ * The label averages five minutes around the forecast time; a single minute mostly reflects the traffic light phase.
+ */
 const AROUND_MINUTES = 2
-/** Histories and forecasts of two samples of a segment hardly share a minute. */
+/** Sampling interval, long enough that consecutive samples of a segment barely overlap. */
 const EVERY_MINUTES = 20
 const TEST_DAYS = 1
 const SPLIT_STREAM = 102
@@ -66,7 +68,7 @@ function chooseTestDays(seed: number): Set<number> {
   return new Set<number>(shuffled(DAYS, new Random(seed, SPLIT_STREAM)).slice(0, TEST_DAYS))
 }
 
-/** The model's input is [batch, series, minutes]: all minutes of a series stand together, the oldest first. */
+/** The model's input is [batch, series, minutes], so columns are grouped by series, oldest minute first. */
 function header(): string {
   const minutes = Array.from({ length: HISTORY_MINUTES }, (_, index) => HISTORY_MINUTES - 1 - index)
   return [...SERIES.flatMap((series) => minutes.map((ago) => `${series}_${ago}`)), 'level'].join(',')
@@ -94,7 +96,7 @@ function features(measurements: Measurements, place: Place, now: number): string
   )
 }
 
-/** The value of each series in a minute. */
+/** Returns one function per series that gives its value at a minute. */
 export function seriesOf(measurements: Measurements, place: Place): ((minute: number) => number)[] {
   const { segments, segment, index } = place
   const at = (series: Float64Array, minute: number, where: number): number =>
@@ -119,12 +121,12 @@ function levelAt(measurements: Measurements, place: Place, minute: number): numb
   return levelOf(...lastMinutes(measurements, place, minute + AROUND_MINUTES))
 }
 
-/** The level of service of the last five minutes, as a number. */
+/** The numeric level of service over the last five minutes. */
 export function serviceAt(measurements: Measurements, place: Place, minute: number): number {
   return serviceOf(...lastMinutes(measurements, place, minute))
 }
 
-/** Speed and density. */
+/** Returns the speeds and densities of the five minutes that end at `last`. */
 function lastMinutes(
   { speed, density }: Measurements,
   { segments, index }: Place,

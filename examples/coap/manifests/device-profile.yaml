@@ -1,4 +1,4 @@
-# Nodes learn from what the bridge publishes. Give your broker's address.
+# Nodes train on the readings that the bridge publishes. Set your broker's address.
 apiVersion: tributary.dev/v1alpha1
 kind: DeviceProfile
 metadata:

@@ -1,4 +1,4 @@
-# The edge nodes that own a district each, and what the stations there have logged: a row a minute for each road segment.
+# Selects the edge nodes (one per district) and their station logs: one row per minute and road segment.
 apiVersion: tributary.dev/v1alpha1
 kind: DeviceProfile
 metadata:

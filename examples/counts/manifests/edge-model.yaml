@@ -1,4 +1,4 @@
-# The network of the traffic example, which takes nine series of ten minutes. It is brought by a ConfigMap:
+# The network of the traffic example, which takes nine series of ten minutes. It is loaded from a ConfigMap:
 #   kubectl create configmap counts-model --from-file=model.onnx=examples/counts/model.onnx
 apiVersion: tributary.dev/v1alpha1
 kind: EdgeModel
@@ -10,7 +10,7 @@ spec:
     digest: sha256:196467ee06280a6adff91c1c96cb7f998707e2d7067f9a5db2e28c9d7c0bf0a8
   inputs:
     - columns:
-        # km/h; without a vehicle there is no speed
+        # km/h; empty for a minute without vehicles
         - {
             name: speed,
             scale: { type: Fixed, fixed: { width: 50 } },
@@ -26,7 +26,7 @@ spec:
         - { name: signals }
       window: { rows: 10, order: ColumnsFirst, everySeconds: 1200, maximumGapSeconds: 60 }
   outputs:
-    # The level of service is the mean of five minutes: that of the minutes around the tenth from now.
+    # The level of service is a trailing five-minute mean, so this label is centered on ten minutes ahead.
     - { column: service, ahead: 12, below: [0.67, 0.4], classes: [free, slow, jammed] }
   serving:
     nodeSelector:

@@ -1,4 +1,4 @@
-# The campaign of the traffic example, on the log as it is.
+# The campaign of the traffic example, run on the raw log.
 apiVersion: tributary.dev/v1alpha1
 kind: FederatedRound
 metadata:
@@ -25,6 +25,6 @@ spec:
     batchSize: 64
     seed: 1
   evaluation:
-    holdoutFraction: 0.25 # the last part of three days
+    holdoutFraction: 0.25 # the last quarter of the three days
     split: Tail
   publish: OnCompletion

@@ -1,4 +1,4 @@
-# The edge nodes that have digits, and where on each node they lie.
+# Selects the edge nodes that have digits and gives the path of the data on each node.
 apiVersion: tributary.dev/v1alpha1
 kind: DeviceProfile
 metadata:

@@ -1,4 +1,4 @@
-# Twenty rounds in which every node trains on its own digits; the merged model is served when they are done.
+# Twenty rounds in which every node trains on its own digits; the merged model is served after the last round.
 apiVersion: tributary.dev/v1alpha1
 kind: FederatedRound
 metadata:

@@ -1,4 +1,4 @@
-# The edge nodes that own a district each, and where on each node its samples lie.
+# Selects the edge nodes (one per district) and gives the path of the samples on each node.
 apiVersion: tributary.dev/v1alpha1
 kind: DeviceProfile
 metadata:

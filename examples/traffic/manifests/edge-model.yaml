@@ -1,4 +1,4 @@
-# The network of ../model.onnx. It is brought by a ConfigMap:
+# The network of ../model.onnx. It is loaded from a ConfigMap:
 #   kubectl create configmap traffic-model --from-file=model.onnx=examples/traffic/model.onnx
 apiVersion: tributary.dev/v1alpha1
 kind: EdgeModel

@@ -1,4 +1,4 @@
-# Ten rounds in which every node trains on its own district; the merged model is served when they are done.
+# Ten rounds in which every node trains on its own district; the merged model is served after the last round.
 apiVersion: tributary.dev/v1alpha1
 kind: FederatedRound
 metadata:
@@ -25,6 +25,6 @@ spec:
     batchSize: 64
     seed: 1
   evaluation:
-    holdoutFraction: 0.25 # the last part of three days
+    holdoutFraction: 0.25 # the last quarter of the three days
     split: Tail
   publish: OnCompletion

@@ -1,5 +1,5 @@
-# In place of ../manifests/device-profile.yaml: nodes hear the controllers at the roadside, and learn from what they said. Each node hears
-# the roads of its own district. Give your broker's address.
+# Replaces ../manifests/device-profile.yaml: each node collects messages from the roadside controllers of its own
+# district and trains on them. Set your broker's address.
 apiVersion: tributary.dev/v1alpha1
 kind: DeviceProfile
 metadata:

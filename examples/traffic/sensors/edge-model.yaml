@@ -1,4 +1,4 @@
-# In place of ../manifests/edge-model.yaml: the same network, and which windows and labels nodes cut from what they heard.
+# Replaces ../manifests/edge-model.yaml: the same network, plus the windows and labels to build from sensor readings.
 apiVersion: tributary.dev/v1alpha1
 kind: EdgeModel
 metadata:
@@ -20,7 +20,7 @@ spec:
         - { name: limit }
       window: { rows: 10, order: ColumnsFirst, everySeconds: 1200 }
   outputs:
-    # Service is the mean speed of the last five minutes as a part of the limit: that of the minutes around the tenth from now.
+    # Service is the trailing five-minute mean speed as a fraction of the limit, so this label is centered on ten minutes ahead.
     - { column: service, ahead: 12, below: [0.67, 0.4], classes: [free, slow, jammed] }
   serving:
     nodeSelector:

@@ -1,5 +1,5 @@
-# The digits campaign in zones: each zone's nodes send their updates to an edge controller in it, and one intermediate
-# update a zone goes up. Takes the DeviceProfile and the EdgeModel of ../../digits/manifests.
+# The digits campaign in zones: each zone's nodes send their updates to the zone's edge controller, which sends
+# one aggregated update to the hub. Uses the DeviceProfile and the EdgeModel of ../../digits/manifests.
 apiVersion: tributary.dev/v1alpha1
 kind: FederatedRound
 metadata:
@@ -37,7 +37,7 @@ spec:
     seed: 1
   transfer:
     download:
-      # Nodes fetch what a round changed, rounded, in place of all parameters: few bytes on the way to a zone.
+      # Nodes download each round's quantized delta instead of all parameters, which reduces traffic to the zone.
       type: Int4
   evaluation:
     holdoutFraction: 0.2
