@@ -13,7 +13,7 @@ const LOAD_FAILURES = ['ModelUnusable', 'ModelSetAside']
 /** Rejects with the signal's reason if aborted. @param onPoll called every second and once at the end */
 export async function outcomeOf(
   { campaigns, models }: Pick<Caches, 'campaigns' | 'models'>,
-  { signal, now, onPoll }: { signal: AbortSignal; now: () => number; onLook: () => void },
+  { signal, now, onPoll }: { signal: AbortSignal; now: () => number; onPoll: () => void },
 ): Promise<Outcome> {
   return await new Promise((resolve, reject) => {
     const look = (): void => {

@@ -117,7 +117,7 @@ describe('DeviceProfile collectors', () => {
     },
     {
       change: { collection: aCollection({}, { hub: { kind: 'unreachable', message: 'UNAVAILABLE' } }) },
-      want: ['Unknown', 'HubUnreachable', 'the hub does not answer: UNAVAILABLE'],
+      want: ['Unknown', 'HubUnreachable', 'the hub is unreachable: UNAVAILABLE'],
     },
     {
       change: { collection: aCollection({}, { hub: { kind: 'known', state: undefined } }) },

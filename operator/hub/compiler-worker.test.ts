@@ -75,7 +75,7 @@ describe('model compiler', () => {
     const data = (count: number): string =>
       JSON.stringify({ columns: Array.from({ length: count }, () => ({ name: 'x', center: 1, width: 2 })) })
     const refusal: unknown = await compiler.admit(mlp, undefined, data(1)).catch((error: unknown) => error)
-    const wanted = /names 1 columns; the model takes (\d+) values a sample/.exec(String(refusal))?.[1]
+    const wanted = /names 1 columns; the model takes (\d+) values per sample/.exec(String(refusal))?.[1]
     const { described } = await compiler.admit(mlp, undefined, data(Number(wanted)))
     expect(described && (await readFile(pathOf(described))).includes('tributary.centers')).toBe(true)
   })

@@ -61,8 +61,8 @@ describe('several inputs', () => {
   })
 
   it.each([
-    { x: [0.5, 0.25, 2, 10, 20], want: 'samples.x[2] is 2, expected a whole number from 0 to 1' },
-    { x: [0.5, 0.25, 1, 10, 20.5], want: 'samples.x[4] is 20.5, expected a whole number from -16777216' },
+    { x: [0.5, 0.25, 2, 10, 20], want: 'samples.x[2] is 2, expected an integer from 0 to 1' },
+    { x: [0.5, 0.25, 1, 10, 20.5], want: 'samples.x[4] is 20.5, expected an integer from -16777216' },
   ])('rejects an invalid integer with "$want"', async ({ x, want }) => {
     const trainer = await trainerOf(SIDE_BY_SIDE)
     const samples = { x: Float32Array.from(x), y: Float32Array.of(0), count: 1 }
@@ -184,7 +184,7 @@ describe('an integer input', () => {
     const trainer = await trainerOf(EMBEDDING)
     const samples = { x: Float32Array.of(0, 5, 4), y: Float32Array.of(1), count: 1 }
     const evaluated = trainer.evaluate({ parameters: new Float32Array(10), samples })
-    await expect(evaluated).rejects.toThrow('samples.x[1] is 5, expected a whole number from -5 to 4')
+    await expect(evaluated).rejects.toThrow('samples.x[1] is 5, expected an integer from -5 to 4')
     await trainer.close()
   })
 

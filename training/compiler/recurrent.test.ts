@@ -169,7 +169,7 @@ describe('a recurrent layer exported with a fixed batch size', () => {
     const given = parts([5, 4, 2], 5)
     const bytes = modelBytes({ ...given, initializers: { ...given.initializers, state: weight(1, 5, 3) } })
     await expect(compileTraining(readModel(bytes), CONFIGURATION)).rejects.toThrow(
-      /set batchSize to 5, .* GRU "cell" .*: each of 5 samples starts from a state of its own, .*; make the state an input$/,
+      /set batchSize to 5, .* GRU "cell" .*: the constant initial state differs between the 5 samples of the batch; make the state an input$/,
     )
   })
 })

@@ -205,7 +205,7 @@ export const MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: FINALIZERS,
-        from: "if (object?.metadata.uid !== ref.uid) throw notAsObserved(type, ref, 'has gone')",
+        from: "if (object?.metadata.uid !== ref.uid) throw notAsObserved(type, ref, 'is missing')",
         to: 'if (object?.metadata.uid !== ref.uid) return',
       },
       {
